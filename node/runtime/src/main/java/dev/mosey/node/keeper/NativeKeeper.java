@@ -47,6 +47,20 @@ final class NativeKeeper implements Keeper {
   /** Limits the heartbeat rate, since each heartbeat wakes three threads and the keeper. */
   private static final int HEARTBEATS_PER_TIMEOUT = 10;
 
+  /**
+   * Determines where new requests go. The queue leaves {@code OPEN} once, and then never changes
+   * state.
+   */
+  private enum QueueState {
+    OPEN,
+    /** Requests are deferred for the next daemon, and the pipes must stay open. */
+    HANDING_OVER,
+    /**
+     * Requests are dropped. The writer drains the queue and closes the pipe, so the keeper exits.
+     */
+    CLOSED
+  }
+
   private final KeeperSettings settings;
   private final String fence;
   private final Consumer<String> onExit;
@@ -64,12 +78,9 @@ final class NativeKeeper implements Keeper {
   /** The state from the previous daemon, or null. */
   private KeeperHandoverState inheritedState;
 
-  /** True once a handover has begun, after which the pipes must stay open. */
-  private volatile boolean isHandingOver;
-
   private final Object queueLock = new Object();
   private Frames queue = new Frames();
-  private boolean isQueueClosed;
+  private QueueState queueState = QueueState.OPEN;
 
   /** Requests made after the handover began, which the next daemon sends. */
   private final Frames deferredFrames = new Frames();
@@ -172,13 +183,10 @@ final class NativeKeeper implements Keeper {
   @Override
   public KeeperHandoverState handOver(Duration timeout) {
     synchronized (queueLock) {
-      if (isQueueClosed) {
-        throw new KeeperException(
-            KeeperException.Reason.ENDED, "the task supervisor (mosd-keeper) has exited");
-      }
+      requireOpenQueue();
       queue.handOver(timeout.toMillis());
-      isHandingOver = true;
-      isQueueClosed = true; // The writer drains the queue, which ends with HAND_OVER.
+      // The writer drains the queue, which ends with HAND_OVER.
+      queueState = QueueState.HANDING_OVER;
       queueLock.notifyAll();
     }
     try {
@@ -247,10 +255,7 @@ final class NativeKeeper implements Keeper {
     NativeKeeperWorkload workload =
         new NativeKeeperWorkload(lastWorkloadId.incrementAndGet(), listener, this);
     synchronized (queueLock) {
-      if (isQueueClosed) {
-        throw new KeeperException(
-            KeeperException.Reason.ENDED, "the task supervisor (mosd-keeper) has exited");
-      }
+      requireOpenQueue();
       if (queue.size() + payload.length > settings.queueBytesMax()) {
         throw new KeeperException(
             KeeperException.Reason.BUSY,
@@ -266,10 +271,10 @@ final class NativeKeeper implements Keeper {
   /** Queues frames for the keeper, and kills the keeper if the queue grows too large. */
   void send(Consumer<Frames> encoder) {
     synchronized (queueLock) {
-      if (isHandingOver) {
+      if (queueState == QueueState.HANDING_OVER) {
         encoder.accept(deferredFrames);
       }
-      if (isQueueClosed) {
+      if (queueState != QueueState.OPEN) {
         return;
       }
       encoder.accept(queue);
@@ -277,7 +282,7 @@ final class NativeKeeper implements Keeper {
       if (queue.size() <= 2L * settings.queueBytesMax()) {
         return;
       }
-      isQueueClosed = true;
+      queueState = QueueState.CLOSED;
     }
     killKeeper("not reading requests");
   }
@@ -327,10 +332,7 @@ final class NativeKeeper implements Keeper {
       return;
     }
     isClosing.set(true);
-    synchronized (queueLock) {
-      isQueueClosed = true; // The writer drains the queue and closes the pipe, so the keeper exits.
-      queueLock.notifyAll();
-    }
+    closeQueue();
     if (Thread.currentThread() == reader) {
       return;
     }
@@ -347,6 +349,23 @@ final class NativeKeeper implements Keeper {
     }
   }
 
+  /** The caller must hold {@code queueLock}. */
+  private void requireOpenQueue() {
+    if (queueState != QueueState.OPEN) {
+      throw new KeeperException(
+          KeeperException.Reason.ENDED, "the task supervisor (mosd-keeper) has exited");
+    }
+  }
+
+  private void closeQueue() {
+    synchronized (queueLock) {
+      if (queueState == QueueState.OPEN) {
+        queueState = QueueState.CLOSED;
+      }
+      queueLock.notifyAll();
+    }
+  }
+
   // ---- threads ----
 
   private void writeLoop() {
@@ -356,11 +375,11 @@ final class NativeKeeper implements Keeper {
       while (true) {
         Frames batch;
         synchronized (queueLock) {
-          while (queue.size() == 0 && !isQueueClosed) {
+          while (queue.size() == 0 && queueState == QueueState.OPEN) {
             queueLock.wait();
           }
           if (queue.size() == 0) {
-            if (!isHandingOver) {
+            if (queueState == QueueState.CLOSED) {
               out.close();
             }
             return;
@@ -491,10 +510,7 @@ final class NativeKeeper implements Keeper {
   }
 
   private void cleanUpAfterExit() {
-    synchronized (queueLock) {
-      isQueueClosed = true;
-      queueLock.notifyAll();
-    }
+    closeQueue();
     // The wardens kill their workloads when the keeper exits, so make sure that it does.
     closeQuietly(process.toKeeper());
     if (!process.onExit().isDone()) {

@@ -91,7 +91,14 @@ final class GuestViews {
   private static ProcessHost.GuestView view(IncomingMigration arrival) {
     long bytes = arrival.sourceImage() == null ? 0 : arrival.sourceImage().blob().bytes();
     return new ProcessHost.GuestView(
-        arrival.id(), arrival.incarnation(), arrival.spec(), Phase.ARRIVING, 0, 0, 0, bytes);
+        arrival.id(),
+        arrival.incarnation(),
+        arrival.spec(),
+        Phase.ARRIVING,
+        /* arrivedAtMillis= */ 0,
+        /* cpuMillis= */ 0,
+        /* rssBytes= */ 0,
+        bytes);
   }
 
   /** Returns the hashes of all blobs that guests and incoming migrations need. */

@@ -39,7 +39,9 @@ final class HostHandover {
 
   private record ReadyTimeout() implements Step {}
 
-  private record KeeperDone(KeeperHandoverState keeperState, String failure) implements Step {}
+  private record KeeperDone(KeeperHandoverState keeperState) implements Step {}
+
+  private record KeeperFailed(String reason) implements Step {}
 
   private record GuestDone(HostHandoverState.GuestState state) implements Step {}
 
@@ -97,8 +99,8 @@ final class HostHandover {
         CompletableFuture.supplyAsync(() -> keeper.handOver(timeout)),
         (state, failure) ->
             failure == null
-                ? new KeeperDone(state, null)
-                : new KeeperDone(null, ErrorMessages.of(ErrorMessages.unwrap(failure))));
+                ? new KeeperDone(state)
+                : new KeeperFailed(ErrorMessages.of(ErrorMessages.unwrap(failure))));
   }
 
   /** Processes a step, and returns true if the handover is complete. */
@@ -111,13 +113,10 @@ final class HostHandover {
       }
       case KeeperDone result -> {
         keeperState = result.keeperState();
-        if (keeperState == null) {
-          refuse(result.failure());
-        } else {
-          streams = attachments.handOver();
-          machine.handoverState().guests().forEach(this::requestGuestState);
-        }
+        streams = attachments.handOver();
+        machine.handoverState().guests().forEach(this::requestGuestState);
       }
+      case KeeperFailed failure -> refuse(failure.reason());
       case GuestDone guest -> guestStates.put(guest.state().guest().id(), guest.state());
     }
     return keeperState != null && tryComplete();
@@ -125,7 +124,7 @@ final class HostHandover {
 
   private void refuse(String reason) {
     if (request != null) {
-      request.replyTo().tell(new HandoverResult(null, reason));
+      request.replyTo().tell(new HandoverResult(/* state= */ null, reason));
     }
     request = null;
   }
@@ -158,7 +157,7 @@ final class HostHandover {
             streams.stream()
                 .filter(entry -> entry.exit() != null || expectedIds.contains(entry.id()))
                 .toList());
-    request.replyTo().tell(new HandoverResult(hostState, null));
+    request.replyTo().tell(new HandoverResult(hostState, /* failure= */ null));
     return true;
   }
 }

@@ -263,17 +263,17 @@ public final class ProcessHost {
     /** Creates the result of a migration that was attempted. */
     public MoveOutcome(
         ProcessId id, HostId target, String failure, double pauseMillis, long imageBytes) {
-      this(id, target, failure, null, pauseMillis, imageBytes);
+      this(id, target, failure, /* stayReason= */ null, pauseMillis, imageBytes);
     }
 
     /** Returns the result of a migration that was rejected before any transfer. */
     public static MoveOutcome refused(ProcessId id, String reason) {
-      return new MoveOutcome(id, null, reason, 0, 0);
+      return new MoveOutcome(id, /* target= */ null, reason, 0, 0);
     }
 
     /** Returns the result of a migration that the balancer rejected. */
     public static MoveOutcome refused(ProcessId id, Stay stay) {
-      return new MoveOutcome(id, null, stay.message(), stay.reason(), 0, 0);
+      return new MoveOutcome(id, /* target= */ null, stay.message(), stay.reason(), 0, 0);
     }
   }
 

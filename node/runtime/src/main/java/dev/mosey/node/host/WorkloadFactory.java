@@ -264,9 +264,8 @@ public final class WorkloadFactory {
               if (access.failureReason() == null) {
                 fetchAndCreate(start, access.mount(), onReady);
               } else {
-                WorkloadEvent.Refused refusal =
-                    new WorkloadEvent.Refused(RefusalCode.NO_DIRECTORY, access.failureReason());
-                onReady.accept(new ProcessCommand.Ready(null, refusal));
+                onReady.accept(
+                    ProcessCommand.Ready.refused(RefusalCode.NO_DIRECTORY, access.failureReason()));
               }
             });
   }
@@ -288,8 +287,7 @@ public final class WorkloadFactory {
     Blob image = start.image() == null ? null : start.image().blob();
     String obstacle = start.image() == null ? null : restoreObstacle(start.image());
     if (obstacle != null) {
-      WorkloadEvent.Refused refusal = new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, obstacle);
-      onReady.accept(new ProcessCommand.Ready(null, refusal));
+      onReady.accept(ProcessCommand.Ready.refused(RefusalCode.NOT_ABLE, obstacle));
       return;
     }
     boolean needsVerification = image != null && !freshImages.remove(image.sha256());
@@ -315,8 +313,8 @@ public final class WorkloadFactory {
                 onReady.accept(
                     failure == null
                         ? create(start, mount)
-                        : new ProcessCommand.Ready(
-                            null, WorkloadEvent.Refused.ofPreparation(failure))),
+                        : ProcessCommand.Ready.refused(
+                            WorkloadEvent.Refused.ofPreparation(failure))),
             blockingExecutor);
   }
 
@@ -398,13 +396,13 @@ public final class WorkloadFactory {
     JobSpec spec = start.spec();
     WorkloadEvent.Refused refusal = checkUser(spec.user());
     if (refusal != null) {
-      return new ProcessCommand.Ready(null, refusal);
+      return ProcessCommand.Ready.refused(refusal);
     }
     try {
       Map<String, String> environment = environments.load(spec.env());
       Path cwd = Path.of(spec.cwd());
       MountedFiles.MountRequest mountRequest =
-          mount == null ? null : new MountedFiles.MountRequest(mount, null);
+          mount == null ? null : new MountedFiles.MountRequest(mount, /* joinedTask= */ null);
       if (spec.attached() != null && spec.attached().beside() != null) {
         TaskMount taskMount =
             dependencies.mounts() == null
@@ -418,8 +416,7 @@ public final class WorkloadFactory {
                 "MOSEY_ID", targetId, dependencies.users().account(spec.user()), taskMount != null);
         if (target.isEmpty()) {
           String reason = targetId + " has no running process on " + services.node();
-          return new ProcessCommand.Ready(
-              null, new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, reason));
+          return ProcessCommand.Ready.refused(RefusalCode.NOT_ABLE, reason);
         }
         cwd = target.get().directory();
         Map<String, String> mergedEnvironment = new HashMap<>(target.get().environment());
@@ -438,11 +435,10 @@ public final class WorkloadFactory {
               start.devices(),
               files.directoryOf(start.id(), start.incarnation()),
               mountRequest);
-      return new ProcessCommand.Ready(constructorFor(request), null);
+      return ProcessCommand.Ready.of(constructorFor(request));
     } catch (IOException | RuntimeException e) {
       String reason = "cannot read the job's environment: " + ErrorMessages.of(e);
-      return new ProcessCommand.Ready(
-          null, new WorkloadEvent.Refused(RefusalCode.NO_IMAGE, reason));
+      return ProcessCommand.Ready.refused(RefusalCode.NO_IMAGE, reason);
     }
   }
 
@@ -477,12 +473,9 @@ public final class WorkloadFactory {
                   dependencies.users().account(start.spec().user()), pid);
       String reason =
           "the task was started under a different user account than the new daemon would use";
-      return hasWrongUser
-          ? new ProcessCommand.Ready(null, new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, reason))
-          : ready;
+      return hasWrongUser ? ProcessCommand.Ready.refused(RefusalCode.NOT_ABLE, reason) : ready;
     } catch (IOException e) {
-      return new ProcessCommand.Ready(
-          null, new WorkloadEvent.Refused(RefusalCode.FULL, e.getMessage()));
+      return ProcessCommand.Ready.refused(RefusalCode.FULL, e.getMessage());
     }
   }
 

@@ -49,7 +49,7 @@ public final class WorkloadCgroups {
 
   /** Returns an instance that creates no cgroups, for the given reason. */
   public static WorkloadCgroups unavailable(String unavailableReason) {
-    return new WorkloadCgroups(null, unavailableReason);
+    return new WorkloadCgroups(/* base= */ null, unavailableReason);
   }
 
   /**
@@ -94,7 +94,7 @@ public final class WorkloadCgroups {
       Files.createDirectories(nodeGroup);
       enableControllers(nodeGroup);
       tryWrite(nodeGroup.resolve("cpu.weight.nice"), Integer.toString(nice));
-      return new WorkloadCgroups(nodeGroup, null).removeStale();
+      return new WorkloadCgroups(nodeGroup, /* unavailableReason= */ null).removeStale();
     } catch (IOException | NumberFormatException e) {
       return unavailable("cannot create cgroups for tasks: " + e.getMessage());
     }
@@ -127,7 +127,7 @@ public final class WorkloadCgroups {
       }
     }
     enableControllers(base);
-    return new WorkloadCgroups(base, null).removeStale();
+    return new WorkloadCgroups(base, /* unavailableReason= */ null).removeStale();
   }
 
   /** Enables the memory and CPU controllers for the cgroup's children. */

@@ -172,7 +172,7 @@ public class Checkpointer {
       if (!checkpoints.detachCommit()) {
         return;
       }
-      StoredImage checkpoint = checkpoints.archive(true, readableBlob -> {});
+      StoredImage checkpoint = checkpoints.archive(/* isDetached= */ true, readableBlob -> {});
       events.accept(
           new WorkloadEvent.Checkpointed(
               new StoredImage(checkpoint.blob(), format(), stdout, stderr)));

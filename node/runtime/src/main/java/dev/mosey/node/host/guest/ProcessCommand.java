@@ -8,6 +8,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.OutputTaken;
+import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -21,7 +22,19 @@ public sealed interface ProcessCommand {
    * Supplies the workload's factory once all blobs are local, or the failure that prevents a start.
    */
   record Ready(Function<Consumer<WorkloadEvent>, Workload> factory, WorkloadEvent.Refused failure)
-      implements ProcessCommand {}
+      implements ProcessCommand {
+    public static Ready of(Function<Consumer<WorkloadEvent>, Workload> factory) {
+      return new Ready(factory, /* failure= */ null);
+    }
+
+    public static Ready refused(WorkloadEvent.Refused failure) {
+      return new Ready(/* factory= */ null, failure);
+    }
+
+    public static Ready refused(RefusalCode code, String reason) {
+      return refused(new WorkloadEvent.Refused(code, reason));
+    }
+  }
 
   /**
    * Brings the workload to a safe point.

@@ -34,8 +34,12 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
 
   private static final Map<LiveTools, LiveProbe> CACHE = new ConcurrentHashMap<>();
 
-  private LiveProbe(String failure, String fix) {
-    this(failure, fix, null, 0);
+  private static LiveProbe failed(String failure) {
+    return failed(failure, /* fix= */ null);
+  }
+
+  private static LiveProbe failed(String failure, String fix) {
+    return new LiveProbe(failure, fix, /* criuVersion= */ null, /* xsaveBytes= */ 0);
   }
 
   /** Returns the properties that determine which images this machine can restore. */
@@ -55,10 +59,10 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
 
   private static LiveProbe runTest(LiveTools tools) {
     if (tools.isDisabled()) {
-      return new LiveProbe("live migration is disabled by mosd.processes.live.criu", null);
+      return failed("live migration is disabled by mosd.processes.live.criu");
     }
     if (!tools.launcher().toFile().canExecute()) {
-      return new LiveProbe("this installation was built without mosd-live", null);
+      return failed("this installation was built without mosd-live");
     }
     List<String> command = new ArrayList<>(tools.command(UnaryOperator.identity()));
     command.add("-p");
@@ -74,14 +78,14 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
       process.getOutputStream().close();
       if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
-        return new LiveProbe("the test migration timed out", null);
+        return failed("the test migration timed out");
       }
       return parse(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
     } catch (IOException e) {
-      return new LiveProbe("cannot run the test migration: " + ErrorMessages.of(e), null);
+      return failed("cannot run the test migration: " + ErrorMessages.of(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return new LiveProbe("the test migration was interrupted", null);
+      return failed("the test migration was interrupted");
     }
   }
 
@@ -89,10 +93,11 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
     String[] parts = output.strip().split("\t", 3);
     if (parts[0].equals("able")) {
       int xsaveBytes = parts.length < 3 ? 0 : Integer.parseInt(parts[2]);
-      return new LiveProbe(null, null, parts.length < 2 ? null : parts[1], xsaveBytes);
+      return new LiveProbe(
+          /* failure= */ null, /* fix= */ null, parts.length < 2 ? null : parts[1], xsaveBytes);
     }
     String fix = parts.length < 3 || parts[2].isBlank() ? null : parts[2];
-    return new LiveProbe(
+    return failed(
         parts.length < 2 ? "the test migration failed without an error message" : parts[1], fix);
   }
 }

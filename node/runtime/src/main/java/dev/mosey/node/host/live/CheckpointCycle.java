@@ -57,8 +57,10 @@ final class CheckpointCycle {
   }
 
   void onDumped(long nowNanos) {
-    state.set(State.ARCHIVING);
-    pace.took(nowNanos - dumpStartNanos);
+    // The start of a dump is unknown if the previous daemon requested that dump.
+    if (state.getAndSet(State.ARCHIVING) == State.DUMPING) {
+      pace.took(nowNanos - dumpStartNanos);
+    }
     consecutiveFailures = 0;
     scheduleNext(nowNanos);
   }

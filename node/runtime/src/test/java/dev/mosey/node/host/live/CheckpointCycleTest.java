@@ -42,4 +42,11 @@ class CheckpointCycleTest {
     assertThat(cycle.isDue(10 * SECOND - 1)).isFalse();
     assertThat(cycle.isDue(10 * SECOND)).isTrue();
   }
+
+  @Test
+  void dumpRequestedByPreviousDaemonDoesNotStretchInterval() {
+    long uptimeNanos = 1_000_000 * SECOND;
+    cycle.onDumped(uptimeNanos);
+    assertThat(cycle.isDue(uptimeNanos + 60 * SECOND)).isTrue();
+  }
 }

@@ -32,7 +32,9 @@ public record UnsafeSettings(
 
   static UnsafeSettings read(ConfigSection section) {
     return new UnsafeSettings(
-        section.flag("leases") ? SafetyRules.SAFE : new SafetyRules(false, true, false),
+        section.flag("leases")
+            ? SafetyRules.SAFE
+            : SafetyRules.SAFE.withoutLeases().withoutRestartWait(),
         section.flag("sync"),
         section.flag("cut-back"),
         section.number("disorder"),

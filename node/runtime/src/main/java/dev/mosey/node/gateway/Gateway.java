@@ -41,7 +41,7 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.OpenApi;
+import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.submit.SubmitApi;
 import dev.mosey.node.gateway.submit.SubmitDirectoryCheck;
 import dev.mosey.node.gateway.submit.SubmitRules;
@@ -68,6 +68,7 @@ import dev.mosey.protocol.wire.Envelope;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -212,11 +213,11 @@ public final class Gateway {
             dependencies.clock(),
             blockingExecutor);
     links.register(api);
-    api.route(
-        "GET",
-        "local/dependency/*",
-        (request, captures) -> serveDependency(JobId.parse(captures.getFirst())));
-    registerOpenApi(blockingExecutor);
+    api.add(
+        Route.localGet(
+            "local/dependency/{id}",
+            (request, captures) -> serveDependency(JobId.parse(captures.getFirst()))));
+
     this.server =
         HttpRoutes.createServer(queries, dependencies, clusterQueries, jobs, api, blockingExecutor);
   }
@@ -320,13 +321,8 @@ public final class Gateway {
     return jobFiles;
   }
 
-  private void registerOpenApi(Executor blockingExecutor) {
-    api.route(
-        "GET",
-        "openapi.json",
-        (request, captures) ->
-            CompletableFuture.supplyAsync(
-                () -> OpenApi.describe(api.routeNames(), api::parameters), blockingExecutor));
+  List<Route> routes() {
+    return api.routes();
   }
 
   /**

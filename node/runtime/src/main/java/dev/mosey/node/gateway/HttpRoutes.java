@@ -1,5 +1,7 @@
 package dev.mosey.node.gateway;
 
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.config.GatewaySettings;
 import dev.mosey.node.gateway.auth.AccessCheck;
@@ -19,25 +21,20 @@ import dev.mosey.node.gateway.metrics.RequestTimer;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.OpenApi;
+import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.home.Home;
 import dev.mosey.policy.right.Principal;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.typed.Cluster;
-import org.apache.pekko.http.javadsl.model.ContentType;
-import org.apache.pekko.http.javadsl.model.ContentTypes;
-import org.apache.pekko.http.javadsl.model.HttpEntities;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
  * Assembles the HTTP server from the API routes, health checks, metrics, event stream, uploads and
@@ -45,8 +42,6 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  */
 final class HttpRoutes {
   private static final Duration HOME_STATUS_TIMEOUT = Duration.ofSeconds(1);
-  private static final ContentType METRICS_CONTENT_TYPE =
-      ContentTypes.parse("text/plain; version=0.0.4; charset=UTF-8");
 
   private HttpRoutes() {}
 
@@ -59,6 +54,7 @@ final class HttpRoutes {
       Executor blockingExecutor) {
     ActorSystem<?> system = queries.system();
     GatewaySettings settings = dependencies.settings();
+    registerOpenApi(api, blockingExecutor);
     Health health = createHealth(queries, dependencies);
     EventStream stream = createEventStream(system, dependencies, clusterQueries, api);
     RequestTimer timer = new RequestTimer(api);
@@ -77,7 +73,8 @@ final class HttpRoutes {
         new Authenticator(
             principalLookup(dependencies),
             dependencies.multiUser().shared(),
-            dependencies.allowedHosts()),
+            dependencies.allowedHosts(),
+            HttpServer::isAnonymousPath),
         dependencies.defaultUser(),
         new HttpServer.Routes(
             api,
@@ -85,7 +82,7 @@ final class HttpRoutes {
             timer,
             new Uploads(system, dependencies.blobs(), blockingExecutor),
             createAttachedApi(queries, dependencies, clusterQueries, jobs, api),
-            monitoringEndpoints(health, metrics),
+            endpoint -> endpoint.serve(health, metrics),
             new WebPage(),
             stream::open,
             new ManagementRoutes(system, dependencies.cluster()::system)));
@@ -157,13 +154,7 @@ final class HttpRoutes {
     GatewaySettings settings = dependencies.settings();
     ClusterFeed feed = new ClusterFeed(system, clusterQueries, dependencies.events());
     feed.register(api);
-    api.route(
-        "GET",
-        "events",
-        (request, captures) -> {
-          throw ApiException.badRequest(
-              "the event stream must be requested directly over HTTP", null);
-        });
+    EventStream.register(api);
     return new EventStream(
         dependencies.events().clusterLog(),
         feed::activate,
@@ -171,25 +162,14 @@ final class HttpRoutes {
             settings.eventWatchersMax(), settings.eventHeartbeat(), settings.eventStallTimeout()));
   }
 
-  private static Map<String, Supplier<CompletionStage<HttpResponse>>> monitoringEndpoints(
-      Health health, Metrics metrics) {
-    return Map.of(
-        "/alive",
-        () -> CompletableFuture.completedFuture(HttpServer.jsonResponse(health.alive())),
-        "/ready",
-        () -> health.ready().thenApply(HttpServer::jsonResponse),
-        "/health",
-        () -> health.health().thenApply(HttpServer::plainJsonResponse),
-        "/metrics",
-        () ->
-            metrics
-                .scrape()
-                .thenApply(
-                    text ->
-                        HttpResponse.create()
-                            .withEntity(
-                                HttpEntities.create(
-                                    METRICS_CONTENT_TYPE, text.getBytes(StandardCharsets.UTF_8)))));
+  private static void registerOpenApi(Api api, Executor blockingExecutor) {
+    Supplier<ApiResponse> document =
+        () -> OpenApi.describe(api.routes(), HttpServer.describeAnonymousPaths());
+    api.add(
+        Route.get(
+            "openapi.json",
+            AUTHENTICATED,
+            (request, captures) -> CompletableFuture.supplyAsync(document, blockingExecutor)));
   }
 
   private static Health createHealth(ActorQueries queries, Gateway.Dependencies dependencies) {

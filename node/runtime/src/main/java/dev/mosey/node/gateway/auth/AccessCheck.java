@@ -1,7 +1,6 @@
 package dev.mosey.node.gateway.auth;
 
 import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
-import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 import static dev.mosey.policy.right.Permission.OWNER;
 import static dev.mosey.policy.right.Permission.SELF;
 
@@ -10,11 +9,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.gateway.jobs.JobsApi;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.TaskSelection;
+import dev.mosey.node.gateway.route.AccessRule;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Requester;
+import dev.mosey.node.gateway.route.Route;
 import dev.mosey.policy.right.AccessPolicy;
 import dev.mosey.policy.right.Permission;
 import dev.mosey.policy.right.Principal;
@@ -37,69 +38,6 @@ import java.util.function.Function;
  * it; calls between nodes are already authorized.
  */
 public final class AccessCheck {
-  /** The permission that each route requires. Routes that are not listed are denied. */
-  public static final Map<String, Permission> REQUIRED_PERMISSIONS =
-      Map.ofEntries(
-          Map.entry("GET jobs", AUTHENTICATED),
-          Map.entry("GET jobs/last", AUTHENTICATED),
-          Map.entry("GET jobs/*", AUTHENTICATED),
-          Map.entry("GET jobs/*/wait", AUTHENTICATED),
-          Map.entry("GET jobs/*/elements", AUTHENTICATED),
-          Map.entry("GET jobs/*/usage", AUTHENTICATED),
-          Map.entry("GET jobs/*/why", AUTHENTICATED),
-          Map.entry("GET history", AUTHENTICATED),
-          Map.entry("GET processes", AUTHENTICATED),
-          Map.entry("GET processes/*/prospects", AUTHENTICATED),
-          Map.entry("GET why", AUTHENTICATED),
-          Map.entry("GET moves", AUTHENTICATED),
-          Map.entry("GET shares", AUTHENTICATED),
-          Map.entry("GET nodes", AUTHENTICATED),
-          Map.entry("GET nodes/best", AUTHENTICATED),
-          Map.entry("GET nodes/*", AUTHENTICATED),
-          Map.entry("GET status", AUTHENTICATED),
-          Map.entry("GET curves", AUTHENTICATED),
-          Map.entry("GET features", AUTHENTICATED),
-          Map.entry("GET links", AUTHENTICATED),
-          Map.entry("GET tunes", AUTHENTICATED),
-          Map.entry("GET partners", AUTHENTICATED),
-          Map.entry("GET events", AUTHENTICATED),
-          Map.entry("GET openapi.json", AUTHENTICATED),
-          Map.entry("POST jobs", AUTHENTICATED),
-          Map.entry("DELETE jobs/*", OWNER),
-          Map.entry("POST jobs/*/cancel", OWNER),
-          Map.entry("POST jobs/*/hold", OWNER),
-          Map.entry("POST jobs/*/release", OWNER),
-          Map.entry("POST jobs/*/advance", OWNER),
-          Map.entry("POST jobs/*/retard", OWNER),
-          Map.entry("POST jobs/*/priority", OWNER),
-          Map.entry("POST jobs/*/retry", OWNER),
-          Map.entry("POST jobs/*/signal", OWNER),
-          Map.entry("POST processes/*/migrate", OWNER),
-          Map.entry("GET jobs/*/output", OWNER),
-          Map.entry("GET jobs/*/files", OWNER),
-          Map.entry("GET jobs/*/file", OWNER),
-          Map.entry("GET jobs/*/finished", OWNER),
-          Map.entry("GET jobs/*/attached", OWNER),
-          Map.entry("POST jobs/*/input", SELF),
-          Map.entry("POST jobs/*/run", ADMINISTRATOR),
-          Map.entry("POST nodes/*/*", ADMINISTRATOR),
-          Map.entry("POST nodes/*/forget", ADMINISTRATOR),
-          Map.entry("POST links", ADMINISTRATOR),
-          Map.entry("PATCH tunes", ADMINISTRATOR),
-          Map.entry("PUT partners/*", ADMINISTRATOR),
-          Map.entry("DELETE partners/*", ADMINISTRATOR),
-          Map.entry("POST key/rotate", ADMINISTRATOR),
-          Map.entry("GET audit", ADMINISTRATOR));
-
-  /** Routes whose responses contain jobs, which are redacted for users other than the owner. */
-  private static final Set<String> ROUTES_WITH_JOBS =
-      Set.of(
-          "GET jobs",
-          "GET jobs/last",
-          "GET jobs/*",
-          "GET jobs/*/wait",
-          "GET history",
-          "GET processes");
 
   /**
    * Job fields hidden from other users. In addition, the command is reduced to the program name.
@@ -143,10 +81,11 @@ public final class AccessCheck {
 
   /** Registers the route through which other nodes query this machine's owner. */
   public void register() {
-    api.route(
-        "GET",
-        "local/machine-owner",
-        (request, captures) -> CompletableFuture.completedFuture(ApiResponse.ok(machineOwner)));
+    api.add(
+        Route.localGet(
+            "local/machine-owner",
+            (request, captures) ->
+                CompletableFuture.completedFuture(ApiResponse.ok(machineOwner))));
   }
 
   /** Authorizes, handles and audits a request, and redacts the response for the requester. */
@@ -155,12 +94,15 @@ public final class AccessCheck {
       return api.handle(request)
           .thenCompose(response -> audit.logIfRelevant(requester, request, response));
     }
-    if (request.method().equals("GET") && request.path().equals(List.of("jobs", "last"))) {
+    Optional<Route> route = api.findRoute(request);
+    if (route.isPresent() && route.get().accessRule() == AccessRule.OWN_LAST_JOB) {
       return findLastJob(requester.principal(), request);
     }
+    boolean redactsJobs = route.isPresent() && route.get().redactsJobs();
     return api.handle(request, resolvedRequest -> authorize(requester, resolvedRequest))
         .thenCompose(response -> audit.logIfRelevant(requester, request, response))
-        .thenApply(response -> redactResponse(requester.principal(), request, response));
+        .thenApply(
+            response -> redactsJobs ? redactResponse(requester.principal(), response) : response);
   }
 
   /**
@@ -196,22 +138,22 @@ public final class AccessCheck {
    */
   private CompletableFuture<ApiRequest> authorize(Requester requester, ApiRequest request) {
     Principal principal = requester.principal();
-    Optional<Api.RouteMatch> match = api.findRoute(request);
+    Optional<Route> match = api.findRoute(request);
     if (principal.hasClusterKey() || match.isEmpty()) {
       return CompletableFuture.completedFuture(request); // Dispatch reports unknown routes.
     }
-    String route = match.get().name();
-    List<String> captures = match.get().captures();
-    Permission permission = REQUIRED_PERMISSIONS.get(route);
-    if (permission == null) {
+    Route route = match.get();
+    if (route.isLocal()) {
       throw accessDenied("this request is not available to users of a shared cluster");
     }
-    return switch (route) {
-      case "POST jobs" -> authorizeSubmit(principal, request);
-      case "POST nodes/*/*" -> authorizeNodeAction(principal, request, captures);
-      default ->
+    Permission permission = route.permission();
+    List<String> captures = route.pattern().captures(request.path());
+    return switch (route.accessRule()) {
+      case SUBMIT -> authorizeSubmit(principal, request);
+      case NODE_ACTION -> authorizeNodeAction(principal, request, captures);
+      case NONE, OWN_LAST_JOB, PRIORITY, MIGRATION ->
           permission == OWNER || permission == SELF
-              ? authorizeJobRequest(requester, permission, request, captures.getFirst())
+              ? authorizeJobRequest(requester, route, request, captures.getFirst())
               : requirePermission(principal, permission, request, "", List.of());
     };
   }
@@ -228,9 +170,10 @@ public final class AccessCheck {
   }
 
   private CompletableFuture<ApiRequest> authorizeJobRequest(
-      Requester requester, Permission permission, ApiRequest request, String id) {
+      Requester requester, Route route, ApiRequest request, String id) {
     Principal principal = requester.principal();
-    if (request.path().getLast().equals("priority")) {
+    Permission permission = route.permission();
+    if (route.accessRule() == AccessRule.PRIORITY) {
       Integer priority = request.parseBody(JobsApi.RequestBody.Priority.class).priority();
       AccessPolicy.checkPriority(principal, priority).ifPresent(AccessCheck::deny);
     }
@@ -239,7 +182,7 @@ public final class AccessCheck {
             job -> {
               List<String> owners = AccessPolicy.owners(job.user());
               boolean isMigrationFromHost =
-                  request.path().getLast().equals("migrate") && job.host() != null;
+                  route.accessRule() == AccessRule.MIGRATION && job.host() != null;
               boolean isAllowed =
                   AccessPolicy.checkPermission(principal, permission, id, owners).isEmpty();
               if (isAllowed && startsReadingForeignJob(principal, request, owners)) {
@@ -385,14 +328,8 @@ public final class AccessCheck {
             });
   }
 
-  private ApiResponse redactResponse(
-      Principal principal, ApiRequest request, ApiResponse response) {
-    boolean hasJobs =
-        response.status() == 200
-            && api.findRoute(request)
-                .filter(route -> ROUTES_WITH_JOBS.contains(route.name()))
-                .isPresent();
-    if (!hasJobs || principal.isAdministrator()) {
+  private static ApiResponse redactResponse(Principal principal, ApiResponse response) {
+    if (response.status() != 200 || principal.isAdministrator()) {
       return response;
     }
     JsonNode body = Json.parse(response.body(), JsonNode.class);

@@ -1,11 +1,15 @@
 package dev.mosey.node.gateway.auth;
 
+import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Requester;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.protocol.api.AuditView;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.id.NodeName;
@@ -79,15 +83,17 @@ public final class AuditLog {
   }
 
   public void register(Api api, ClusterQueries clusterQueries) {
-    api.route(
-            "GET",
-            "audit",
-            (request, captures) -> listClusterEntries(request, clusterQueries),
-            "limit")
-        .route(
-            "GET",
+    api.add(
+        Route.get(
+                "audit",
+                ADMINISTRATOR,
+                (request, captures) -> listClusterEntries(request, clusterQueries))
+            .query("limit")
+            .response(Schema.published("audit-list")));
+    api.add(
+        Route.localGet(
             "local/audit",
-            (request, captures) -> readNewest(LINES_PER_CALL).thenApply(ApiResponse::ok));
+            (request, captures) -> readNewest(LINES_PER_CALL).thenApply(ApiResponse::ok)));
   }
 
   private CompletableFuture<ApiResponse> listClusterEntries(

@@ -1,11 +1,11 @@
 package dev.mosey.node.gateway.auth;
 
-import dev.mosey.node.gateway.http.WebPage;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.policy.right.Principal;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Authenticates HTTP requests. Health checks and metrics need no token. Other requests need the
@@ -16,13 +16,13 @@ import java.util.function.Function;
  * @param shared whether this is a multi-user cluster
  * @param allowedHosts the host names and addresses, without ports, for which this node accepts
  *     requests
+ * @param isAnonymousPath tests whether a path may be read without a token
  */
 public record Authenticator(
     Function<String, Optional<Principal>> principalLookup,
     boolean shared,
-    Set<String> allowedHosts) {
-  private static final Set<String> PUBLIC_PATHS =
-      Set.of("/ready", "/alive", "/health", "/metrics", "/cluster/members");
+    Set<String> allowedHosts,
+    Predicate<String> isAnonymousPath) {
 
   /**
    * Returns the authenticated principal, or empty for an anonymous request to a public path.
@@ -74,11 +74,8 @@ public record Authenticator(
                 + " send 'Authorization: Bearer $(moskey show --token)'");
   }
 
-  private static boolean isPublic(String method, String path) {
-    return ("GET".equals(method) || "HEAD".equals(method))
-        && (PUBLIC_PATHS.contains(path)
-            || WebPage.handles(path)
-            || path.startsWith("/cluster/members/"));
+  private boolean isPublic(String method, String path) {
+    return ("GET".equals(method) || "HEAD".equals(method)) && isAnonymousPath.test(path);
   }
 
   private static Optional<String> bearerToken(String authorization) {

@@ -1,5 +1,7 @@
 package dev.mosey.node.gateway.auth;
 
+import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
+
 import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.query.ClusterQueries;
@@ -7,6 +9,8 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.policy.key.KeyRing;
 import dev.mosey.policy.key.KeyRing.Step;
 import dev.mosey.protocol.api.Problem;
@@ -37,6 +41,17 @@ public final class KeyApi {
   private static final Duration STEP_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration ROTATION_TIMEOUT = Duration.ofSeconds(60);
   private static final String RETRY_HINT = "run 'moskey rotate' again to finish the rotation";
+
+  private static final Schema ROTATE_REQUEST =
+      new Schema(
+          """
+          {"type": "object",
+           "properties": {
+             "force": {
+               "description": "Rotate even if some nodes are unreachable; they keep the old key",
+               "type": "boolean"}},
+           "additionalProperties": false}
+          """);
 
   private final ClusterKey key;
   private final Function<ApiRequest, CompletableFuture<ApiResponse>> localHandler;
@@ -70,12 +85,15 @@ public final class KeyApi {
   }
 
   public void register(Api api) {
-    api.route("POST", "key/rotate", (request, captures) -> rotate(request))
-        .route("GET", "local/key", (request, captures) -> listAcceptedKeys())
-        .route(
-            "POST",
-            "local/key",
-            (request, captures) -> applyStep(request.parseBody(StepRequest.class)));
+    api.add(
+        Route.post("key/rotate", ADMINISTRATOR, (request, captures) -> rotate(request))
+            .request(ROTATE_REQUEST)
+            .response(Schema.published("rotated"))
+            .longRunning());
+    api.add(Route.localGet("local/key", (request, captures) -> listAcceptedKeys()));
+    api.add(
+        Route.localPost(
+            "local/key", (request, captures) -> applyStep(request.parseBody(StepRequest.class))));
   }
 
   private CompletableFuture<ApiResponse> listAcceptedKeys() {

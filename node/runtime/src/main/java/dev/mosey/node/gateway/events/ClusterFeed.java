@@ -7,6 +7,7 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
@@ -70,7 +71,7 @@ public final class ClusterFeed {
 
   /** Registers the route that other nodes poll. */
   public void register(Api api) {
-    api.route("GET", "local/events", (request, captures) -> serveLocalEvents(request));
+    api.add(Route.localGet("local/events", (request, captures) -> serveLocalEvents(request)));
   }
 
   /**

@@ -1,6 +1,12 @@
 package dev.mosey.node.gateway.events;
 
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+
+import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Transfer;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.json.Json;
 import java.time.Duration;
@@ -26,6 +32,21 @@ import org.apache.pekko.util.ByteString;
  */
 public final class EventStream {
   private static final int BATCH_SIZE = 64;
+
+  private static final String DESCRIPTION =
+      "Streams cluster-wide events as server-sent events. Each event has an ID, a type and a JSON"
+          + " object with those of these fields that apply: event, at, node, job, tasks, count,"
+          + " name, user, state, from, to, incarnation (the attempt number), exit, reason,"
+          + " pause_seconds. The job's home node reports job-submitted, job-started, job-moved,"
+          + " job-requeued, job-changed and job-ended. The source node of a migration reports move,"
+          + " an entry of its migration log. The node on which tuning parameters were changed"
+          + " reports tunes-changed. The node that serves the stream reports node-up and node-away."
+          + " After reread, fetch the lists again: events were lost because the buffer overflowed,"
+          + " the ID is from another node, or a node restarted or joined. Types and fields may be"
+          + " added but are never removed. Without Last-Event-ID, the stream starts with the next"
+          + " event. Comments are heartbeats. Events from different nodes are not ordered relative"
+          + " to each other. A client that reads too slowly is disconnected and can resume from its"
+          + " last ID.";
 
   /**
    * Limits of the event stream.
@@ -62,6 +83,18 @@ public final class EventStream {
     this.log = log;
     this.feed = feed;
     this.settings = settings;
+  }
+
+  /** Registers the route, for which the HTTP server calls {@link #open}. */
+  public static void register(Api api) {
+    api.add(
+        Route.get("events", AUTHENTICATED, (request, captures) -> rejectIndirectRequest())
+            .description(DESCRIPTION)
+            .transfer(Transfer.EVENT_STREAM));
+  }
+
+  private static CompletableFuture<ApiResponse> rejectIndirectRequest() {
+    throw ApiException.badRequest("the event stream must be requested directly over HTTP", null);
   }
 
   public Map<String, Double> metrics() {

@@ -1,11 +1,16 @@
 package dev.mosey.node.gateway.http;
 
+import static dev.mosey.policy.right.Permission.OWNER;
+import static dev.mosey.policy.right.Permission.SELF;
+
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ProcessFollower;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Transfer;
 import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.stream.StreamException;
 import dev.mosey.protocol.api.JobView;
@@ -63,7 +68,6 @@ public final class AttachedApi {
   /** How long a host waits for a program whose start order may still be in flight. */
   private static final long HOST_WAIT_MILLIS = 500;
 
-  private static final int PATH_SEGMENTS = 6;
   private static final String MAX_CONNECTIONS_KEY = "pekko.http.server.max-connections";
 
   private final ActorSystem<?> system;
@@ -98,26 +102,18 @@ public final class AttachedApi {
 
   /** Registers routes that reject forwarded requests, because streams need a direct connection. */
   public void register() {
-    api.route(
-            "GET",
-            "jobs/*/attached",
-            (request, captures) -> rejectIndirectRequest(),
-            "stdout",
-            "stderr")
-        .route("POST", "jobs/*/input", (request, captures) -> rejectIndirectRequest());
+    api.add(
+        Route.get("jobs/{id}/attached", OWNER, (request, captures) -> rejectIndirectRequest())
+            .query("stdout", "stderr")
+            .transfer(Transfer.ATTACHED_STREAM));
+    api.add(
+        Route.post("jobs/{id}/input", SELF, (request, captures) -> rejectIndirectRequest())
+            .transfer(Transfer.ATTACHED_STREAM));
   }
 
   private static CompletableFuture<ApiResponse> rejectIndirectRequest() {
     throw ApiException.badRequest(
         "this route is a stream and must be requested directly over HTTP", null);
-  }
-
-  /** Returns true if the request is for one of the two streams. */
-  static boolean handles(String method, String path) {
-    return path.split("/").length == PATH_SEGMENTS
-        && path.startsWith("/mosey/v1/jobs/")
-        && (method.equals("GET") && path.endsWith("/attached")
-            || method.equals("POST") && path.endsWith("/input"));
   }
 
   /** Serves a stream until the program exits or the client disconnects. */

@@ -10,6 +10,9 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.OutputPart;
 import dev.mosey.node.gateway.route.Requester;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.RoutePattern;
+import dev.mosey.node.gateway.route.Transfer;
 import dev.mosey.node.gateway.submit.StreamingSubmit;
 import dev.mosey.node.gateway.submit.SubmitApi;
 import dev.mosey.policy.right.Principal;
@@ -19,10 +22,11 @@ import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -91,7 +95,7 @@ public final class HttpServer {
    * @param timer measures the duration of API requests
    * @param uploads receives blobs
    * @param attachedApi serves the streams of attached programs
-   * @param endpoints the read-only monitoring endpoints, by exact path
+   * @param monitoring serves a monitoring endpoint
    * @param webPage the web page
    * @param events opens an event stream after the client's last event ID, which may be null
    * @param management the Pekko Management routes
@@ -102,7 +106,7 @@ public final class HttpServer {
       RequestTimer timer,
       Uploads uploads,
       AttachedApi attachedApi,
-      Map<String, Supplier<CompletionStage<HttpResponse>>> endpoints,
+      Function<MonitoringEndpoint, CompletionStage<HttpResponse>> monitoring,
       WebPage webPage,
       Function<String, CompletionStage<HttpResponse>> events,
       Function<HttpRequest, CompletionStage<HttpResponse>> management) {}
@@ -138,6 +142,24 @@ public final class HttpServer {
         .bind(this::serve);
   }
 
+  /** Returns true if the path may be read without a token. */
+  public static boolean isAnonymousPath(String path) {
+    return MonitoringEndpoint.at(path).isPresent()
+        || WebPage.handles(path)
+        || path.equals("/cluster/members")
+        || path.startsWith("/cluster/members/");
+  }
+
+  /** Describes the web page and the monitoring endpoints, by path, for the OpenAPI document. */
+  public static Map<String, String> describeAnonymousPaths() {
+    Map<String, String> descriptions = new HashMap<>();
+    descriptions.put("/", "Web page with the live cluster status; open /#token=TOKEN in a browser");
+    for (MonitoringEndpoint endpoint : MonitoringEndpoint.values()) {
+      descriptions.put(endpoint.path(), endpoint.description());
+    }
+    return descriptions;
+  }
+
   private static Creator<SSLEngine> sslEngineFactory(Supplier<SSLContext> tls) {
     return () -> {
       SSLEngine engine = tls.get().createSSLEngine();
@@ -169,11 +191,11 @@ public final class HttpServer {
             header(request, "Authorization"),
             header(request, "Host"),
             header(request, "Origin"));
-    Supplier<CompletionStage<HttpResponse>> endpoint = routes.endpoints().get(path);
-    if (endpoint != null) {
+    Optional<MonitoringEndpoint> endpoint = MonitoringEndpoint.at(path);
+    if (endpoint.isPresent()) {
       requireReadMethod(method, path);
       request.discardEntityBytes(system);
-      return endpoint.get();
+      return routes.monitoring().apply(endpoint.get());
     }
     if (WebPage.handles(path)) {
       requireReadMethod(method, path);
@@ -194,18 +216,26 @@ public final class HttpServer {
     if (path.equals(PREFIX + "/blobs") || path.startsWith(PREFIX + "/blobs/")) {
       return routes.uploads().serve(request, path.substring(PREFIX.length()));
     }
-    if (path.equals(PREFIX + "/events") && method.equals("GET")) {
+    return serveRoute(requester, request, path);
+  }
+
+  private CompletionStage<HttpResponse> serveRoute(
+      Requester requester, HttpRequest request, String path) throws Exception {
+    // Only the exact method and path open a stream: a HEAD request or a trailing slash does not.
+    List<String> segments = Arrays.asList(path.substring(PREFIX.length() + 1).split("/", -1));
+    Transfer transfer = transferOf(request.method().value(), segments);
+    if (transfer == Transfer.EVENT_STREAM) {
       request.discardEntityBytes(system);
       return routes.events().apply(header(request, "Last-Event-ID"));
     }
-    if (AttachedApi.handles(method, path)) {
+    if (transfer == Transfer.ATTACHED_STREAM) {
       return routes
           .access()
           .authorizeStream(requester, parse(requester, request, path, null))
           .thenCompose(authorizedRequest -> routes.attachedApi().serve(request, authorizedRequest));
     }
     checkContentType(request);
-    if (method.equals("POST") && path.equals(PREFIX + "/jobs") && mayBeLarge(request)) {
+    if (transfer == Transfer.LARGE_SUBMIT && mayBeLarge(request)) {
       return routes
           .uploads()
           .readSubmit(request, settings.bodyBytesMax())
@@ -213,6 +243,10 @@ public final class HttpServer {
     }
     return readBody(request)
         .thenCompose(body -> serveApi(requester, parse(requester, request, path, body)));
+  }
+
+  private Transfer transferOf(String method, List<String> path) {
+    return routes.api().findRoute(method, path).map(Route::transfer).orElse(Transfer.JSON);
   }
 
   /** A holder of the cluster key may act as any user. All other principals act as themselves. */
@@ -357,15 +391,12 @@ public final class HttpServer {
   }
 
   private CompletionStage<HttpResponse> serveApi(Requester requester, ApiRequest request) {
-    if (request.path().stream().findFirst().filter("local"::equals).isPresent()) {
+    if (RoutePattern.isLocalPath(request.path())) {
       // These routes are only for calls between nodes. Checking the decoded path covers every
       // encoding.
       throw noSuchRoute(PREFIX + "/" + String.join("/", request.path()));
     }
-    boolean isRawOutput =
-        request.method().equals("GET")
-            && request.path().size() == 3
-            && Set.of("output", "file").contains(request.path().get(2));
+    boolean isRawOutput = transferOf(request.method(), request.path()) == Transfer.RAW_OUTPUT;
     routes.api().checkQuery(request);
     return handle(requester, request)
         .thenApply(
@@ -457,7 +488,7 @@ public final class HttpServer {
   }
 
   /** Converts an API response to plain JSON regardless of its status. */
-  public static HttpResponse plainJsonResponse(ApiResponse response) {
+  static HttpResponse plainJsonResponse(ApiResponse response) {
     return HttpResponse.create()
         .withStatus(StatusCodes.get(response.status()))
         .withEntity(HttpEntities.create(ContentTypes.APPLICATION_JSON, response.body()));

@@ -9,6 +9,7 @@ import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.id.NodeName;
@@ -68,16 +69,16 @@ public final class DirectoriesApi implements DirectoryPeers {
   }
 
   public void register(Api api) {
-    api.route(
-            "POST",
+    api.add(
+        Route.localPost(
             COMPARE,
             (request, captures) ->
-                respond(() -> verifier.compare(Json.parse(request.body(), Evidence.class))))
-        .route(
-            "POST",
+                respond(() -> verifier.compare(Json.parse(request.body(), Evidence.class)))));
+    api.add(
+        Route.localPost(
             CHECK,
             (request, captures) ->
-                respond(() -> check(Json.parse(request.body(), CheckRequest.class))));
+                respond(() -> check(Json.parse(request.body(), CheckRequest.class)))));
   }
 
   private CompletableFuture<ApiResponse> respond(Supplier<Finding> findingSupplier) {

@@ -9,6 +9,7 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -37,12 +38,12 @@ public final class FileAccessExplainer {
   }
 
   void register(Api api) {
-    api.route(
-        "GET",
-        "local/mounts/*",
-        (request, captures) ->
-            CompletableFuture.completedFuture(
-                ApiResponse.ok(localUsage(ProcessId.parse(captures.getFirst())))));
+    api.add(
+        Route.localGet(
+            "local/mounts/{id}",
+            (request, captures) ->
+                CompletableFuture.completedFuture(
+                    ApiResponse.ok(localUsage(ProcessId.parse(captures.getFirst()))))));
   }
 
   private List<TaskMount.Usage> localUsage(ProcessId id) {
@@ -54,7 +55,7 @@ public final class FileAccessExplainer {
    * Wraps a handler so that, while a task's home is unreachable, the error includes the host's
    * report.
    */
-  Api.Handler withHostFallback(Api.Handler delegate) {
+  Route.Handler withHostFallback(Route.Handler delegate) {
     return (request, captures) -> {
       ProcessId id = TaskSelection.parse(captures.getFirst()).processId();
       MembershipView.Node home =

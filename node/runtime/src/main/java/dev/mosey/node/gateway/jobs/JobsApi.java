@@ -1,5 +1,9 @@
 package dev.mosey.node.gateway.jobs;
 
+import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+import static dev.mosey.policy.right.Permission.OWNER;
+
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobQueries;
@@ -9,10 +13,14 @@ import dev.mosey.node.gateway.query.ProcessFollower;
 import dev.mosey.node.gateway.query.TaskExplainer;
 import dev.mosey.node.gateway.query.TaskRange;
 import dev.mosey.node.gateway.query.TaskSelection;
+import dev.mosey.node.gateway.route.AccessRule;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.gateway.route.Transfer;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.home.history.HomeQuery;
 import dev.mosey.policy.home.message.BooksCommand;
@@ -33,7 +41,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.stream.Stream;
 
 /**
  * Serves the job routes: listing, lookup, queue actions, waiting, output and explanations. A
@@ -63,6 +70,90 @@ public final class JobsApi {
     "brief"
   };
 
+  private static final Schema JOB = Schema.published("job");
+
+  private static final Schema TOTALS_RESPONSE =
+      new Schema(
+          """
+          {"description": "Totals per group, returned if the sum parameter is set.",
+           "type": "object",
+           "properties": {
+             "items": {
+               "type": "array",
+               "items": {
+                 "type": "object",
+                 "properties": {
+                   "keys": {"type": "object", "additionalProperties": {"type": "string"}},
+                   "jobs": {"type": "integer"},
+                   "tasks": {"type": "integer"},
+                   "failed": {"type": "integer"},
+                   "cpu_seconds": {"type": "number"}},
+                 "required": ["keys", "jobs", "tasks", "failed", "cpu_seconds"]}}},
+           "required": ["items"]}
+          """);
+
+  private static final Schema CANCEL_REQUEST =
+      new Schema(
+          """
+          {"type": "object",
+           "properties": {
+             "waiting_only": {"description": "Cancel only pending tasks", "type": "boolean"}},
+           "additionalProperties": false}
+          """);
+
+  private static final Schema PRIORITY_REQUEST =
+      new Schema(
+          """
+          {"type": "object",
+           "properties": {"priority": {"description": "Lower values run first", "type": "integer"}},
+           "required": ["priority"],
+           "additionalProperties": false}
+          """);
+
+  private static final Schema RETRY_REQUEST =
+      new Schema(
+          """
+          {"type": "object",
+           "properties": {
+             "failed_only": {
+               "description": "For a job array, retry only the tasks that did not succeed",
+               "type": "boolean"},
+             "running": {"description": "Also kill and retry running tasks", "type": "boolean"}},
+           "additionalProperties": false}
+          """);
+
+  private static final Schema SIGNAL_REQUEST =
+      new Schema(
+          """
+          {"type": "object",
+           "properties": {"signal": {"description": "Signal number", "type": "integer"}},
+           "required": ["signal"],
+           "additionalProperties": false}
+          """);
+
+  private static final Schema ELEMENTS_RESPONSE =
+      new Schema(
+          """
+          {"description": "The tasks of a job array in index order; consecutive tasks in the same \
+          state are grouped.",
+           "type": "object",
+           "properties": {
+             "items": {
+               "type": "array",
+               "items": {
+                 "type": "object",
+                 "properties": {
+                   "tasks": {
+                     "description": "Array indices, such as 1-9, 1-9:2 or 12",
+                     "type": "string"},
+                   "state": {"type": "string"}},
+                 "required": ["tasks", "state"]}},
+             "next": {
+               "description": "Cursor to pass as after for the next page",
+               "type": "string"}},
+           "required": ["items"]}
+          """);
+
   private final ActorQueries queries;
   private final ProcessFollower follower;
   private final JobReader reader;
@@ -89,75 +180,132 @@ public final class JobsApi {
   public void register(Api api) {
     migrationExplainer.register(api);
     fileAccessExplainer.register(api);
-    api.route(
-            "GET",
-            "jobs",
-            (request, captures) -> list(request).thenApply(ApiResponse::ok),
-            LIST_PARAMETERS)
-        .route(
-            "GET",
-            "history",
-            (request, captures) -> listHistory(request),
-            Stream.concat(Stream.of("sum"), Stream.of(LIST_PARAMETERS)).toArray(String[]::new))
-        .route(
-            "GET",
-            "processes",
-            this::listProcesses,
-            Stream.concat(Stream.of("node"), Stream.of(LIST_PARAMETERS)).toArray(String[]::new))
-        .route("GET", "why", (request, captures) -> explainQueues(request), "node")
-        .route(
-            "GET",
-            "local/why",
-            (request, captures) -> reader.explainQueue().thenApply(ApiResponse::ok))
-        .route("GET", "jobs/last", (request, captures) -> showNewest(request.user()))
-        .route("GET", "jobs/*", routeToHome((request, id) -> show(id)))
-        .route("DELETE", "jobs/*", routeToHome((request, id) -> cancel(request, id)))
-        .route("POST", "jobs/*/cancel", routeToHome(this::cancel))
-        .route(
-            "POST",
-            "jobs/*/hold",
-            routeToHome((request, id) -> execute(id, new BooksCommand.Hold(id.job().number()))))
-        .route(
-            "POST",
-            "jobs/*/release",
-            routeToHome((request, id) -> execute(id, new BooksCommand.Release(id.job().number()))))
-        .route(
-            "POST",
-            "jobs/*/run",
-            routeToHome((request, id) -> execute(id, new BooksCommand.RunNow(id.job().number()))))
-        .route(
-            "POST",
-            "jobs/*/advance",
-            routeToHome(
-                (request, id) -> execute(id, new BooksCommand.MoveToFront(id.job().number()))))
-        .route(
-            "POST",
-            "jobs/*/retard",
-            routeToHome(
-                (request, id) -> execute(id, new BooksCommand.MoveToBack(id.job().number()))))
-        .route("POST", "jobs/*/priority", routeToHome(this::prioritise))
-        .route("POST", "jobs/*/retry", routeToHome(this::retry))
-        .route("POST", "jobs/*/signal", routeToHome(this::signal))
-        .route("GET", "jobs/*/wait", routeToHome(this::await), "timeout")
-        .route("GET", "jobs/*/elements", routeToHome(this::listTaskRanges), "after")
-        .route(
-            "GET",
-            "jobs/*/why",
-            fileAccessExplainer.withHostFallback(routeToHome(this::explain)),
-            "node")
-        .route(
-            "GET",
-            "jobs/*/output",
-            routeToHome(this::readOutput),
-            "stream",
-            "offset",
-            "seen",
-            "limit",
-            "attempt",
-            "wait");
+    registerListings(api);
+    registerActions(api);
+    registerLookups(api);
   }
 
-  private Api.Handler routeToHome(
+  private void registerListings(Api api) {
+    api.add(
+        Route.get(
+                "jobs",
+                AUTHENTICATED,
+                (request, captures) -> list(request).thenApply(ApiResponse::ok))
+            .query(LIST_PARAMETERS)
+            .response(Schema.published("job-list"))
+            .redactJobs());
+    api.add(
+        Route.get("history", AUTHENTICATED, (request, captures) -> listHistory(request))
+            .query(LIST_PARAMETERS)
+            .query("sum")
+            .response(Schema.anyOf(Schema.published("job-list"), TOTALS_RESPONSE))
+            .redactJobs());
+    api.add(
+        Route.get("processes", AUTHENTICATED, this::listProcesses)
+            .query(LIST_PARAMETERS)
+            .query("node")
+            .response(Schema.published("job-list"))
+            .redactJobs());
+    api.add(
+        Route.get("why", AUTHENTICATED, (request, captures) -> explainQueues(request))
+            .query("node")
+            .response(Schema.published("why")));
+    api.add(
+        Route.localGet(
+            "local/why", (request, captures) -> reader.explainQueue().thenApply(ApiResponse::ok)));
+  }
+
+  private void registerActions(Api api) {
+    api.add(
+        Route.delete("jobs/{id}", OWNER, routeToHome((request, id) -> cancel(request, id)))
+            .response(JOB));
+    api.add(
+        Route.post("jobs/{id}/cancel", OWNER, routeToHome(this::cancel))
+            .request(CANCEL_REQUEST)
+            .response(JOB));
+    api.add(
+        Route.post(
+                "jobs/{id}/hold",
+                OWNER,
+                routeToHome((request, id) -> execute(id, new BooksCommand.Hold(id.job().number()))))
+            .response(JOB));
+    api.add(
+        Route.post(
+                "jobs/{id}/release",
+                OWNER,
+                routeToHome(
+                    (request, id) -> execute(id, new BooksCommand.Release(id.job().number()))))
+            .response(JOB));
+    api.add(
+        Route.post(
+                "jobs/{id}/run",
+                ADMINISTRATOR,
+                routeToHome(
+                    (request, id) -> execute(id, new BooksCommand.RunNow(id.job().number()))))
+            .response(JOB));
+    api.add(
+        Route.post(
+                "jobs/{id}/advance",
+                OWNER,
+                routeToHome(
+                    (request, id) -> execute(id, new BooksCommand.MoveToFront(id.job().number()))))
+            .response(JOB));
+    api.add(
+        Route.post(
+                "jobs/{id}/retard",
+                OWNER,
+                routeToHome(
+                    (request, id) -> execute(id, new BooksCommand.MoveToBack(id.job().number()))))
+            .response(JOB));
+    api.add(
+        Route.post("jobs/{id}/priority", OWNER, routeToHome(this::prioritise))
+            .request(PRIORITY_REQUEST)
+            .response(JOB)
+            .accessRule(AccessRule.PRIORITY));
+    api.add(
+        Route.post("jobs/{id}/retry", OWNER, routeToHome(this::retry))
+            .request(RETRY_REQUEST)
+            .response(JOB));
+    api.add(
+        Route.post("jobs/{id}/signal", OWNER, routeToHome(this::signal))
+            .request(SIGNAL_REQUEST)
+            .response(JOB));
+  }
+
+  private void registerLookups(Api api) {
+    api.add(
+        Route.get("jobs/last", AUTHENTICATED, (request, captures) -> showNewest(request.user()))
+            .response(JOB)
+            .accessRule(AccessRule.OWN_LAST_JOB)
+            .redactJobs());
+    api.add(
+        Route.get("jobs/{id}", AUTHENTICATED, routeToHome((request, id) -> show(id)))
+            .response(JOB)
+            .redactJobs());
+    api.add(
+        Route.get("jobs/{id}/wait", AUTHENTICATED, routeToHome(this::await))
+            .query("timeout")
+            .response(JOB)
+            .redactJobs()
+            .longRunning());
+    api.add(
+        Route.get("jobs/{id}/elements", AUTHENTICATED, routeToHome(this::listTaskRanges))
+            .query("after")
+            .response(ELEMENTS_RESPONSE));
+    api.add(
+        Route.get(
+                "jobs/{id}/why",
+                AUTHENTICATED,
+                fileAccessExplainer.withHostFallback(routeToHome(this::explain)))
+            .query("node")
+            .response(Schema.published("why")));
+    api.add(
+        Route.get("jobs/{id}/output", OWNER, routeToHome(this::readOutput))
+            .query("stream", "offset", "seen", "limit", "attempt", "wait")
+            .transfer(Transfer.RAW_OUTPUT));
+  }
+
+  private Route.Handler routeToHome(
       BiFunction<ApiRequest, TaskSelection, CompletableFuture<ApiResponse>> localHandler) {
     return (request, captures) -> {
       TaskSelection id = TaskSelection.parse(captures.getFirst());

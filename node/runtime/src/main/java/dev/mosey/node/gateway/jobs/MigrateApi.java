@@ -1,15 +1,20 @@
 package dev.mosey.node.gateway.jobs;
 
+import static dev.mosey.policy.right.Permission.OWNER;
+
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobReader;
 import dev.mosey.node.gateway.query.ProcessFollower;
 import dev.mosey.node.gateway.query.TaskSelection;
+import dev.mosey.node.gateway.route.AccessRule;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.policy.balance.StayReason;
@@ -51,6 +56,23 @@ public final class MigrateApi {
 
   private static final Set<String> IN_TRANSIT_STATES = Set.of("starting", "moving");
 
+  private static final Schema MIGRATE_REQUEST =
+      new Schema(
+          """
+          {"type": "object",
+           "properties": {
+             "target": {
+               "description": "A node name, or one of home, out, freeze, continue, checkpoint, \
+          chkstop, chkexit",
+               "type": "string"},
+             "wait": {
+               "description": "Wait until the task is frozen, checkpointed or resumed; a \
+          migration request always waits",
+               "type": "boolean"}},
+           "required": ["target"],
+           "additionalProperties": false}
+          """);
+
   /** The request body. {@code waits} has no effect on a migration, which is always awaited. */
   private record MigrateRequest(String target, @JsonProperty("wait") Boolean waits) {}
 
@@ -81,14 +103,20 @@ public final class MigrateApi {
   }
 
   public void register(Api api) {
-    api.route(
-            "POST",
-            "processes/*/migrate",
-            (request, captures) -> migrate(request, captures.getFirst()))
-        .route(
-            "POST",
-            "local/processes/*/migrate",
-            (request, captures) -> migrateLocalTask(request, ProcessId.parse(captures.getFirst())));
+    api.add(
+        Route.post(
+                "processes/{id}/migrate",
+                OWNER,
+                (request, captures) -> migrate(request, captures.getFirst()))
+            .request(MIGRATE_REQUEST)
+            .response(Schema.published("migrated"))
+            .accessRule(AccessRule.MIGRATION)
+            .longRunning());
+    api.add(
+        Route.localPost(
+            "local/processes/{id}/migrate",
+            (request, captures) ->
+                migrateLocalTask(request, ProcessId.parse(captures.getFirst()))));
   }
 
   private CompletableFuture<ApiResponse> migrate(ApiRequest request, String idText) {

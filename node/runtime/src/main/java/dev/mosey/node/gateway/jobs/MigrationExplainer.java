@@ -7,6 +7,7 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MoveView;
@@ -39,11 +40,11 @@ final class MigrationExplainer {
   }
 
   void register(Api api) {
-    api.route(
-        "GET",
-        "local/stays/*",
-        (request, captures) ->
-            localStayReason(ProcessId.parse(captures.getFirst())).thenApply(ApiResponse::ok));
+    api.add(
+        Route.localGet(
+            "local/stays/{id}",
+            (request, captures) ->
+                localStayReason(ProcessId.parse(captures.getFirst())).thenApply(ApiResponse::ok)));
   }
 
   /** Returns the explanation with the migration details added. */

@@ -1,11 +1,15 @@
 package dev.mosey.node.gateway.jobs;
 
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.id.ProcessId;
@@ -21,6 +25,17 @@ public final class MovesApi {
   private static final int LIMIT_MAX = 1000;
   private static final int ROWS_PER_CALL = 100;
 
+  private static final Schema MOVES_RESPONSE =
+      new Schema(
+          """
+          {"type": "object",
+           "properties": {
+             "items": {"type": "array", "items": {"$ref": "move.json"}},
+             "incomplete": {"type": "array", "items": {"type": "string"}},
+             "notes": {"type": "array", "items": {"type": "string"}}},
+           "required": ["items"]}
+          """);
+
   private final ActorQueries queries;
   private final ClusterQueries clusterQueries;
 
@@ -30,11 +45,13 @@ public final class MovesApi {
   }
 
   public void register(Api api) {
-    api.route("GET", "moves", (request, captures) -> listMoves(request), "limit", "id")
-        .route(
-            "GET",
-            "local/moves",
-            (request, captures) -> localMoves(request).thenApply(ApiResponse::ok));
+    api.add(
+        Route.get("moves", AUTHENTICATED, (request, captures) -> listMoves(request))
+            .query("limit", "id")
+            .response(MOVES_RESPONSE));
+    api.add(
+        Route.localGet(
+            "local/moves", (request, captures) -> localMoves(request).thenApply(ApiResponse::ok)));
   }
 
   private CompletableFuture<ApiResponse> listMoves(ApiRequest request) {

@@ -1,5 +1,8 @@
 package dev.mosey.node.gateway.jobs;
 
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+import static dev.mosey.policy.right.Permission.OWNER;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
@@ -11,6 +14,9 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.gateway.route.Transfer;
 import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.host.ProcessHost.GuestView;
 import dev.mosey.node.user.Users;
@@ -63,6 +69,87 @@ public final class ProcessApi {
   /** The number of images for which the cumulative set of delivered files is remembered. */
   private static final int DELIVERED_IMAGES_MAX = 1_000;
 
+  private static final Schema FILES_RESPONSE =
+      new Schema(
+          """
+          {"description": "The job's output files (out), newest first, at most 200. Lists the \
+          files on the host while the job runs, and afterwards those copied to the home node.",
+           "type": "object",
+           "properties": {
+             "items": {
+               "type": "array",
+               "items": {
+                 "type": "object",
+                 "properties": {
+                   "name": {"type": "string"},
+                   "bytes": {"type": "integer"},
+                   "modified": {"type": "string", "format": "date-time"}},
+                 "required": ["name", "bytes", "modified"]}},
+             "notes": {"type": "array", "items": {"type": "string"}}},
+           "required": ["items"]}
+          """);
+
+  private static final Schema FINISHED_RESPONSE =
+      new Schema(
+          """
+          {"description": "The output files that a running job has completed so far.",
+           "type": "object",
+           "properties": {
+             "host": {"description": "Node that stores the files", "type": "string"},
+             "files": {
+               "description": "Archive of the files, to download with GET \
+          /mosey/v1/blobs/SHA256?home=HOST&bytes=N; absent if no file is complete",
+               "type": "object",
+               "properties": {"sha256": {"type": "string"}, "bytes": {"type": "integer"}}}}}
+          """);
+
+  private static final Schema USAGE_RESPONSE =
+      new Schema(
+          """
+          {"description": "The resource usage of a task over time and across migrations, oldest \
+          sample first. The sampling interval grows as the task runs longer.",
+           "type": "object",
+           "properties": {
+             "at": {
+               "description": "Unix time in seconds",
+               "type": "array",
+               "items": {"type": "integer"}},
+             "cpu_seconds": {
+               "description": "Cumulative CPU time",
+               "type": "array",
+               "items": {"type": "number"}},
+             "rss_bytes": {
+               "description": "Resident memory",
+               "type": "array",
+               "items": {"type": "integer"}}},
+           "required": ["at", "cpu_seconds", "rss_bytes"]}
+          """);
+
+  private static final Schema PROSPECTS_RESPONSE =
+      new Schema(
+          """
+          {"description": "The balancer's estimate of the gain and cost of migrating a running \
+          task to each other node. Nodes that are not open, or for which too little is known, are \
+          omitted.",
+           "type": "object",
+           "properties": {
+             "items": {
+               "type": "array",
+               "items": {
+                 "type": "object",
+                 "properties": {
+                   "node": {"type": "string"},
+                   "gain_seconds": {
+                     "description": "Remaining run time saved; 0 or less if the task would not \
+          finish sooner on that node",
+                     "type": "number"},
+                   "cost_seconds": {
+                     "description": "Expected downtime of the task, plus the delay to other tasks",
+                     "type": "number"}},
+                 "required": ["node", "gain_seconds", "cost_seconds"]}}},
+           "required": ["items"]}
+          """);
+
   private final ActorQueries queries;
   private final JobReader reader;
   private final ClusterQueries clusterQueries;
@@ -109,52 +196,64 @@ public final class ProcessApi {
   }
 
   public void register(Api api) {
-    api.route(
-            "GET",
-            "jobs/*/files",
-            (request, captures) -> serveFiles(api, request, captures.getFirst()))
-        .route(
-            "GET",
-            "jobs/*/file",
-            (request, captures) -> serveFiles(api, request, captures.getFirst()),
-            CHUNK_PARAMETERS)
-        .route(
-            "GET",
-            "jobs/*/finished",
-            (request, captures) -> serveFinishedResults(api, request, captures.getFirst()),
-            AFTER_PARAMETER)
-        .route(
-            "GET",
-            "local/*/finished",
-            (request, captures) ->
-                serveLocalResults(
-                    ProcessId.parse(captures.getFirst()), request.text(AFTER_PARAMETER).orElse("")),
-            AFTER_PARAMETER)
-        .route(
-            "GET",
-            "jobs/*/usage",
-            (request, captures) -> routeToHome(request, captures.getFirst(), this::serveUsage))
-        .route(
-            "GET",
-            "processes/*/prospects",
-            (request, captures) ->
-                routeToHome(
-                    request,
-                    captures.getFirst(),
-                    task ->
-                        task.host() == null
-                            ? CompletableFuture.completedFuture(ApiResponse.ok(Page.of(List.of())))
-                            : forwardToHost(api, request, task)))
-        .route("GET", "local/*/files", this::serveGuestFiles)
-        .route("GET", "local/*/file", this::serveGuestFiles)
-        .route(
-            "GET",
-            "local/*/prospects",
+    api.add(
+        Route.get(
+                "jobs/{id}/files",
+                OWNER,
+                (request, captures) -> serveFiles(api, request, captures.getFirst()))
+            .response(FILES_RESPONSE));
+    api.add(
+        Route.get(
+                "jobs/{id}/file",
+                OWNER,
+                (request, captures) -> serveFiles(api, request, captures.getFirst()))
+            .query(CHUNK_PARAMETERS)
+            .transfer(Transfer.RAW_OUTPUT));
+    api.add(
+        Route.get(
+                "jobs/{id}/finished",
+                OWNER,
+                (request, captures) -> serveFinishedResults(api, request, captures.getFirst()))
+            .query(AFTER_PARAMETER)
+            .response(FINISHED_RESPONSE));
+    api.add(
+        Route.localGet(
+                "local/{id}/finished",
+                (request, captures) ->
+                    serveLocalResults(
+                        ProcessId.parse(captures.getFirst()),
+                        request.text(AFTER_PARAMETER).orElse("")))
+            .query(AFTER_PARAMETER));
+    api.add(
+        Route.get(
+                "jobs/{id}/usage",
+                AUTHENTICATED,
+                (request, captures) -> routeToHome(request, captures.getFirst(), this::serveUsage))
+            .response(USAGE_RESPONSE));
+    api.add(
+        Route.get(
+                "processes/{id}/prospects",
+                AUTHENTICATED,
+                (request, captures) ->
+                    routeToHome(
+                        request,
+                        captures.getFirst(),
+                        task ->
+                            task.host() == null
+                                ? CompletableFuture.completedFuture(
+                                    ApiResponse.ok(Page.of(List.of())))
+                                : forwardToHost(api, request, task)))
+            .response(PROSPECTS_RESPONSE));
+    api.add(Route.localGet("local/{id}/files", this::serveGuestFiles));
+    api.add(Route.localGet("local/{id}/file", this::serveGuestFiles));
+    api.add(
+        Route.localGet(
+            "local/{id}/prospects",
             (request, captures) ->
                 queries
                     .queryScheduler(
                         view -> view.estimateMoves(ProcessId.parse(captures.getFirst())))
-                    .thenApply(estimates -> ApiResponse.ok(Page.of(estimates))));
+                    .thenApply(estimates -> ApiResponse.ok(Page.of(estimates)))));
   }
 
   private CompletableFuture<ApiResponse> serveUsage(JobView job) {

@@ -7,6 +7,7 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
@@ -32,12 +33,12 @@ public final class RollbackApi {
   }
 
   public void register(Api api) {
-    api.route(
-        "POST",
-        ROUTE,
-        (request, captures) ->
-            rollBackLocally(Json.parse(request.body(), Resumption.class))
-                .thenApply(ApiResponse::ok));
+    api.add(
+        Route.localPost(
+            ROUTE,
+            (request, captures) ->
+                rollBackLocally(Json.parse(request.body(), Resumption.class))
+                    .thenApply(ApiResponse::ok)));
   }
 
   /** Fails if the home is unreachable or returns an error. */

@@ -1,10 +1,14 @@
 package dev.mosey.node.gateway.jobs;
 
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.api.ShareView;
@@ -29,8 +33,12 @@ public final class SharesApi {
   }
 
   public void register(Api api) {
-    api.route("GET", "shares", (request, captures) -> listShares(request))
-        .route("GET", "local/shares", (request, captures) -> listLocalPage(request), "after");
+    api.add(
+        Route.get("shares", AUTHENTICATED, (request, captures) -> listShares(request))
+            .response(Schema.published("share-list")));
+    api.add(
+        Route.localGet("local/shares", (request, captures) -> listLocalPage(request))
+            .query("after"));
   }
 
   private CompletableFuture<List<ShareView>> localShares() {

@@ -1,33 +1,22 @@
 package dev.mosey.node.gateway.metrics;
 
-import dev.mosey.node.gateway.http.HttpServer;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.metrics.Histogram;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Measures how long API requests take, for {@link HttpServer}. The label is the route's pattern and
- * never the requested path, so clients cannot create new series. Streams and uploads do not pass
- * through this class.
+ * Measures how long API requests take. The label is the route's pattern and never the requested
+ * path, so clients cannot create new series. Streams and uploads do not pass through this class.
  */
 public final class RequestTimer {
   private static final String NAME = "mosey_http_request_duration_seconds";
-
-  /** These routes wait for a job, a migration or other nodes by design, often for minutes. */
-  static final Set<String> LONG_RUNNING =
-      Set.of(
-          "GET jobs/*/wait",
-          "POST processes/*/migrate",
-          "POST nodes/*/*",
-          "POST links",
-          "POST key/rotate");
 
   private final Api api;
   private final Map<String, Histogram> byRoute = new ConcurrentHashMap<>();
@@ -39,12 +28,12 @@ public final class RequestTimer {
   /** Runs the handler and records its duration, unless the request is a long poll or unknown. */
   public CompletableFuture<ApiResponse> time(
       ApiRequest request, Supplier<CompletableFuture<ApiResponse>> handler) {
-    String route = api.findRoute(request).map(Api.RouteMatch::name).orElse(null);
+    Route route = api.findRoute(request).orElse(null);
     boolean isLongPoll = !request.text("wait").orElse("0").equals("0");
-    if (route == null || isLongPoll || LONG_RUNNING.contains(route)) {
+    if (route == null || isLongPoll || route.isLongRunning()) {
       return handler.get();
     }
-    Histogram histogram = byRoute.computeIfAbsent(route, RequestTimer::newHistogram);
+    Histogram histogram = byRoute.computeIfAbsent(route.name(), RequestTimer::newHistogram);
     long startNanos = System.nanoTime();
     return handler.get().whenComplete((response, failure) -> histogram.observeSince(startNanos));
   }

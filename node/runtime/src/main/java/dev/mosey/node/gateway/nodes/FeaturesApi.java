@@ -1,9 +1,13 @@
 package dev.mosey.node.gateway.nodes;
 
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.api.FeaturesView;
 import dev.mosey.protocol.api.FeaturesView.OfCluster;
@@ -28,12 +32,14 @@ public final class FeaturesApi {
   }
 
   public void register(Api api) {
-    api.route("GET", "features", (request, captures) -> listFeatures(request))
-        .route(
-            "GET",
+    api.add(
+        Route.get("features", AUTHENTICATED, (request, captures) -> listFeatures(request))
+            .response(Schema.published("features")));
+    api.add(
+        Route.localGet(
             "local/features",
             (request, captures) ->
-                localFeatures.get().thenApply(node -> ApiResponse.ok(List.of(node))));
+                localFeatures.get().thenApply(node -> ApiResponse.ok(List.of(node)))));
   }
 
   private CompletableFuture<ApiResponse> listFeatures(ApiRequest request) {

@@ -1,5 +1,7 @@
 package dev.mosey.node.gateway.nodes;
 
+import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
+
 import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.jobs.JobsApi;
@@ -9,6 +11,8 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.id.BooksId;
@@ -54,22 +58,24 @@ public final class ForgetNodeApi {
    * Registers the routes. Must be called before the wildcard route for node actions is registered.
    */
   public void register(Api api) {
-    api.route(
-            "POST",
-            "nodes/*/forget",
-            (request, captures) -> forget(request, NodeName.of(captures.getFirst())))
-        .route(
-            "POST",
-            "local/forget/*",
-            (request, captures) -> applyLocally(Action.FORGET, captures.getFirst()))
-        .route(
-            "POST",
-            "local/succeed/*",
-            (request, captures) -> applyLocally(Action.SUCCEED, captures.getFirst()))
-        .route(
-            "POST",
-            "local/trust/*",
-            (request, captures) -> applyLocally(Action.TRUST, captures.getFirst()));
+    api.add(
+        Route.post(
+                "nodes/{name}/forget",
+                ADMINISTRATOR,
+                (request, captures) -> forget(request, NodeName.of(captures.getFirst())))
+            .response(Schema.published("switched")));
+    api.add(
+        Route.localPost(
+            "local/forget/{name}",
+            (request, captures) -> applyLocally(Action.FORGET, captures.getFirst())));
+    api.add(
+        Route.localPost(
+            "local/succeed/{name}",
+            (request, captures) -> applyLocally(Action.SUCCEED, captures.getFirst())));
+    api.add(
+        Route.localPost(
+            "local/trust/{name}",
+            (request, captures) -> applyLocally(Action.TRUST, captures.getFirst())));
   }
 
   private enum Action {

@@ -1,5 +1,8 @@
 package dev.mosey.node.gateway.nodes;
 
+import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.config.GatewaySettings;
 import dev.mosey.node.gateway.query.ActorQueries;
@@ -8,6 +11,8 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.host.LinkProbe;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.policy.balance.LinkMeasurement;
@@ -43,6 +48,21 @@ public final class LinksApi {
   private static final Duration MEASURE_TIMEOUT = Duration.ofMinutes(2);
   private static final int ROUND_TRIPS = 5;
   private static final double NANOS_PER_SECOND = 1e9;
+
+  private static final Schema MEASURE_REQUEST =
+      new Schema(
+          """
+          {"type": "object",
+           "properties": {
+             "from": {
+               "description": "Source node (default: the node that receives the request)",
+               "type": "string"},
+             "to": {
+               "description": "Target nodes (default: all other reachable nodes)",
+               "type": "array",
+               "items": {"type": "string"}}},
+           "additionalProperties": false}
+          """);
 
   private final ActorQueries queries;
 
@@ -85,17 +105,25 @@ public final class LinksApi {
   private record ProbeRequest(String from, Blob blob) {}
 
   public void register(Api api) {
-    api.route("GET", "links", (request, captures) -> listLinks(request))
-        .route("GET", "local/links", (request, captures) -> listLocalPage(request), "after")
-        .route("POST", "links", (request, captures) -> measure(request))
-        .route(
-            "GET",
+    api.add(
+        Route.get("links", AUTHENTICATED, (request, captures) -> listLinks(request))
+            .response(Schema.published("link-list")));
+    api.add(
+        Route.localGet("local/links", (request, captures) -> listLocalPage(request))
+            .query("after"));
+    api.add(
+        Route.post("links", ADMINISTRATOR, (request, captures) -> measure(request))
+            .request(MEASURE_REQUEST)
+            .response(Schema.published("link-list"))
+            .longRunning());
+    api.add(
+        Route.localGet(
             "local/echo",
-            (request, captures) -> CompletableFuture.completedFuture(ApiResponse.ok(Map.of())))
-        .route(
-            "POST",
+            (request, captures) -> CompletableFuture.completedFuture(ApiResponse.ok(Map.of()))));
+    api.add(
+        Route.localPost(
             "local/probe",
-            (request, captures) -> receiveProbe(request.parseBody(ProbeRequest.class)));
+            (request, captures) -> receiveProbe(request.parseBody(ProbeRequest.class))));
   }
 
   /**

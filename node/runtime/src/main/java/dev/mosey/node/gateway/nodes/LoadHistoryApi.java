@@ -1,9 +1,13 @@
 package dev.mosey.node.gateway.nodes;
 
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.TaskUsageHistories;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.policy.load.LoadHistory;
 import dev.mosey.protocol.load.LoadReport;
@@ -25,6 +29,30 @@ public final class LoadHistoryApi {
 
   /** How often task usage is written to disk. */
   private static final Duration USAGE_FLUSH_INTERVAL = Duration.ofMinutes(1);
+
+  private static final Schema CURVES_RESPONSE =
+      new Schema(
+          """
+          {"description": "Cluster statistics for the last 6 hours, as seen by the node that \
+          answers. Each array has one sample every 15 s, oldest first.",
+           "type": "object",
+           "properties": {
+             "at": {
+               "description": "Unix time in seconds",
+               "type": "array",
+               "items": {"type": "integer"}},
+             "load": {
+               "description": "Load over all cores; 1.0 means one runnable task per core",
+               "type": "array",
+               "items": {"type": "number"}},
+             "running": {"type": "array", "items": {"type": "integer"}},
+             "waiting": {"type": "array", "items": {"type": "integer"}},
+             "nodes": {
+               "description": "Number of nodes that reported their load",
+               "type": "array",
+               "items": {"type": "integer"}}},
+           "required": ["at", "load", "running", "waiting", "nodes"]}
+          """);
 
   private final ActorQueries queries;
   private final TaskUsageHistories usage;
@@ -52,7 +80,12 @@ public final class LoadHistoryApi {
 
   /** Registers the route and starts sampling. */
   public void register(Api api) {
-    api.route("GET", "curves", (request, captures) -> CompletableFuture.completedFuture(columns()));
+    api.add(
+        Route.get(
+                "curves",
+                AUTHENTICATED,
+                (request, captures) -> CompletableFuture.completedFuture(columns()))
+            .response(CURVES_RESPONSE));
     queries
         .system()
         .scheduler()

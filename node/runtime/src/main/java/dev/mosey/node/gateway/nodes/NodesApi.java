@@ -1,14 +1,20 @@
 package dev.mosey.node.gateway.nodes;
 
+import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.route.AccessRule;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.node.load.LoadView;
@@ -57,6 +63,34 @@ public final class NodesApi {
   private static final double SPEED_MIN = 0.01;
   private static final double SPEED_MAX = 100;
 
+  private static final Schema ACTION_REQUEST =
+      new Schema(
+          """
+          {"type": "object",
+           "properties": {
+             "deadline_seconds": {
+               "description": "For drain: how long to wait for running tasks to leave the node \
+          (default: 60)",
+               "type": "number"},
+             "speed": {"description": "For setspeed: the new speed", "type": "number"},
+             "directory": {
+               "description": "For backup and adopt: an absolute path on the node",
+               "type": "string"}},
+           "additionalProperties": false}
+          """);
+
+  private static final Schema STATUS_RESPONSE =
+      new Schema(
+          """
+          {"type": "object",
+           "properties": {
+             "node": {"type": "string"},
+             "version": {"type": "string"},
+             "members": {"type": "integer"},
+             "cluster": {"type": "array", "items": {"type": "string"}}},
+           "required": ["node", "version", "members", "cluster"]}
+          """);
+
   /**
    * The dependencies of this API.
    *
@@ -97,21 +131,33 @@ public final class NodesApi {
   }
 
   public void register(Api api) {
-    api.route("GET", "nodes", (request, captures) -> listNodes(), "limit", "after")
-        .route(
-            "GET",
-            "nodes/best",
-            (request, captures) -> findBestNodes(request),
-            "memory_mb",
-            "cores",
-            "count")
-        .route("GET", "nodes/*", (request, captures) -> showNode(NodeName.of(captures.getFirst())))
-        .route(
-            "POST",
-            "nodes/*/*",
-            (request, captures) ->
-                performAction(request, NodeName.of(captures.get(0)), captures.get(1)))
-        .route("GET", "status", (request, captures) -> status());
+    api.add(
+        Route.get("nodes", AUTHENTICATED, (request, captures) -> listNodes())
+            .query("limit", "after")
+            .response(Schema.published("node-list")));
+    api.add(
+        Route.get("nodes/best", AUTHENTICATED, (request, captures) -> findBestNodes(request))
+            .query("memory_mb", "cores", "count")
+            .response(Schema.published("best")));
+    api.add(
+        Route.get(
+                "nodes/{name}",
+                AUTHENTICATED,
+                (request, captures) -> showNode(NodeName.of(captures.getFirst())))
+            .response(Schema.published("node")));
+    api.add(
+        Route.post(
+                "nodes/{name}/{verb}",
+                ADMINISTRATOR,
+                (request, captures) ->
+                    performAction(request, NodeName.of(captures.get(0)), captures.get(1)))
+            .request(ACTION_REQUEST)
+            .response(Schema.published("switched"))
+            .accessRule(AccessRule.NODE_ACTION)
+            .longRunning());
+    api.add(
+        Route.get("status", AUTHENTICATED, (request, captures) -> status())
+            .response(STATUS_RESPONSE));
   }
 
   private CompletableFuture<ApiResponse> status() {

@@ -1,10 +1,15 @@
 package dev.mosey.node.gateway.nodes;
 
+import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.policy.partner.Partners.Rule;
@@ -24,6 +29,23 @@ import java.util.stream.Collectors;
  * pool. Partner definitions are stored and replicated with the tunes.
  */
 public final class PartnersApi {
+  private static final Schema UPDATE_REQUEST =
+      new Schema(
+          """
+          {"type": "object",
+           "properties": {
+             "nodes": {"description": "Member nodes, such as bio1..bio38", "type": "string"},
+             "priority": {"type": "integer"},
+             "may_go": {
+               "description": "Whether this cluster allows its jobs to run on the partner",
+               "type": "boolean"},
+             "may_come": {
+               "description": "Whether this cluster accepts the partner's jobs",
+               "type": "boolean"}},
+           "minProperties": 1,
+           "additionalProperties": false}
+          """);
+
   private final ActorQueries queries;
   private final NodeName self;
 
@@ -40,28 +62,37 @@ public final class PartnersApi {
   }
 
   public void register(Api api) {
-    api.route("GET", "partners", (request, captures) -> show(), "limit", "after")
-        .route(
-            "PUT",
-            "partners/*",
-            (request, captures) ->
-                read()
-                    .thenCompose(
-                        partners ->
-                            applyTunes(
-                                tunesForUpdate(
-                                    partners,
-                                    captures.getFirst(),
-                                    request.parseBody(PartnerUpdate.class)),
-                                request)))
-        .route(
-            "DELETE",
-            "partners/*",
-            (request, captures) ->
-                read()
-                    .thenCompose(
-                        partners ->
-                            applyTunes(tunesForRemoval(partners, captures.getFirst()), request)));
+    api.add(
+        Route.get("partners", AUTHENTICATED, (request, captures) -> show())
+            .query("limit", "after")
+            .response(Schema.published("partner-list")));
+    api.add(
+        Route.put(
+                "partners/{id}",
+                ADMINISTRATOR,
+                (request, captures) ->
+                    read()
+                        .thenCompose(
+                            partners ->
+                                applyTunes(
+                                    tunesForUpdate(
+                                        partners,
+                                        captures.getFirst(),
+                                        request.parseBody(PartnerUpdate.class)),
+                                    request)))
+            .request(UPDATE_REQUEST)
+            .response(Schema.published("partner-list")));
+    api.add(
+        Route.delete(
+                "partners/{id}",
+                ADMINISTRATOR,
+                (request, captures) ->
+                    read()
+                        .thenCompose(
+                            partners ->
+                                applyTunes(
+                                    tunesForRemoval(partners, captures.getFirst()), request)))
+            .response(Schema.published("partner-list")));
   }
 
   private CompletableFuture<Partners> read() {

@@ -1,11 +1,16 @@
 package dev.mosey.node.gateway.nodes;
 
+import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+
 import dev.mosey.node.config.SettingsLoader;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.policy.tune.Tune;
@@ -21,6 +26,15 @@ import java.util.stream.Collectors;
 
 /** Lists the tunes and updates them for the whole cluster. */
 public final class TunesApi {
+  private static final Schema UPDATE_REQUEST =
+      new Schema(
+          """
+          {"description": "New values, keyed by the name of the tuning parameter.",
+           "type": "object",
+           "minProperties": 1,
+           "additionalProperties": {"type": ["string", "number"]}}
+          """);
+
   private final ActorQueries queries;
 
   public TunesApi(ActorQueries queries) {
@@ -28,8 +42,14 @@ public final class TunesApi {
   }
 
   public void register(Api api) {
-    api.route("GET", "tunes", (request, captures) -> show(), "limit", "after")
-        .route("PATCH", "tunes", (request, captures) -> update(request));
+    api.add(
+        Route.get("tunes", AUTHENTICATED, (request, captures) -> show())
+            .query("limit", "after")
+            .response(Schema.published("tune-list")));
+    api.add(
+        Route.patch("tunes", ADMINISTRATOR, (request, captures) -> update(request))
+            .request(UPDATE_REQUEST)
+            .response(Schema.published("tune-list")));
   }
 
   private CompletableFuture<ApiResponse> show() {

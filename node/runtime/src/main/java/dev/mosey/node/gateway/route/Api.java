@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -20,41 +19,6 @@ import org.slf4j.LoggerFactory;
 public final class Api {
   private static final Logger LOG = LoggerFactory.getLogger(Api.class);
 
-  /**
-   * Handles the requests of one route. {@code captures} holds the path's wildcard segments, in
-   * order.
-   */
-  @FunctionalInterface
-  public interface Handler {
-    CompletableFuture<ApiResponse> handle(ApiRequest request, List<String> captures);
-  }
-
-  /** A matched route, such as {@code GET jobs/*}, and the values of its wildcard segments. */
-  public record RouteMatch(String name, List<String> captures) {}
-
-  private record Route(
-      String method, List<String> pattern, Handler handler, Set<String> parameters) {
-    String name() {
-      return method + " " + String.join("/", pattern);
-    }
-
-    /** Returns the captured segments, or null if the path does not match. */
-    List<String> match(List<String> path) {
-      if (path.size() != pattern.size()) {
-        return null;
-      }
-      List<String> captures = new ArrayList<>();
-      for (int i = 0; i < path.size(); i++) {
-        if (pattern.get(i).equals("*")) {
-          captures.add(path.get(i));
-        } else if (!pattern.get(i).equals(path.get(i))) {
-          return null;
-        }
-      }
-      return captures;
-    }
-  }
-
   private final List<Route> routes = new ArrayList<>();
   private final Map<String, Long> requestCounts = new HashMap<>();
   private Function<ApiRequest, CompletableFuture<ApiRequest>> idResolver =
@@ -65,13 +29,22 @@ public final class Api {
     idResolver = resolver;
   }
 
+  public Api add(Route.Builder route) {
+    return add(route.build());
+  }
+
   /**
-   * Adds a route with a {@code pattern} such as {@code jobs/*}{@code /cancel} and the query {@code
-   * parameters} that it accepts. Routes with literal segments must be added before overlapping
-   * wildcard routes.
+   * Adds a route. The first match wins, so {@code jobs/last} must precede {@code jobs/{id}}.
+   *
+   * @throws IllegalArgumentException if an earlier route would receive all of this route's requests
    */
-  public Api route(String method, String pattern, Handler handler, String... parameters) {
-    routes.add(new Route(method, List.of(pattern.split("/")), handler, Set.of(parameters)));
+  public Api add(Route route) {
+    for (Route earlier : routes) {
+      if (earlier.pattern().covers(route.pattern())) {
+        throw new IllegalArgumentException(route.name() + " is shadowed by " + earlier.name());
+      }
+    }
+    routes.add(route);
     return this;
   }
 
@@ -82,39 +55,30 @@ public final class Api {
    * @throws ApiException 400 for an unknown parameter
    */
   public void checkQuery(ApiRequest request) {
-    for (Route route : routes) {
-      if (!route.method().equals(request.method()) || route.match(request.path()) == null) {
-        continue;
-      }
-      for (String name : request.query().keySet()) {
-        if (!route.parameters().contains(name)) {
-          throw ApiException.badRequest(
-              "unknown query parameter '" + name + "'",
-              route.parameters().isEmpty()
-                  ? "this route takes no parameters"
-                  : "valid parameters: " + String.join(", ", new TreeSet<>(route.parameters())));
-        }
-      }
+    Route route = findRoute(request).orElse(null);
+    if (route == null) {
       return;
+    }
+    for (String name : request.query().keySet()) {
+      if (!route.parameters().contains(name)) {
+        throw ApiException.badRequest(
+            "unknown query parameter '" + name + "'",
+            route.parameters().isEmpty()
+                ? "this route takes no parameters"
+                : "valid parameters: " + String.join(", ", route.parameters()));
+      }
     }
   }
 
-  /** Returns the sorted query parameters of a route, which is named as in {@link #routeNames}. */
-  public Set<String> parameters(String routeName) {
-    return routes.stream()
-        .filter(route -> route.name().equals(routeName))
-        .findFirst()
-        .map(route -> new TreeSet<>(route.parameters()))
-        .orElseGet(TreeSet::new);
+  /** Returns the route that matches the request, if any. */
+  public Optional<Route> findRoute(ApiRequest request) {
+    return findRoute(request.method(), request.path());
   }
 
-  /** Returns the route that matches the request, if any. */
-  public Optional<RouteMatch> findRoute(ApiRequest request) {
+  public Optional<Route> findRoute(String method, List<String> path) {
     for (Route route : routes) {
-      List<String> captures =
-          route.method().equals(request.method()) ? route.match(request.path()) : null;
-      if (captures != null) {
-        return Optional.of(new RouteMatch(route.name(), captures));
+      if (route.pattern().matches(method, path)) {
+        return Optional.of(route);
       }
     }
     return Optional.empty();
@@ -140,15 +104,15 @@ public final class Api {
   private CompletableFuture<ApiResponse> dispatch(ApiRequest request) {
     TreeSet<String> allowedMethods = new TreeSet<>();
     for (Route route : routes) {
-      List<String> captures = route.match(request.path());
-      if (captures == null) {
+      RoutePattern pattern = route.pattern();
+      if (!pattern.matchesPath(request.path())) {
         continue;
       }
-      if (route.method().equals(request.method())) {
+      if (pattern.method().equals(request.method())) {
         countRequest(route);
-        return route.handler().handle(request, captures);
+        return route.handler().handle(request, pattern.captures(request.path()));
       }
-      allowedMethods.add(route.method());
+      allowedMethods.add(pattern.method());
     }
     String path = "/mosey/v1/" + String.join("/", request.path());
     if (allowedMethods.isEmpty()) {
@@ -167,9 +131,9 @@ public final class Api {
     return Map.copyOf(requestCounts);
   }
 
-  /** Returns the route names, such as {@code GET jobs/*}, in registration order. */
-  public List<String> routeNames() {
-    return routes.stream().map(Route::name).toList();
+  /** Returns the routes in matching order. */
+  public List<Route> routes() {
+    return List.copyOf(routes);
   }
 
   private static ApiResponse errorResponse(ApiRequest request, Throwable failure) {

@@ -6,27 +6,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Function;
 
 /** Generates the OpenAPI document from the route table, so that no route can be missing from it. */
 public final class OpenApi {
-  private static final String EVENTS_DESCRIPTION =
-      "Streams cluster-wide events as server-sent events. Each event has an ID, a type and a JSON"
-          + " object with those of these fields that apply: event, at, node, job, tasks, count,"
-          + " name, user, state, from, to, incarnation (the attempt number), exit, reason,"
-          + " pause_seconds. The job's home node reports job-submitted, job-started, job-moved,"
-          + " job-requeued, job-changed and job-ended. The source node of a migration reports move,"
-          + " an entry of its migration log. The node on which tuning parameters were changed"
-          + " reports tunes-changed. The node that serves the stream reports node-up and node-away."
-          + " After reread, fetch the lists again: events were lost because the buffer overflowed,"
-          + " the ID is from another node, or a node restarted or joined. Types and fields may be"
-          + " added but are never removed. Without Last-Event-ID, the stream starts with the next"
-          + " event. Comments are heartbeats. Events from different nodes are not ordered relative"
-          + " to each other. A client that reads too slowly is disconnected and can resume from its"
-          + " last ID.";
-
   private static final Map<String, Object> LAST_EVENT_ID =
       Map.of(
           "name",
@@ -54,45 +37,21 @@ public final class OpenApi {
   private OpenApi() {}
 
   /**
-   * Returns the OpenAPI 3.1 document for the routes. A route is {@code METHOD path}, with {@code *}
-   * for a variable segment, and {@code parameters} returns its query parameters. Blocks briefly.
+   * Returns the OpenAPI 3.1 document for the routes. Blocks briefly.
+   *
+   * @param anonymousPaths the descriptions of the paths that need no token, by path
    */
-  public static ApiResponse describe(
-      List<String> routes, Function<String, Set<String>> parameters) {
-    RouteSchemas routeSchemas = RouteSchemas.load();
+  public static ApiResponse describe(List<Route> routes, Map<String, String> anonymousPaths) {
+    RouteSchemas routeSchemas = new RouteSchemas();
     Map<String, Object> paths = new TreeMap<>();
-    for (String route : routes) {
-      String[] parts = route.split(" ");
-      if (!parts[1].startsWith("local/")) {
-        List<Map<String, Object>> parameterSpecs = new ArrayList<>();
-        String path = "/mosey/v1/" + toPathTemplate(parts[1], parameterSpecs);
-        for (String name : parameters.apply(route)) {
-          parameterSpecs.add(
-              Map.of("name", name, "in", "query", "schema", Map.of("type", "string")));
-        }
-        Map<String, Object> operation = new LinkedHashMap<>();
-        operation.put(
-            "operationId",
-            parts[0].toLowerCase(Locale.ROOT) + "_" + parts[1].replaceAll("[^a-z]+", "_"));
-        if (!parameterSpecs.isEmpty()) {
-          operation.put("parameters", parameterSpecs);
-        }
-        routeSchemas
-            .requestSchema(route)
-            .ifPresent(body -> operation.put("requestBody", requestBody(body)));
-        operation.put(
-            "responses",
-            parts[1].equals("events")
-                ? EVENTS_RESPONSES
-                : responses(parts[0], routeSchemas.responseSchema(route).orElse(null)));
-        if (parts[1].equals("events")) {
-          operation.put("description", EVENTS_DESCRIPTION);
-          operation.put("parameters", List.of(LAST_EVENT_ID));
-        }
-        operationsAt(paths, path).put(parts[0].toLowerCase(Locale.ROOT), operation);
+    for (Route route : routes) {
+      if (!route.isLocal()) {
+        operationsAt(paths, "/mosey/v1/" + route.pattern().template())
+            .put(route.pattern().method().toLowerCase(Locale.ROOT), operation(route, routeSchemas));
       }
     }
-    addExtraPaths(paths);
+    addBlobPaths(paths);
+    addAnonymousPaths(paths, anonymousPaths);
     Map<String, Object> document = new LinkedHashMap<>();
     document.put("openapi", "3.1.0");
     document.put("info", Map.of("title", "Mosey", "version", "1"));
@@ -115,20 +74,41 @@ public final class OpenApi {
     return (Map<String, Object>) paths.computeIfAbsent(path, key -> new TreeMap<String, Object>());
   }
 
-  private static String toPathTemplate(String pattern, List<Map<String, Object>> parameterSpecs) {
-    StringBuilder path = new StringBuilder();
-    for (String segment : pattern.split("/")) {
-      String name =
-          parameterSpecs.isEmpty() ? (pattern.startsWith("nodes") ? "name" : "id") : "verb";
-      path.append(path.isEmpty() ? "" : "/")
-          .append(segment.equals("*") ? "{" + name + "}" : segment);
-      if (segment.equals("*")) {
-        parameterSpecs.add(
-            Map.of(
-                "name", name, "in", "path", "required", true, "schema", Map.of("type", "string")));
-      }
+  private static Map<String, Object> operation(Route route, RouteSchemas schemas) {
+    Route.Documentation documentation = route.documentation();
+    Map<String, Object> operation = new LinkedHashMap<>();
+    operation.put("operationId", route.name().toLowerCase(Locale.ROOT).replaceAll("[^a-z]+", "_"));
+    List<Map<String, Object>> parameters = new ArrayList<>();
+    route.pattern().variables().forEach(name -> parameters.add(pathParameter(name)));
+    route.parameters().forEach(name -> parameters.add(queryParameter(name)));
+    if (route.transfer() == Transfer.EVENT_STREAM) {
+      parameters.add(LAST_EVENT_ID);
     }
-    return path.toString();
+    if (!parameters.isEmpty()) {
+      operation.put("parameters", parameters);
+    }
+    if (documentation.request() != null) {
+      operation.put("requestBody", requestBody(schemas.parse(documentation.request())));
+    }
+    JsonNode response =
+        documentation.response() == null ? null : schemas.parse(documentation.response());
+    operation.put(
+        "responses",
+        route.transfer() == Transfer.EVENT_STREAM
+            ? EVENTS_RESPONSES
+            : responses(route.pattern().method(), response));
+    if (documentation.description() != null) {
+      operation.put("description", documentation.description());
+    }
+    return operation;
+  }
+
+  private static Map<String, Object> pathParameter(String name) {
+    return Map.of("name", name, "in", "path", "required", true, "schema", Map.of("type", "string"));
+  }
+
+  private static Map<String, Object> queryParameter(String name) {
+    return Map.of("name", name, "in", "query", "schema", Map.of("type", "string"));
   }
 
   /** A body is optional if its schema requires no properties. */
@@ -164,8 +144,8 @@ public final class OpenApi {
             Map.of("schema", Map.of("$ref", "#/components/schemas/Problem"))));
   }
 
-  /** Adds the paths that are not in the route table: blobs and the public endpoints. */
-  private static void addExtraPaths(Map<String, Object> paths) {
+  /** Blob transfers bypass the route table, because they are never JSON calls. */
+  private static void addBlobPaths(Map<String, Object> paths) {
     operationsAt(paths, "/mosey/v1/blobs")
         .put("put", Map.of("operationId", "put_blobs", "responses", responses("POST")));
     for (String method : List.of("head", "get")) {
@@ -176,31 +156,15 @@ public final class OpenApi {
                   "operationId",
                   method + "_blobs",
                   "parameters",
-                  List.of(
-                      Map.of(
-                          "name",
-                          "sha256",
-                          "in",
-                          "path",
-                          "required",
-                          true,
-                          "schema",
-                          Map.of("type", "string"))),
+                  List.of(pathParameter("sha256")),
                   "responses",
                   responses("GET")));
     }
-    Map<String, String> publicPaths =
-        Map.of(
-            "/", "Web page with the live cluster status; open /#token=TOKEN in a browser",
-            "/alive", "Liveness probe: 200 while the daemon responds",
-            "/ready",
-                "Readiness probe: 200 while the node is up and its job records are open, otherwise"
-                    + " 503",
-            "/health",
-                "Health report: the status (ok, degraded, or not_ready with 503) and a list of"
-                    + " problems",
-            "/metrics", "Metrics in the Prometheus text format");
-    publicPaths.forEach(
+  }
+
+  private static void addAnonymousPaths(
+      Map<String, Object> paths, Map<String, String> descriptions) {
+    descriptions.forEach(
         (path, description) ->
             operationsAt(paths, path)
                 .put(

@@ -1,5 +1,7 @@
 package dev.mosey.node.gateway.submit;
 
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.jobs.JobsApi;
@@ -7,10 +9,14 @@ import dev.mosey.node.gateway.nodes.NodesApi;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobNumbers;
 import dev.mosey.node.gateway.query.NodeBlobs;
+import dev.mosey.node.gateway.route.AccessRule;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.gateway.route.Transfer;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
@@ -106,8 +112,14 @@ public final class SubmitApi {
   }
 
   public void register(Api api) {
-    api.route("POST", "jobs", (request, captures) -> submit(request), "home", "dry_run")
-        .route("POST", "local/jobs", (request, captures) -> onForwardedJob(request));
+    api.add(
+        Route.post("jobs", AUTHENTICATED, (request, captures) -> submit(request))
+            .query("home", "dry_run")
+            .request(Schema.published("submit"))
+            .response(Schema.anyOf(Schema.published("submitted"), Schema.published("dry-run")))
+            .accessRule(AccessRule.SUBMIT)
+            .transfer(Transfer.LARGE_SUBMIT));
+    api.add(Route.localPost("local/jobs", (request, captures) -> onForwardedJob(request)));
   }
 
   private CompletableFuture<ApiResponse> submit(ApiRequest request) {

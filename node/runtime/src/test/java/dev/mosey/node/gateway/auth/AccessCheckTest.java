@@ -3,11 +3,13 @@ package dev.mosey.node.gateway.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.node.gateway.TestRoutes;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Requester;
+import dev.mosey.node.gateway.route.Route;
 import dev.mosey.policy.right.Principal;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;
@@ -22,11 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,12 +33,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AccessCheckTest {
-  private static final Path ROOT = Path.of(System.getProperty("mosey.root"));
-  private static final NodeName ALPHA = NodeName.of("alpha");
 
-  /** Matches a route registration in the gateway's source code. */
-  private static final Pattern ROUTE_PATTERN =
-      Pattern.compile("\\.route\\(\\s*\"([A-Z]+)\",\\s*\"([^\"]+)\"", Pattern.DOTALL);
+  private static final NodeName ALPHA = NodeName.of("alpha");
 
   private static final Requester ANN =
       new Requester(new Principal("ann", false, false), "10.0.0.7");
@@ -58,21 +52,8 @@ class AccessCheckTest {
   private AccessCheck access;
 
   @BeforeEach
-  void registerRoutes() {
-    for (String route : AccessCheck.REQUIRED_PERMISSIONS.keySet()) {
-      String[] methodAndPath = route.split(" ");
-      // Register literal paths before wildcard paths.
-      if (!methodAndPath[1].contains("*")) {
-        api.route(methodAndPath[0], methodAndPath[1], this::handleRequest);
-      }
-    }
-    api.route("POST", "nodes/*/forget", this::handleRequest);
-    for (String route : new TreeSet<>(AccessCheck.REQUIRED_PERMISSIONS.keySet()).descendingSet()) {
-      String[] methodAndPath = route.split(" ");
-      if (methodAndPath[1].contains("*")) {
-        api.route(methodAndPath[0], methodAndPath[1], this::handleRequest);
-      }
-    }
+  void registerRoutes(@TempDir Path nodeDirectory) {
+    TestRoutes.all(nodeDirectory).forEach(route -> api.add(withRecordingHandler(route)));
     audit =
         new AuditLog(
             ALPHA,
@@ -114,41 +95,31 @@ class AccessCheckTest {
         .status();
   }
 
-  private static Set<String> registeredRoutes() throws IOException {
-    Set<String> routes = new TreeSet<>();
-    Path sources = ROOT.resolve("node/runtime/src/main/java/dev/mosey/node/gateway");
-    try (Stream<Path> files = Files.walk(sources).filter(Files::isRegularFile)) {
-      for (Path file : files.toList()) {
-        Matcher matcher = ROUTE_PATTERN.matcher(Files.readString(file));
-        while (matcher.find()) {
-          routes.add(matcher.group(1) + " " + matcher.group(2));
-        }
-      }
-    }
-    return routes;
+  private Route withRecordingHandler(Route route) {
+    return new Route(
+        route.pattern(),
+        route.permission(),
+        this::handleRequest,
+        route.parameters(),
+        route.accessRule(),
+        route.transfer(),
+        route.redactsJobs(),
+        route.isLongRunning(),
+        route.documentation());
   }
 
   @Test
-  void everyPublicRouteDeclaresPermission() throws IOException {
-    Set<String> publicRoutes = registeredRoutes();
-    publicRoutes.removeIf(route -> route.contains(" local/"));
-    assertThat(publicRoutes)
-        .hasSizeGreaterThan(45)
-        .isEqualTo(new TreeSet<>(AccessCheck.REQUIRED_PERMISSIONS.keySet()));
-    try (var in =
-        AccessCheck.class.getResourceAsStream("/dev/mosey/node/gateway/route/interface.json")) {
-      Json.MAPPER
-          .readTree(in)
-          .fieldNames()
-          .forEachRemaining(route -> assertThat(publicRoutes).contains(route));
-    }
-  }
-
-  @Test
-  void routeWithoutDeclaredPermissionRequiresClusterKey() {
-    api.route("POST", "new/entry", this::handleRequest);
-    assertThat(statusOf(ADMIN, "POST", "/new/entry", null)).isEqualTo(403);
-    assertThat(statusOf(KEY_HOLDER, "POST", "/new/entry", null)).isEqualTo(200);
+  void localRoutesRequireClusterKey() {
+    assertThat(api.routes())
+        .filteredOn(Route::isLocal)
+        .isNotEmpty()
+        .allSatisfy(
+            route -> {
+              String[] methodAndPath = route.name().split(" ");
+              assertThat(statusOf(ADMIN, methodAndPath[0], methodAndPath[1], null)).isEqualTo(403);
+              assertThat(statusOf(KEY_HOLDER, methodAndPath[0], methodAndPath[1], null))
+                  .isEqualTo(200);
+            });
     assertThat(statusOf(ADMIN, "GET", "/none", null)).isEqualTo(404);
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.mosey.node.gateway.http.HttpServer;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.policy.right.Principal;
 import java.util.Optional;
@@ -16,7 +17,8 @@ class AuthenticatorTest {
           token ->
               token.equals("s3cret") ? Optional.of(Principal.withClusterKey("")) : Optional.empty(),
           false,
-          Set.of("127.0.0.1", "localhost", "::1"));
+          Set.of("127.0.0.1", "localhost", "::1"),
+          HttpServer::isAnonymousPath);
 
   private int statusOf(
       String method, String path, String authorization, String host, String origin) {

@@ -141,7 +141,14 @@ class WebPageTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"none.js", "../gateway/interface.json", "", "main.js/", "WebPage.class", "a/b.js"})
+      strings = {
+        "none.js",
+        "../gateway/route/schema/job.json",
+        "",
+        "main.js/",
+        "WebPage.class",
+        "a/b.js"
+      })
   void rejectsUnknownFiles(String name) {
     assertThatThrownBy(() -> page.response(WebPage.ASSET_PREFIX + name, null))
         .isInstanceOf(ApiException.class)

@@ -1,11 +1,12 @@
 package dev.mosey.node.gateway.metrics;
 
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.gateway.auth.AccessCheck;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -16,9 +17,9 @@ class RequestTimerTest {
   private final CompletableFuture<ApiResponse> response = new CompletableFuture<>();
   private final Api api =
       new Api()
-          .route("GET", "jobs/*", (request, id) -> response)
-          .route("GET", "jobs/*/wait", (request, id) -> response)
-          .route("GET", "jobs/*/output", (request, id) -> response);
+          .add(Route.get("jobs/{id}", AUTHENTICATED, (request, id) -> response))
+          .add(Route.get("jobs/{id}/wait", AUTHENTICATED, (request, id) -> response).longRunning())
+          .add(Route.get("jobs/{id}/output", AUTHENTICATED, (request, id) -> response));
   private final RequestTimer timer = new RequestTimer(api);
 
   private CompletableFuture<ApiResponse> get(String target) {
@@ -54,10 +55,5 @@ class RequestTimerTest {
 
     assertThat(get("/jobs/a.1/output?wait=0").join().status()).isEqualTo(200);
     assertThat(timer.samples()).containsEntry(NAME + "_count{entry=\"GET jobs/*/output\"}", 1.0);
-  }
-
-  @Test
-  void everyExcludedRouteExists() {
-    assertThat(AccessCheck.REQUIRED_PERMISSIONS.keySet()).containsAll(RequestTimer.LONG_RUNNING);
   }
 }

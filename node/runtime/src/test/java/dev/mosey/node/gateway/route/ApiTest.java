@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.route;
 
+import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.gateway.jobs.JobsApi;
@@ -16,27 +17,31 @@ import org.junit.jupiter.api.Test;
 class ApiTest {
   private final Api api =
       new Api()
-          .route(
-              "GET",
-              "nodes/best",
-              (request, parameters) ->
-                  CompletableFuture.completedFuture(ApiResponse.ok(Map.of("fixed", true))))
-          .route(
-              "GET",
-              "nodes/*",
-              (request, parameters) ->
-                  CompletableFuture.completedFuture(ApiResponse.ok(parameters)))
-          .route(
-              "POST",
-              "jobs/*/cancel",
-              (request, parameters) -> {
-                throw ApiException.notFound("no " + parameters.getFirst(), "look again");
-              })
-          .route(
-              "GET",
-              "bug",
-              (request, parameters) ->
-                  CompletableFuture.failedFuture(new IllegalStateException("bug")));
+          .add(
+              Route.get(
+                  "nodes/best",
+                  AUTHENTICATED,
+                  (request, parameters) ->
+                      CompletableFuture.completedFuture(ApiResponse.ok(Map.of("fixed", true)))))
+          .add(
+              Route.get(
+                  "nodes/{name}",
+                  AUTHENTICATED,
+                  (request, parameters) ->
+                      CompletableFuture.completedFuture(ApiResponse.ok(parameters))))
+          .add(
+              Route.post(
+                  "jobs/{id}/cancel",
+                  AUTHENTICATED,
+                  (request, parameters) -> {
+                    throw ApiException.notFound("no " + parameters.getFirst(), "look again");
+                  }))
+          .add(
+              Route.get(
+                  "bug",
+                  AUTHENTICATED,
+                  (request, parameters) ->
+                      CompletableFuture.failedFuture(new IllegalStateException("bug"))));
 
   private ApiResponse send(String method, String target) {
     return api.handle(ApiRequest.parse(method, target, "ann", null, null)).join();

@@ -61,7 +61,7 @@ final class HttpRoutes {
     Metrics metrics =
         new Metrics(
             queries,
-            dependencies,
+            dependencies.cluster()::view,
             api,
             timer,
             health,

@@ -315,7 +315,7 @@ public final class AccessCheck {
               if (response.status() != 200) {
                 return response;
               }
-              return JobsApi.JobPage.parse(response).items().stream()
+              return ClusterQueries.parseJobPage(response).items().stream()
                   .max(java.util.Comparator.comparing(JobView::submitted))
                   .map(ApiResponse::ok)
                   .orElseGet(

@@ -34,7 +34,6 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
-import dev.mosey.protocol.json.Json;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -351,7 +350,7 @@ public final class JobsApi {
    * Returns true if the task is too large for automatic migration. The size is known only once the
    * task has a checkpoint.
    */
-  public static boolean isLarge(JobView job, double imageBytesMax) {
+  static boolean isLarge(JobView job, double imageBytesMax) {
     return job.cantMove() == null
         && job.checkpoint() != null
         && job.checkpoint().bytes() > imageBytesMax;
@@ -685,20 +684,6 @@ public final class JobsApi {
 
     static <T> T parse(ApiRequest request, Class<T> type) {
       return request.parseBody(type);
-    }
-  }
-
-  /** Parses a page of jobs from another node's gateway. */
-  public static final class JobPage {
-    private JobPage() {}
-
-    public static Page<JobView> parse(ApiResponse response) {
-      try {
-        return Json.MAPPER.readValue(
-            response.body(), new com.fasterxml.jackson.core.type.TypeReference<Page<JobView>>() {});
-      } catch (java.io.IOException e) {
-        throw new IllegalStateException("cannot parse the job list from another node", e);
-      }
     }
   }
 }

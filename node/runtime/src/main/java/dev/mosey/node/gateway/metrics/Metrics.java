@@ -1,7 +1,6 @@
 package dev.mosey.node.gateway.metrics;
 
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.Gateway;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.home.Home;
@@ -20,7 +19,7 @@ public final class Metrics {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
 
   private final ActorQueries queries;
-  private final Gateway.Dependencies dependencies;
+  private final Supplier<MembershipView> membership;
   private final Api api;
   private final RequestTimer requestTimer;
   private final Health health;
@@ -30,7 +29,7 @@ public final class Metrics {
   /** {@code extraMetrics} supplies additional metrics that need no actor query. */
   public Metrics(
       ActorQueries queries,
-      Gateway.Dependencies dependencies,
+      Supplier<MembershipView> membership,
       Api api,
       RequestTimer requestTimer,
       Health health,
@@ -40,7 +39,7 @@ public final class Metrics {
         queries.timeout().compareTo(QUERY_TIMEOUT) < 0
             ? queries
             : queries.withTimeout(QUERY_TIMEOUT);
-    this.dependencies = dependencies;
+    this.membership = membership;
     this.api = api;
     this.requestTimer = requestTimer;
     this.health = health;
@@ -52,7 +51,7 @@ public final class Metrics {
   public CompletableFuture<String> scrape() {
     Map<String, Double> values = new TreeMap<>();
     values.put("mosey_up", 1.0);
-    MembershipView cluster = dependencies.cluster().view();
+    MembershipView cluster = membership.get();
     values.put("mosey_members", (double) cluster.members().size());
     values.put("mosey_members_unreachable", (double) cluster.unreachable().size());
     api.requestCounts()

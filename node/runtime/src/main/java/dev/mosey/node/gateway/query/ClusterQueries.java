@@ -1,7 +1,7 @@
 package dev.mosey.node.gateway.query;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.jobs.JobsApi;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
@@ -12,6 +12,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.json.Json;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -315,7 +316,7 @@ public final class ClusterQueries {
               if (response.status() != 200) {
                 throw ApiException.unavailable("request to node " + node + " failed", null);
               }
-              Page<JobView> page = JobsApi.JobPage.parse(response);
+              Page<JobView> page = parseJobPage(response);
               results.addAll(page.items());
               boolean isComplete = page.next() == null || results.size() >= query.limit();
               return isComplete
@@ -327,6 +328,15 @@ public final class ClusterQueries {
                       results,
                       Math.min(ROWS_PER_CALL, 2 * pageSize));
             });
+  }
+
+  /** Parses a successful response of {@code GET jobs}. */
+  public static Page<JobView> parseJobPage(ApiResponse response) {
+    try {
+      return Json.MAPPER.readValue(response.body(), new TypeReference<Page<JobView>>() {});
+    } catch (IOException e) {
+      throw new IllegalStateException("cannot parse the job list from another node", e);
+    }
   }
 
   private record HomeResult(
@@ -491,7 +501,7 @@ public final class ClusterQueries {
           .properties()
           .forEach(entry -> cursors.put(entry.getKey(), entry.getValue().asText()));
       return cursors;
-    } catch (IllegalArgumentException | java.io.IOException e) {
+    } catch (IllegalArgumentException | IOException e) {
       throw ApiException.badRequest(
           "invalid value for 'after': expected the 'next' value of the previous page", null);
     }

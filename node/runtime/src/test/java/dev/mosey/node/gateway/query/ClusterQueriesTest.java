@@ -107,7 +107,7 @@ class ClusterQueriesTest {
   private Page<JobView> listJobs(String user, String target) {
     ApiResponse response = alpha.handle(ApiRequest.parse("GET", target, user, null, null)).join();
     assertThat(response.status()).as(target).isEqualTo(200);
-    return JobsApi.JobPage.parse(response);
+    return ClusterQueries.parseJobPage(response);
   }
 
   private List<String> ids(String user, String target) {

@@ -273,7 +273,6 @@ public final class Gateway {
       Executor blockingExecutor) {
     GatewaySettings settings = dependencies.settings();
     return new SubmitApi(
-        clusterQueries.self(),
         dependencies.isHome(),
         new SubmitRules(
             settings.leaseShort(),
@@ -347,7 +346,7 @@ public final class Gateway {
    * if the job has not finished or its home returns an error.
    */
   public CompletionStage<Optional<BooksCommand.DependencyEnded>> fetchDependency(JobId job) {
-    ApiRequest request = ApiRequest.parse("GET", "/local/dependency/" + job, "", null, null);
+    ApiRequest request = ApiRequest.get("/local/dependency/" + job);
     return clusterQueries
         .forward(job.home(), request, Duration.ZERO)
         .thenApply(
@@ -368,7 +367,7 @@ public final class Gateway {
             + id
             + "/finished"
             + (previousImage == null ? "" : "?after=" + previousImage.sha256());
-    return api.handle(ApiRequest.parse("GET", path, user, null, null))
+    return api.handle(ApiRequest.get(path).withUser(user))
         .thenApply(
             response ->
                 response.status() == 200

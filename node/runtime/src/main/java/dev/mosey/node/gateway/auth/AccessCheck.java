@@ -251,7 +251,7 @@ public final class AccessCheck {
     if (clusterQueries.isSelf(node)) {
       return CompletableFuture.completedFuture(machineOwner);
     }
-    ApiRequest request = ApiRequest.parse("GET", "/local/machine-owner", "", null, null);
+    ApiRequest request = ApiRequest.get("/local/machine-owner");
     return clusterQueries
         .forward(node, request, Duration.ZERO)
         .thenApply(

@@ -196,7 +196,7 @@ public final class KeyApi {
       return CompletableFuture.completedFuture(completedNodes);
     }
     ApiRequest stepRequest =
-        ApiRequest.parse("POST", "/local/key", "", null, Json.bytes(new StepRequest(step, newKey)));
+        ApiRequest.post("/local/key").withBody(Json.bytes(new StepRequest(step, newKey)));
     Set<NodeName> coveredNodes = new TreeSet<>(completedNodes);
     coveredNodes.addAll(remainingNodes);
     return ClusterQueries.allOf(
@@ -207,7 +207,7 @@ public final class KeyApi {
   /** Fetches the IDs of the keys that each node accepts. */
   private CompletableFuture<Map<NodeName, List<String>>> fetchAcceptedKeys(boolean force) {
     List<NodeName> nodes = participants(force);
-    ApiRequest request = ApiRequest.parse("GET", "/local/key", "", null, null);
+    ApiRequest request = ApiRequest.get("/local/key");
     return ClusterQueries.allOf(nodes.stream().map(node -> call(node, request)).toList())
         .thenApply(
             responses -> {

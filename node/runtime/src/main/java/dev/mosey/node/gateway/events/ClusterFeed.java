@@ -164,7 +164,7 @@ public final class ClusterFeed {
   private CompletableFuture<Page> poll(NodeName node, String cursor, Duration wait) {
     try {
       ApiRequest request =
-          ApiRequest.parse("GET", "/local/events", "", null, null)
+          ApiRequest.get("/local/events")
               .withParameter("after", cursor == null ? "" : cursor)
               .withParameter("wait", Long.toString(wait.toSeconds()));
       return clusterQueries

@@ -67,11 +67,21 @@ public final class EventStream {
     CompletableFuture<Void> activate();
   }
 
-  /**
-   * A client's position in the stream. {@code isClosed} is true if the client is to be
-   * disconnected.
-   */
-  private record ClientState(String cursor, boolean hasStarted, boolean isClosed) {}
+  /** The life cycle of one client's stream. */
+  enum Phase {
+    /** Nothing has been read from the log yet. */
+    STARTING,
+    FOLLOWING,
+    /** The client fell behind the log and is to be disconnected. */
+    DROPPED;
+
+    /** A gap at the start only means that the client resumed from an old or foreign event ID. */
+    Phase afterGap() {
+      return this == STARTING ? FOLLOWING : DROPPED;
+    }
+  }
+
+  private record ClientState(String cursor, Phase phase) {}
 
   private final EventLog log;
   private final Feed feed;
@@ -94,7 +104,7 @@ public final class EventStream {
   }
 
   private static CompletableFuture<ApiResponse> rejectIndirectRequest() {
-    throw ApiException.badRequest("the event stream must be requested directly over HTTP", null);
+    throw ApiException.badRequest("the event stream must be requested directly over HTTP");
   }
 
   public Map<String, Double> metrics() {
@@ -134,7 +144,7 @@ public final class EventStream {
   /** Returns the response body for one client, starting after the given cursor. */
   Source<ByteString, NotUsed> stream(String cursor) {
     return Source.single(ByteString.fromString("retry: 2000\n\n"))
-        .concat(Source.unfoldAsync(new ClientState(cursor, false, false), this::nextChunk))
+        .concat(Source.unfoldAsync(new ClientState(cursor, Phase.STARTING), this::nextChunk))
         .backpressureTimeout(settings.stallTimeout())
         .watchTermination(
             (notUsed, termination) -> {
@@ -151,12 +161,13 @@ public final class EventStream {
   }
 
   private CompletionStage<Optional<Pair<ClientState, ByteString>>> nextChunk(ClientState client) {
-    if (client.isClosed()) {
+    if (client.phase() == Phase.DROPPED) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     feed.activate();
     // The first read does not wait, so the client learns its position immediately.
-    Duration timeout = client.hasStarted() ? settings.heartbeatInterval() : Duration.ZERO;
+    Duration timeout =
+        client.phase() == Phase.FOLLOWING ? settings.heartbeatInterval() : Duration.ZERO;
     return log.readAfter(client.cursor(), BATCH_SIZE, timeout)
         .thenApply(batch -> Optional.of(encodeBatch(client, batch)));
   }
@@ -164,21 +175,21 @@ public final class EventStream {
   private Pair<ClientState, ByteString> encodeBatch(ClientState client, EventLog.Batch batch) {
     StringBuilder text = new StringBuilder();
     if (batch.gapReason() != null) {
-      EventView reread = EventView.reread(null, null, batch.gapReason());
+      EventView reread = EventView.reread(/* time= */ null, /* node= */ null, batch.gapReason());
       append(text, batch.cursor(), reread);
-      if (client.hasStarted()) {
+      Phase next = client.phase().afterGap();
+      if (next == Phase.DROPPED) {
         droppedWatchers.incrementAndGet();
       }
       return Pair.create(
-          new ClientState(batch.cursor(), true, client.hasStarted()),
-          ByteString.fromString(text.toString()));
+          new ClientState(batch.cursor(), next), ByteString.fromString(text.toString()));
     }
     batch.items().forEach(entry -> append(text, log.cursorOf(entry.sequence()), entry.view()));
     if (text.isEmpty()) {
-      text.append(client.hasStarted() ? ":\n\n" : "id: " + client.cursor() + "\n\n");
+      text.append(client.phase() == Phase.FOLLOWING ? ":\n\n" : "id: " + client.cursor() + "\n\n");
     }
     return Pair.create(
-        new ClientState(batch.cursor(), true, false), ByteString.fromString(text.toString()));
+        new ClientState(batch.cursor(), Phase.FOLLOWING), ByteString.fromString(text.toString()));
   }
 
   private static void append(StringBuilder text, String id, EventView event) {

@@ -113,7 +113,7 @@ public final class AttachedApi {
 
   private static CompletableFuture<ApiResponse> rejectIndirectRequest() {
     throw ApiException.badRequest(
-        "this route is a stream and must be requested directly over HTTP", null);
+        "this route is a stream and must be requested directly over HTTP");
   }
 
   /** Serves a stream until the program exits or the client disconnects. */

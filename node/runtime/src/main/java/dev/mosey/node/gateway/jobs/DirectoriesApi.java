@@ -113,7 +113,7 @@ public final class DirectoriesApi implements DirectoryPeers {
 
   private CompletableFuture<Finding> call(
       NodeName node, String route, Object body, Duration extraTimeout) {
-    ApiRequest request = ApiRequest.parse("POST", "/" + route, "", null, Json.bytes(body));
+    ApiRequest request = ApiRequest.post("/" + route).withBody(Json.bytes(body));
     return CompletableFuture.completedFuture(node)
         .thenCompose(peer -> clusterQueries.forward(peer, request, extraTimeout))
         .thenApply(

@@ -92,7 +92,7 @@ public final class FileAccessExplainer {
     if (job.exports() == null || job.host() == null || job.ended() != null) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    ApiRequest request = ApiRequest.parse("GET", "/local/mounts/" + job.id(), "", null, null);
+    ApiRequest request = ApiRequest.get("/local/mounts/" + job.id());
     return CompletableFuture.completedFuture(NodeName.of(job.host()))
         .thenCompose(host -> clusterQueries.forward(host, request, Duration.ZERO))
         .thenApply(

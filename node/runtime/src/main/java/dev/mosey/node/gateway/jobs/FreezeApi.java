@@ -145,12 +145,7 @@ final class FreezeApi {
               return request.shouldWait()
                   ? waiter.await(request)
                   : CompletableFuture.completedFuture(
-                      result(
-                          request,
-                          request.initialJob(),
-                          "was asked to " + request.action(),
-                          null,
-                          null));
+                      result(request, request.initialJob(), "was asked to " + request.action()));
             });
   }
 
@@ -266,9 +261,7 @@ final class FreezeApi {
                       job,
                       "is suspended on "
                           + job.host()
-                          + ": it cannot be checkpointed, so it keeps its slot and memory",
-                      null,
-                      null);
+                          + ": it cannot be checkpointed, so it keeps its slot and memory");
             });
   }
 
@@ -299,11 +292,7 @@ final class FreezeApi {
               if (isFinished(job)) {
                 // The task was resumed and finished almost immediately.
                 return result(
-                    request,
-                    job,
-                    "resumed and has already finished (state: " + job.state() + ")",
-                    null,
-                    null);
+                    request, job, "resumed and has already finished (state: " + job.state() + ")");
               }
               boolean isRunning = "running".equals(job.state());
               return result(
@@ -336,6 +325,10 @@ final class FreezeApi {
         message,
         request.elapsedMillis() / 1000,
         checkpoint == null ? null : checkpoint.bytes());
+  }
+
+  private static MigrateResult result(ActionRequest request, JobView job, String message) {
+    return result(request, job, message, /* seconds= */ null, /* bytes= */ null);
   }
 
   private static MigrateResult result(

@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.LongFunction;
 
 /**
  * Serves the job routes: listing, lookup, queue actions, waiting, output and explanations. A
@@ -215,46 +216,24 @@ public final class JobsApi {
   }
 
   private void registerActions(Api api) {
-    api.add(
-        Route.delete("jobs/{id}", OWNER, routeToHome((request, id) -> cancel(request, id)))
-            .response(JOB));
+    api.add(Route.delete("jobs/{id}", OWNER, routeToHome(this::cancel)).response(JOB));
     api.add(
         Route.post("jobs/{id}/cancel", OWNER, routeToHome(this::cancel))
             .request(CANCEL_REQUEST)
             .response(JOB));
     api.add(
-        Route.post(
-                "jobs/{id}/hold",
-                OWNER,
-                routeToHome((request, id) -> execute(id, new BooksCommand.Hold(id.job().number()))))
+        Route.post("jobs/{id}/hold", OWNER, executeAtHome(BooksCommand.Hold::new)).response(JOB));
+    api.add(
+        Route.post("jobs/{id}/release", OWNER, executeAtHome(BooksCommand.Release::new))
             .response(JOB));
     api.add(
-        Route.post(
-                "jobs/{id}/release",
-                OWNER,
-                routeToHome(
-                    (request, id) -> execute(id, new BooksCommand.Release(id.job().number()))))
+        Route.post("jobs/{id}/run", ADMINISTRATOR, executeAtHome(BooksCommand.RunNow::new))
             .response(JOB));
     api.add(
-        Route.post(
-                "jobs/{id}/run",
-                ADMINISTRATOR,
-                routeToHome(
-                    (request, id) -> execute(id, new BooksCommand.RunNow(id.job().number()))))
+        Route.post("jobs/{id}/advance", OWNER, executeAtHome(BooksCommand.MoveToFront::new))
             .response(JOB));
     api.add(
-        Route.post(
-                "jobs/{id}/advance",
-                OWNER,
-                routeToHome(
-                    (request, id) -> execute(id, new BooksCommand.MoveToFront(id.job().number()))))
-            .response(JOB));
-    api.add(
-        Route.post(
-                "jobs/{id}/retard",
-                OWNER,
-                routeToHome(
-                    (request, id) -> execute(id, new BooksCommand.MoveToBack(id.job().number()))))
+        Route.post("jobs/{id}/retard", OWNER, executeAtHome(BooksCommand.MoveToBack::new))
             .response(JOB));
     api.add(
         Route.post("jobs/{id}/priority", OWNER, routeToHome(this::prioritise))
@@ -302,6 +281,11 @@ public final class JobsApi {
         Route.get("jobs/{id}/output", OWNER, routeToHome(this::readOutput))
             .query("stream", "offset", "seen", "limit", "attempt", "wait")
             .transfer(Transfer.RAW_OUTPUT));
+  }
+
+  /** Returns the handler for a command whose only argument is the job's number. */
+  private Route.Handler executeAtHome(LongFunction<BooksCommand> command) {
+    return routeToHome((request, id) -> execute(id, command.apply(id.job().number())));
   }
 
   private Route.Handler routeToHome(
@@ -462,8 +446,7 @@ public final class JobsApi {
   private CompletableFuture<ApiResponse> cancel(ApiRequest request, TaskSelection id) {
     boolean waitingOnly =
         request.body().length > 0
-            && Boolean.TRUE.equals(
-                RequestBody.parse(request, RequestBody.Cancel.class).waitingOnly());
+            && Boolean.TRUE.equals(request.parseBody(RequestBody.Cancel.class).waitingOnly());
     return positions(id)
         .thenCompose(
             ranges ->
@@ -476,10 +459,7 @@ public final class JobsApi {
   private CompletableFuture<ApiResponse> prioritise(ApiRequest request, TaskSelection id) {
     int priority =
         requireInRange(
-            RequestBody.parse(request, RequestBody.Priority.class).priority(),
-            "priority",
-            0,
-            1_000_000);
+            request.parseBody(RequestBody.Priority.class).priority(), "priority", 0, 1_000_000);
     return execute(id, new BooksCommand.Prioritise(id.job().number(), priority));
   }
 
@@ -498,7 +478,7 @@ public final class JobsApi {
   private CompletableFuture<ApiResponse> retry(ApiRequest request, TaskSelection id) {
     RequestBody.Retry options =
         request.body().length > 0
-            ? RequestBody.parse(request, RequestBody.Retry.class)
+            ? request.parseBody(RequestBody.Retry.class)
             : new RequestBody.Retry(false, false);
     boolean failedOnly = Boolean.TRUE.equals(options.failedOnly());
     boolean includeRunning = Boolean.TRUE.equals(options.running());
@@ -514,7 +494,7 @@ public final class JobsApi {
   private CompletableFuture<ApiResponse> signal(ApiRequest request, TaskSelection id) {
     int signal =
         requireInRange(
-            RequestBody.parse(request, RequestBody.Signal.class).signal(), "signal", 1, SIGNAL_MAX);
+            request.parseBody(RequestBody.Signal.class).signal(), "signal", 1, SIGNAL_MAX);
     String requestId =
         request.idempotencyKey() == null
             ? java.util.UUID.randomUUID().toString()
@@ -681,9 +661,5 @@ public final class JobsApi {
     record Retry(Boolean failedOnly, Boolean running) {}
 
     record Signal(Integer signal) {}
-
-    static <T> T parse(ApiRequest request, Class<T> type) {
-      return request.parseBody(type);
-    }
   }
 }

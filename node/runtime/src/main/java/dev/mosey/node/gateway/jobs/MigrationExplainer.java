@@ -124,7 +124,7 @@ final class MigrationExplainer {
       NodeName node, String path, Function<byte[], T> parser, T fallback) {
     try {
       return clusterQueries
-          .forward(node, ApiRequest.parse("GET", path, "", null, null), Duration.ZERO)
+          .forward(node, ApiRequest.get(path), Duration.ZERO)
           .thenApply(
               response -> response.status() == 200 ? parser.apply(response.body()) : fallback)
           .exceptionally(failure -> fallback);

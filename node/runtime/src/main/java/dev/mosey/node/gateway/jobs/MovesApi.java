@@ -63,7 +63,8 @@ public final class MovesApi {
         futures.add(localMoves(request).thenApply(moves -> new NodeResult(moves, null)));
       } else if (node.reachable()) {
         ApiRequest peerRequest =
-            ApiRequest.parse("GET", "/local/moves", request.user(), null, null)
+            ApiRequest.get("/local/moves")
+                .withUser(request.user())
                 .withParameter("limit", Integer.toString(Math.min(limit, ROWS_PER_CALL)))
                 .withParameter("id", request.text("id").orElse(""));
         futures.add(

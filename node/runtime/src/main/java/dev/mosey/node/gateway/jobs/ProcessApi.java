@@ -279,6 +279,8 @@ public final class ProcessApi {
    */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record FinishedImage(String host, Blob files) {
+    private static final FinishedImage NONE = new FinishedImage(null, null);
+
     public Optional<FinishedResults.ResultImage> toResults() {
       return files == null
           ? Optional.empty()
@@ -294,7 +296,7 @@ public final class ProcessApi {
         job ->
             job.host() != null && ON_HOST_STATES.contains(State.of(job.state()))
                 ? forwardToHost(api, request, job)
-                : CompletableFuture.completedFuture(ApiResponse.ok(new FinishedImage(null, null))));
+                : CompletableFuture.completedFuture(ApiResponse.ok(FinishedImage.NONE)));
   }
 
   private CompletableFuture<ApiResponse> serveLocalResults(ProcessId id, String previousImage) {

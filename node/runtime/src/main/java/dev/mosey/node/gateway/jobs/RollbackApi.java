@@ -47,7 +47,7 @@ public final class RollbackApi {
     if (clusterQueries.isSelf(home)) {
       return rollBackLocally(resumption);
     }
-    ApiRequest request = ApiRequest.parse("POST", "/" + ROUTE, "", null, Json.bytes(resumption));
+    ApiRequest request = ApiRequest.post("/" + ROUTE).withBody(Json.bytes(resumption));
     return CompletableFuture.completedFuture(home)
         .thenCompose(node -> clusterQueries.forward(node, request, TIMEOUT))
         .thenApply(

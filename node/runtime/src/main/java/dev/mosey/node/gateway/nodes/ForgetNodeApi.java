@@ -146,7 +146,7 @@ public final class ForgetNodeApi {
   private CompletableFuture<List<String>> broadcast(
       ApiRequest request, Action action, NodeName node) {
     String path = "/local/" + action.name().toLowerCase(Locale.ROOT) + "/" + node;
-    ApiRequest peerRequest = ApiRequest.parse("POST", path, request.user(), null, null);
+    ApiRequest peerRequest = ApiRequest.post(path).withUser(request.user());
     List<CompletableFuture<String>> results = new ArrayList<>();
     for (MembershipView.Node member : clusterQueries.nodes()) {
       boolean isSelf = clusterQueries.isSelf(member.name());

@@ -100,7 +100,9 @@ public final class LinksApi {
    * The links to measure. By default, these are the links from this node to all other reachable
    * nodes.
    */
-  private record MeasureRequest(String from, List<String> to) {}
+  private record MeasureRequest(String from, List<String> to) {
+    static final MeasureRequest DEFAULTS = new MeasureRequest(null, null);
+  }
 
   private record ProbeRequest(String from, Blob blob) {}
 
@@ -157,7 +159,7 @@ public final class LinksApi {
   private CompletableFuture<ApiResponse> measure(ApiRequest request) {
     MeasureRequest measureRequest =
         request.body().length == 0
-            ? new MeasureRequest(null, null)
+            ? MeasureRequest.DEFAULTS
             : request.parseBody(MeasureRequest.class);
     NodeName source = measureRequest.from() == null ? self : NodeName.of(measureRequest.from());
     List<NodeName> targets = new ArrayList<>();
@@ -170,7 +172,7 @@ public final class LinksApi {
           .forEach(name -> targets.add(clusterQueries.node(NodeName.of(name)).name()));
     }
     if (targets.contains(source)) {
-      throw ApiException.badRequest("cannot measure a link from " + source + " to itself", null);
+      throw ApiException.badRequest("cannot measure a link from " + source + " to itself");
     }
     if (!clusterQueries.isSelf(source)) {
       return clusterQueries.forward(
@@ -197,7 +199,7 @@ public final class LinksApi {
       LinkProbe.FetchTiming fetchTiming;
       try {
         byte[] body = Json.bytes(new ProbeRequest(self.value(), writeTiming.blob()));
-        ApiRequest request = ApiRequest.parse("POST", "/local/probe", "", null, body);
+        ApiRequest request = ApiRequest.post("/local/probe").withBody(body);
         fetchTiming = Json.parse(call(target, request).body(), LinkProbe.FetchTiming.class);
       } finally {
         probe.delete(writeTiming.blob());
@@ -221,7 +223,7 @@ public final class LinksApi {
   }
 
   private double measureRoundTrip(NodeName target) {
-    ApiRequest echo = ApiRequest.parse("GET", "/local/echo", "", null, null);
+    ApiRequest echo = ApiRequest.get("/local/echo");
     call(target, echo); // Warm up the connection.
     double[] seconds = new double[ROUND_TRIPS];
     for (int i = 0; i < ROUND_TRIPS; i++) {

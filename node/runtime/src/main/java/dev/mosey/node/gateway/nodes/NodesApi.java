@@ -101,11 +101,15 @@ public final class NodesApi {
   public record Dependencies(NodeName self, FeaturesView.OfNode features, DaemonControl daemon) {}
 
   private record ActionOptions(
-      Double deadlineSeconds, Double speed, String directory, String host) {}
+      Double deadlineSeconds, Double speed, String directory, String host) {
+    static final ActionOptions NONE = new ActionOptions(null, null, null, null);
+  }
 
-  private record LocalIdentity(String url, BooksId books) {}
+  private record LocalIdentity(String url, BooksId books) {
+    static final LocalIdentity UNKNOWN = new LocalIdentity(null, null);
+  }
 
-  private volatile LocalIdentity localIdentity = new LocalIdentity(null, null);
+  private volatile LocalIdentity localIdentity = LocalIdentity.UNKNOWN;
   private final ActorQueries queries;
   private final Dependencies dependencies;
   private final ForgetNodeApi forgetNodeApi;
@@ -306,25 +310,27 @@ public final class NodesApi {
           node, request, Duration.ofSeconds(options.deadlineSeconds().longValue() + 5));
     }
     return switch (action) {
-      case "block" -> changeMode(Mode.BLOCKED, null, null, "is blocked and accepts no new tasks");
+      case "block" -> respondAfter(setMode(Mode.BLOCKED), "is blocked and accepts no new tasks");
       case "noblock", "undrain", "rejoin" ->
-          setMode(Mode.OPEN, null, null)
+          setMode(Mode.OPEN)
               .thenCompose(newMode -> forgetNodeApi.trust(request))
               .thenApply(
                   unnotifiedNodes ->
                       actionResponse(
                           "accepts new tasks" + describeUnnotified(unnotifiedNodes), List.of()));
       case "stay" ->
-          changeMode(
-              null, true, null, "keeps its tasks: automatic migration from this node is off");
-      case "nostay" -> changeMode(null, false, null, "allows automatic migration of its tasks");
+          respondAfter(
+              setMigrationDisabled(true),
+              "keeps its tasks: automatic migration from this node is off");
+      case "nostay" ->
+          respondAfter(setMigrationDisabled(false), "allows automatic migration of its tasks");
       case "lstay" ->
-          changeMode(
-              null,
-              null,
-              true,
+          respondAfter(
+              setLocalMigrationDisabled(true),
               "keeps its own jobs: automatic migration from this node is off for them");
-      case "nolstay" -> changeMode(null, null, false, "allows automatic migration of its own jobs");
+      case "nolstay" ->
+          respondAfter(
+              setLocalMigrationDisabled(false), "allows automatic migration of its own jobs");
       case "expel" -> evacuate("expel", id -> true, requestedTimeout(request));
       case "isolate" -> isolate();
       case "drain" -> drain(parseOptions(request), requestedTimeout(request));
@@ -359,15 +365,13 @@ public final class NodesApi {
 
   private static ActionOptions parseOptions(ApiRequest request) {
     ActionOptions options =
-        request.body().length == 0
-            ? new ActionOptions(null, null, null, null)
-            : request.parseBody(ActionOptions.class);
+        request.body().length == 0 ? ActionOptions.NONE : request.parseBody(ActionOptions.class);
     if (options.deadlineSeconds() == null) {
       return new ActionOptions(60.0, options.speed(), options.directory(), options.host());
     }
     if (!(options.deadlineSeconds() >= 0 && options.deadlineSeconds() <= DEADLINE_SECONDS_MAX)) {
       throw ApiException.badRequest(
-          "invalid deadline_seconds: expected a number from 0 to " + DEADLINE_SECONDS_MAX, null);
+          "invalid deadline_seconds: expected a number from 0 to " + DEADLINE_SECONDS_MAX);
     }
     return options;
   }
@@ -459,22 +463,38 @@ public final class NodesApi {
         .thenApply(newSpeed -> actionResponse("now has speed " + newSpeed, List.of()));
   }
 
-  private CompletableFuture<ApiResponse> changeMode(
-      Mode mode, Boolean migrationDisabled, Boolean localMigrationDisabled, String message) {
-    return setMode(mode, migrationDisabled, localMigrationDisabled)
-        .thenApply(newMode -> actionResponse(message, List.of()));
+  private CompletableFuture<ApiResponse> respondAfter(
+      CompletableFuture<String> change, String message) {
+    return change.thenApply(newMode -> actionResponse(message, List.of()));
   }
 
-  private CompletableFuture<String> setMode(
-      Mode mode, Boolean migrationDisabled, Boolean localMigrationDisabled) {
+  private CompletableFuture<String> setMode(Mode mode) {
     return queries.ask(
         queries.actors().scheduler(),
-        replyTo -> new Scheduler.SetMode(mode, migrationDisabled, localMigrationDisabled, replyTo));
+        replyTo ->
+            new Scheduler.SetMode(
+                mode, /* migrationDisabled= */ null, /* localMigrationDisabled= */ null, replyTo));
+  }
+
+  private CompletableFuture<String> setMigrationDisabled(boolean disabled) {
+    return queries.ask(
+        queries.actors().scheduler(),
+        replyTo ->
+            new Scheduler.SetMode(
+                /* mode= */ null, disabled, /* localMigrationDisabled= */ null, replyTo));
+  }
+
+  private CompletableFuture<String> setLocalMigrationDisabled(boolean disabled) {
+    return queries.ask(
+        queries.actors().scheduler(),
+        replyTo ->
+            new Scheduler.SetMode(
+                /* mode= */ null, /* migrationDisabled= */ null, disabled, replyTo));
   }
 
   /** Keeps this home's tasks on this node from now on, and expels the tasks of other homes. */
   private CompletableFuture<ApiResponse> isolate() {
-    return setMode(Mode.ISOLATED, null, null)
+    return setMode(Mode.ISOLATED)
         .thenCompose(
             newMode -> evacuate("isolate", id -> !id.home().equals(dependencies.self()), null));
   }
@@ -524,7 +544,7 @@ public final class NodesApi {
 
   private CompletableFuture<ApiResponse> drain(ActionOptions options, Duration timeout) {
     long deadline = System.nanoTime() + (long) (options.deadlineSeconds() * 1e9);
-    return setMode(Mode.DRAINING, null, null)
+    return setMode(Mode.DRAINING)
         .thenCompose(mode -> requestEvacuation("drain", id -> true, timeout))
         .thenCompose(
             evacuation -> {
@@ -608,7 +628,7 @@ public final class NodesApi {
             view ->
                 new Preview(
                     view.bestNodes(spec.resources(), 1, spec::mayRunOn),
-                    view.candidates(null, spec, Map.of(), null),
+                    view.candidates(/* job= */ null, spec, Map.of(), /* requirements= */ null),
                     view.explainUnschedulable(spec)))
         .thenApply(
             preview -> {

@@ -156,7 +156,7 @@ public final class ClusterQueries {
       Function<T, String> cursorOf,
       List<T> results) {
     String target = results.isEmpty() ? path : path + "?after=" + cursorOf.apply(results.getLast());
-    return forward(node, ApiRequest.parse("GET", target, user, null, null), Duration.ZERO)
+    return forward(node, ApiRequest.get(target).withUser(user), Duration.ZERO)
         .thenCompose(
             response -> {
               if (response.status() != 200) {
@@ -198,7 +198,16 @@ public final class ClusterQueries {
     }
     Map<NodeName, MembershipView.Node> nodesWithSelf = new TreeMap<>(nodes);
     nodesWithSelf.put(
-        self, new MembershipView.Node(self, "", false, true, 0, null, false, Resources.NONE));
+        self,
+        new MembershipView.Node(
+            self,
+            /* address= */ "",
+            /* member= */ false,
+            /* reachable= */ true,
+            /* unreachableSinceMillis= */ 0,
+            /* hello= */ null,
+            /* isHome= */ false,
+            Resources.NONE));
     return nodesWithSelf;
   }
 
@@ -210,7 +219,7 @@ public final class ClusterQueries {
     if (!knownNodes().containsKey(home)) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    return forward(home, ApiRequest.parse("GET", "/jobs/" + id, user, null, null), Duration.ZERO)
+    return forward(home, ApiRequest.get("/jobs/" + id).withUser(user), Duration.ZERO)
         .thenApply(
             response ->
                 switch (response.status()) {
@@ -503,7 +512,7 @@ public final class ClusterQueries {
       return cursors;
     } catch (IllegalArgumentException | IOException e) {
       throw ApiException.badRequest(
-          "invalid value for 'after': expected the 'next' value of the previous page", null);
+          "invalid value for 'after': expected the 'next' value of the previous page");
     }
   }
 

@@ -78,7 +78,7 @@ public final class TaskExplainer {
             .map(HomeView.HostLossImpact::recoverySeconds)
             .orElse(null),
         statistics,
-        null);
+        /* stays= */ null);
   }
 
   /**
@@ -336,10 +336,10 @@ public final class TaskExplainer {
         summary,
         head.reason(),
         head.nodes().size() >= NODES_MAX ? List.of() : head.nodes(),
-        null,
-        null,
+        /* moves= */ null,
+        /* recoverySeconds= */ null,
         statistics,
-        null);
+        /* stays= */ null);
   }
 
   private static String homeOf(WhyView head) {
@@ -382,8 +382,8 @@ public final class TaskExplainer {
             : "no pending tasks on the reachable nodes";
     List<Candidate> headCandidates = queues.size() == 1 ? queues.getFirst().nodes() : null;
     return new WhyView(
-        null,
-        null,
+        /* id= */ null,
+        /* state= */ null,
         queues.isEmpty()
             ? emptySummary
             : queues.stream().map(WhyView::summary).collect(Collectors.joining("; ")),
@@ -393,10 +393,10 @@ public final class TaskExplainer {
             headCandidates == null || headCandidates.isEmpty()
                 ? slotUsage(reports)
                 : headCandidates),
-        null,
-        null,
+        /* moves= */ null,
+        /* recoverySeconds= */ null,
         statistics,
-        null,
+        /* stays= */ null,
         queues.stream()
             .map(queue -> new OfHome(homeOf(queue), queue.id(), queue.reason(), queue.summary()))
             .toList(),

@@ -30,7 +30,7 @@ public record TaskSelection(JobId job, int first, int last) {
         int lastIndex = Integer.parseUnsignedInt(text.substring(dash + 1));
         if (lastIndex < firstTask.task()) {
           throw ApiException.badRequest(
-              "invalid range '" + text + "': the end is before the start", null);
+              "invalid range '" + text + "': the end is before the start");
         }
         return new TaskSelection(firstTask.jobId(), firstTask.task(), lastIndex);
       }
@@ -43,7 +43,7 @@ public record TaskSelection(JobId job, int first, int last) {
           "invalid job ID '" + text + "'",
           "use an ID such as alpha.17, alpha.17.3 or alpha.17.3-9");
     } catch (IllegalArgumentException e) {
-      throw ApiException.badRequest(e.getMessage(), null);
+      throw ApiException.badRequest(e.getMessage());
     }
   }
 

@@ -145,7 +145,7 @@ public final class Api {
       return ApiResponse.of(apiError);
     }
     if (cause instanceof IllegalArgumentException invalidArgument) {
-      return ApiResponse.of(ApiException.badRequest(invalidArgument.getMessage(), null).problem());
+      return ApiResponse.of(ApiException.badRequest(invalidArgument.getMessage()).problem());
     }
     if (cause instanceof java.util.concurrent.TimeoutException) {
       return ApiResponse.of(

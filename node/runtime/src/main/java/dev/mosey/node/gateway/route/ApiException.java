@@ -53,9 +53,19 @@ public class ApiException extends RuntimeException {
     return problem;
   }
 
+  /** Creates a 400 error with the default hint. */
+  public static ApiException badRequest(String title) {
+    return badRequest(title, DEFAULT_HINT);
+  }
+
   /** Creates a 400 error. A null hint is replaced by the default hint. */
   public static ApiException badRequest(String title, String hint) {
     return new ApiException(400, "bad_request", title, hint == null ? DEFAULT_HINT : hint);
+  }
+
+  /** Creates a 422 error with the default hint. */
+  public static ApiException refused(String title) {
+    return refused(title, DEFAULT_HINT);
   }
 
   /** Creates a 422 error. A null hint is replaced by the default hint. */

@@ -22,6 +22,16 @@ public record ApiRequest(
     String user,
     String idempotencyKey,
     byte[] body) {
+  /** Creates a GET request without a user or a body. */
+  public static ApiRequest get(String target) {
+    return parse("GET", target, "", /* idempotencyKey= */ null, /* body= */ null);
+  }
+
+  /** Creates a POST request without a user or a body. */
+  public static ApiRequest post(String target) {
+    return parse("POST", target, "", /* idempotencyKey= */ null, /* body= */ null);
+  }
+
   /** Returns a query parameter if it is present and not empty. */
   public Optional<String> text(String name) {
     return Optional.ofNullable(query.get(name)).filter(value -> !value.isEmpty());
@@ -37,8 +47,7 @@ public record ApiRequest(
       case "false", "0", "no" -> false;
       default ->
           throw ApiException.badRequest(
-              "invalid value '" + query.get(name) + "' for '" + name + "': expected true or false",
-              null);
+              "invalid value '" + query.get(name) + "' for '" + name + "': expected true or false");
     };
   }
 
@@ -62,8 +71,7 @@ public record ApiRequest(
   private static ApiException outOfRange(String name, String text, Object min, Object max) {
     return ApiException.badRequest(
         "invalid value '%s' for '%s': expected a number from %s to %s"
-            .formatted(text, name, min, max),
-        null);
+            .formatted(text, name, min, max));
   }
 
   /** Returns a decimal parameter within the given range, or the default if it is absent. */
@@ -121,6 +129,10 @@ public record ApiRequest(
     return new ApiRequest(method, newPath, query, user, idempotencyKey, body);
   }
 
+  public ApiRequest withUser(String newUser) {
+    return new ApiRequest(method, path, query, newUser, idempotencyKey, body);
+  }
+
   public ApiRequest withBody(byte[] newBody) {
     return new ApiRequest(method, path, query, user, idempotencyKey, newBody);
   }
@@ -165,7 +177,7 @@ public record ApiRequest(
     try {
       return java.net.URLDecoder.decode(text, java.nio.charset.StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      throw ApiException.badRequest("invalid percent-encoding in the URL", null);
+      throw ApiException.badRequest("invalid percent-encoding in the URL");
     }
   }
 }

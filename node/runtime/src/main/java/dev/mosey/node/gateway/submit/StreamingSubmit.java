@@ -98,7 +98,7 @@ public final class StreamingSubmit {
           generator.copyCurrentStructure(parser);
         } else if (taskList != null) {
           throw ApiException.badRequest(
-              "only one '" + ENTRIES + "' or '" + COMMANDS + "' field is allowed", null);
+              "only one '" + ENTRIES + "' or '" + COMMANDS + "' field is allowed");
         } else {
           TaskListInputStream listStream = new TaskListInputStream(fieldName, parser);
           taskList = store.put(listStream);
@@ -272,8 +272,7 @@ public final class StreamingSubmit {
     }
 
     private ApiException malformed(String expected) {
-      return ApiException.badRequest(
-          "'" + fieldName + "[" + count + "]' must be " + expected, null);
+      return ApiException.badRequest("'" + fieldName + "[" + count + "]' must be " + expected);
     }
   }
 }

@@ -85,7 +85,6 @@ public final class SubmitApi {
   private final Executor blockingExecutor;
 
   public SubmitApi(
-      NodeName self,
       boolean isHome,
       SubmitRules rules,
       Supplier<CompletableFuture<Tunes>> tunes,
@@ -97,7 +96,7 @@ public final class SubmitApi {
       SubmitDirectoryCheck directoryCheck,
       InstantSource clock,
       Executor blockingExecutor) {
-    this.self = self;
+    this.self = clusterQueries.self();
     this.isHome = isHome;
     this.rules = rules;
     this.tunes = tunes;
@@ -169,7 +168,8 @@ public final class SubmitApi {
     boolean isDryRun = request.flag("dry_run");
     CommandArguments.check(submission);
     JobSpec draftSpec =
-        currentRules.buildSpec(submission, null, null, request.user(), clock.instant());
+        currentRules.buildSpec(
+            submission, /* env= */ null, /* entries= */ null, request.user(), clock.instant());
     draftSpec.after().forEach(dependency -> checkHome(dependency.job()));
     checkFiles(submission.in());
     Blob env =
@@ -257,7 +257,7 @@ public final class SubmitApi {
               || value == null
               || value.indexOf('\0') >= 0) {
             throw ApiException.refused(
-                "invalid name or value for environment variable '" + name + "'", null);
+                "invalid name or value for environment variable '" + name + "'");
           }
         });
     return new TreeMap<>(env);
@@ -278,7 +278,7 @@ public final class SubmitApi {
     NodeName home = request.text("home").map(NodeName::of).orElse(self);
     boolean held = Boolean.TRUE.equals(submission.hold());
     if (home.equals(self)) {
-      return submitLocally(request.idempotencyKey(), spec, held, false);
+      return submitLocally(request.idempotencyKey(), spec, held, /* isForwarded= */ false);
     }
     ApiRequest homeRequest =
         new ApiRequest(
@@ -303,7 +303,10 @@ public final class SubmitApi {
         .thenCompose(
             ignored ->
                 submitLocally(
-                    request.idempotencyKey(), forwardedJob.spec(), forwardedJob.held(), true));
+                    request.idempotencyKey(),
+                    forwardedJob.spec(),
+                    forwardedJob.held(),
+                    /* isForwarded= */ true));
   }
 
   private CompletableFuture<ApiResponse> submitLocally(

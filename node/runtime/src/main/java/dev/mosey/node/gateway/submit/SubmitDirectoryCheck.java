@@ -191,7 +191,7 @@ public final class SubmitDirectoryCheck {
     String usedDirectory = request.usesDirectory();
     if (usedDirectory != null && (spec.staging() == null || !usedDirectory.startsWith("/"))) {
       throw ApiException.refused(
-          "'uses_directory' must be an absolute path, and needs 'in' or 'out'", null);
+          "'uses_directory' must be an absolute path, and needs 'in' or 'out'");
     }
     return spec.staging() == null ? spec.cwd() : usedDirectory;
   }
@@ -214,7 +214,7 @@ public final class SubmitDirectoryCheck {
     try {
       return hasExports ? FilesMode.EXPORT : FilesMode.parse(request.files());
     } catch (IllegalArgumentException e) {
-      throw ApiException.refused("invalid value for 'files': " + e.getMessage(), null);
+      throw ApiException.refused("invalid value for 'files': " + e.getMessage());
     }
   }
 

@@ -74,7 +74,7 @@ public record SubmitRules(
     }
     if (request.cwd() == null || !request.cwd().startsWith("/")) {
       throw ApiException.refused(
-          "invalid working directory '" + request.cwd() + "': expected an absolute path", null);
+          "invalid working directory '" + request.cwd() + "': expected an absolute path");
     }
     List<NodeName> allowedNodes = parseNodes(request.on());
     List<NodeName> excludedNodes = parseNodes(request.not());
@@ -167,7 +167,7 @@ public record SubmitRules(
   private static SlurmSpec validateSlurm(SlurmSpec slurmSpec) {
     String partition = slurmSpec == null ? null : slurmSpec.partition();
     if (partition != null && !partition.matches("[\\w.,-]{1,200}")) {
-      throw ApiException.refused("invalid partition name '" + partition + "'", null);
+      throw ApiException.refused("invalid partition name '" + partition + "'");
     }
     return slurmSpec;
   }
@@ -240,7 +240,7 @@ public record SubmitRules(
         .forEach(
             (name, list) -> {
               if (list != null && list.stream().anyMatch(Objects::isNull)) {
-                throw ApiException.refused("'" + name + "' must not contain null", null);
+                throw ApiException.refused("'" + name + "' must not contain null");
               }
             });
   }
@@ -302,7 +302,7 @@ public record SubmitRules(
           "omit those fields: 'commands' gives the complete command of each task");
     }
     if (request.commands().stream().anyMatch(command -> command == null || command.isEmpty())) {
-      throw ApiException.refused("'commands' contains an empty command", null);
+      throw ApiException.refused("'commands' contains an empty command");
     }
   }
 
@@ -393,8 +393,7 @@ public record SubmitRules(
       throw ApiException.refused(
           "invalid job name: expected at most "
               + NAME_MAX
-              + " characters and no control characters",
-          null);
+              + " characters and no control characters");
     }
     return name;
   }
@@ -414,8 +413,7 @@ public record SubmitRules(
                     + amount
                     + " for resource '"
                     + name
-                    + "': expected a number from 0 to 1e12",
-                null);
+                    + "': expected a number from 0 to 1e12");
           }
         });
     Map<String, Double> amounts = new TreeMap<>(requestedAmounts);
@@ -445,7 +443,7 @@ public record SubmitRules(
     }
     if (value < min || value > max) {
       throw ApiException.refused(
-          "invalid " + name + " " + value + ": expected a number from " + min + " to " + max, null);
+          "invalid " + name + " " + value + ": expected a number from " + min + " to " + max);
     }
     return value;
   }
@@ -458,7 +456,7 @@ public record SubmitRules(
    */
   static ArraySpec parseArray(String text, int listLength) {
     if (listLength == 0) {
-      throw ApiException.refused("nothing to run: the list of tasks is empty", null);
+      throw ApiException.refused("nothing to run: the list of tasks is empty");
     }
     if (text == null) {
       return listLength < 0 ? null : new ArraySpec(1, listLength, 1, 0);
@@ -471,19 +469,17 @@ public record SubmitRules(
                 + array.size()
                 + " tasks, but the list has "
                 + listLength
-                + (listLength == 1 ? " line" : " lines"),
-            null);
+                + (listLength == 1 ? " line" : " lines"));
       }
       return array;
     } catch (IllegalArgumentException e) {
-      throw ApiException.refused(e.getMessage(), null);
+      throw ApiException.refused(e.getMessage());
     }
   }
 
   private static String requireAbsolute(String path, String name) {
     if (path != null && !path.startsWith("/")) {
-      throw ApiException.refused(
-          "invalid " + name + " '" + path + "': expected an absolute path", null);
+      throw ApiException.refused("invalid " + name + " '" + path + "': expected an absolute path");
     }
     return path;
   }
@@ -502,8 +498,7 @@ public record SubmitRules(
               + (long) min
               + " to "
               + (long) SECONDS_MAX
-              + " seconds",
-          null);
+              + " seconds");
     }
     return Math.round(seconds * 1000);
   }

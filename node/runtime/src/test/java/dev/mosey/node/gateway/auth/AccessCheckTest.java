@@ -245,7 +245,7 @@ class AccessCheckTest {
   }
 
   private JsonNode jobSeenBy(Requester requester) {
-    ApiRequest request = ApiRequest.parse("GET", "/jobs/alpha.1", "", null, null);
+    ApiRequest request = ApiRequest.get("/jobs/alpha.1");
     return Json.parse(access.handle(requester, request).join().body(), JsonNode.class);
   }
 

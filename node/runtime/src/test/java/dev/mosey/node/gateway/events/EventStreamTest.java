@@ -93,6 +93,12 @@ class EventStreamTest {
   }
 
   @Test
+  void gapDropsOnlyClientThatIsAlreadyFollowing() {
+    assertThat(EventStream.Phase.STARTING.afterGap()).isEqualTo(EventStream.Phase.FOLLOWING);
+    assertThat(EventStream.Phase.FOLLOWING.afterGap()).isEqualTo(EventStream.Phase.DROPPED);
+  }
+
+  @Test
   void reconnectingClientMissesNoEvents() {
     EventStream events = stream(TIMEOUT);
     Client client = subscribe(events, log.latestCursor());

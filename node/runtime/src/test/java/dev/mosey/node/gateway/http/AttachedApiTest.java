@@ -86,7 +86,7 @@ class AttachedApiTest {
     attachedApi.register();
     String target = "/jobs/alpha.1/attached?stdout=" + offset + "&stderr=" + offset;
     return attachedApi
-        .serve(HttpRequest.GET(target), ApiRequest.parse("GET", target, "ann", null, null))
+        .serve(HttpRequest.GET(target), ApiRequest.get(target).withUser("ann"))
         .toCompletableFuture();
   }
 
@@ -169,7 +169,7 @@ class AttachedApiTest {
       String target = "/jobs/alpha.1/input";
       HttpResponse response =
           attachedApi
-              .serve(HttpRequest.POST(target), ApiRequest.parse("POST", target, "ann", null, null))
+              .serve(HttpRequest.POST(target), ApiRequest.post(target).withUser("ann"))
               .toCompletableFuture()
               .get(10, TimeUnit.SECONDS);
       assertThat(response.status().intValue()).isEqualTo(204);

@@ -23,7 +23,7 @@ class RequestTimerTest {
   private final RequestTimer timer = new RequestTimer(api);
 
   private CompletableFuture<ApiResponse> get(String target) {
-    ApiRequest request = ApiRequest.parse("GET", target, "ann", null, null);
+    ApiRequest request = ApiRequest.get(target).withUser("ann");
     return timer.time(request, () -> api.handle(request));
   }
 

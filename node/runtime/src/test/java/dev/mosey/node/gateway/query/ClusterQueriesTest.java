@@ -105,7 +105,7 @@ class ClusterQueriesTest {
   }
 
   private Page<JobView> listJobs(String user, String target) {
-    ApiResponse response = alpha.handle(ApiRequest.parse("GET", target, user, null, null)).join();
+    ApiResponse response = alpha.handle(ApiRequest.get(target).withUser(user)).join();
     assertThat(response.status()).as(target).isEqualTo(200);
     return ClusterQueries.parseJobPage(response);
   }
@@ -195,7 +195,7 @@ class ClusterQueriesTest {
   }
 
   private String lastJobJson() {
-    ApiRequest request = ApiRequest.parse("GET", "/jobs/last", "ann", null, null);
+    ApiRequest request = ApiRequest.get("/jobs/last").withUser("ann");
     return new String(alpha.handle(request).join().body(), StandardCharsets.UTF_8);
   }
 

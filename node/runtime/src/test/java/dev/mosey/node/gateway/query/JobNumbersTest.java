@@ -35,7 +35,7 @@ class JobNumbersTest {
   }
 
   private String resolve(String target) {
-    return numbers.resolve(ApiRequest.parse("GET", target, "ann", null, null)).join().target();
+    return numbers.resolve(ApiRequest.get(target).withUser("ann")).join().target();
   }
 
   @Test

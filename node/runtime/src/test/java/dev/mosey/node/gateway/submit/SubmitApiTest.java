@@ -47,7 +47,6 @@ class SubmitApiTest {
 
   SubmitApiTest() {
     new SubmitApi(
-            BETA,
             false,
             new SubmitRules(
                 Duration.ofSeconds(10),

@@ -116,10 +116,18 @@ public final class AttachedApi {
         "this route is a stream and must be requested directly over HTTP");
   }
 
+  private static ProcessId parseId(String text) {
+    try {
+      return ProcessId.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw ApiException.badRequest(e.getMessage());
+    }
+  }
+
   /** Serves a stream until the program exits or the client disconnects. */
   CompletionStage<HttpResponse> serve(HttpRequest request, ApiRequest apiRequest) {
     api.checkQuery(apiRequest);
-    ProcessId id = ProcessId.parse(apiRequest.path().get(1));
+    ProcessId id = parseId(apiRequest.path().get(1));
     if (openStreams.get() >= streamsMax) {
       throw ApiException.unavailable(
           "this node has reached its limit of " + streamsMax + " streams for attached jobs",

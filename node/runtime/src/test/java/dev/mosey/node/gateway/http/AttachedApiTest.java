@@ -71,6 +71,11 @@ class AttachedApiTest {
   }
 
   private CompletableFuture<HttpResponse> requestOutput(int offset, Map<String, String> job) {
+    return requestOutput("alpha.1", offset, job);
+  }
+
+  private CompletableFuture<HttpResponse> requestOutput(
+      String jobId, int offset, Map<String, String> job) {
     JobView jobView = Json.parse(Json.bytes(job), JobView.class);
     Attachments noAttachments = new Attachments(StreamSettings.defaults().attached());
     AttachedApi attachedApi =
@@ -84,7 +89,7 @@ class AttachedApiTest {
             new AttachedStreams(node -> true, noAttachments, null),
             List::of);
     attachedApi.register();
-    String target = "/jobs/alpha.1/attached?stdout=" + offset + "&stderr=" + offset;
+    String target = "/jobs/" + jobId + "/attached?stdout=" + offset + "&stderr=" + offset;
     return attachedApi
         .serve(HttpRequest.GET(target), ApiRequest.get(target).withUser("ann"))
         .toCompletableFuture();
@@ -102,6 +107,13 @@ class AttachedApiTest {
     Problem problem = awaitProblem(requestOutput(-1, Map.of("id", "alpha.1", "state", state)));
     assertThat(problem.title()).isEqualTo("cannot attach to alpha.1: it is a batch job");
     assertThat(problem.hint()).isEqualTo("run 'mosq logs -f alpha.1' to follow its output");
+  }
+
+  @Test
+  void rejectsMalformedIdAsBadRequest() {
+    assertThat(catchThrowable(() -> requestOutput("x", 0, RUNNING)))
+        .isInstanceOfSatisfying(
+            ApiException.class, e -> assertThat(e.problem().status()).isEqualTo(400));
   }
 
   @Test

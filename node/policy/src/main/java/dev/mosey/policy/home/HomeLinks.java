@@ -2,6 +2,7 @@ package dev.mosey.policy.home;
 
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.CircuitBreakerSettings;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
@@ -109,7 +110,7 @@ public final class HomeLinks {
   public HomeLinks(
       LeaseRules leaseRules,
       SafetyRules rules,
-      HostCircuitBreaker.Settings breakerSettings,
+      CircuitBreakerSettings breakerSettings,
       ClockReading openedAt) {
     this(
         leaseRules,

@@ -1,5 +1,6 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.books.CircuitBreakerSettings;
 import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.protocol.id.NodeName;
 import java.util.ArrayList;
@@ -28,27 +29,6 @@ public final class HostCircuitBreaker {
   private static final int TRACKED_JOBS_MAX = 1_000;
   private static final int DOUBLINGS_MAX = 20;
 
-  /**
-   * The settings of the circuit breaker.
-   *
-   * @param failureThreshold the number of consecutive failures that excludes a host; 0 disables the
-   *     breaker
-   * @param immediateFailureMillis a task that runs longer than this shows that the host works, even
-   *     if it then fails
-   * @param windowMillis failures and successes older than this are ignored
-   * @param backoffMillis the delay before the first probe; doubles with each failed probe
-   * @param backoffMaxMillis the maximum delay between probes
-   */
-  public record Settings(
-      int failureThreshold,
-      long immediateFailureMillis,
-      long windowMillis,
-      long backoffMillis,
-      long backoffMaxMillis) {
-    /** Never excludes a host for failing tasks. */
-    public static final Settings DISABLED = new Settings(0, 0, 0, 0, 0);
-  }
-
   private record Failure(TaskKey task, long atMillis, String reason) {}
 
   /** The recent failures and probe state of one host. */
@@ -74,14 +54,14 @@ public final class HostCircuitBreaker {
     }
   }
 
-  private final Settings settings;
+  private final CircuitBreakerSettings settings;
   private final Map<NodeName, HostHealth> healthByHost = new TreeMap<>();
   private final Map<Long, Map<NodeName, Long>> successesByJob = new LinkedHashMap<>();
   private final Map<NodeName, String> foreignHosts = new TreeMap<>();
   private Set<NodeName> lastBlockedHosts = Set.of();
 
   /** Creates a circuit breaker with no recorded failures. */
-  public HostCircuitBreaker(Settings settings) {
+  public HostCircuitBreaker(CircuitBreakerSettings settings) {
     this.settings = settings;
   }
 

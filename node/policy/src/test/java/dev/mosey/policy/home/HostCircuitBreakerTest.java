@@ -8,6 +8,7 @@ import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.CircuitBreakerSettings;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * readmits it.
  */
 class HostCircuitBreakerTest {
-  private static final HostCircuitBreaker.Settings SETTINGS = BooksLimits.DEFAULTS.circuitBreaker();
+  private static final CircuitBreakerSettings SETTINGS = BooksLimits.DEFAULTS.circuitBreaker();
 
   private final HomeMachineFixture home = new HomeMachineFixture();
 

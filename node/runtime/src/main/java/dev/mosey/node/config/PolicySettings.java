@@ -1,7 +1,7 @@
 package dev.mosey.node.config;
 
-import dev.mosey.policy.home.HostCircuitBreaker;
 import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.CircuitBreakerSettings;
 import dev.mosey.policy.home.books.UserLimits;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.LeaseRules;
@@ -92,8 +92,8 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, HostPolicySett
         section.millis("pause"), section.millis("pause-max"), section.millis("elsewhere"));
   }
 
-  private static HostCircuitBreaker.Settings readCircuitBreakerSettings(ConfigSection section) {
-    return new HostCircuitBreaker.Settings(
+  private static CircuitBreakerSettings readCircuitBreakerSettings(ConfigSection section) {
+    return new CircuitBreakerSettings(
         section.integer("after"),
         section.millis("at-once"),
         section.millis("memory"),

@@ -1,8 +1,8 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.home.HostCircuitBreaker;
 import dev.mosey.policy.home.HostLink;
 import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.CircuitBreakerSettings;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostMachine;
@@ -62,7 +62,7 @@ final class ExploredState implements ModelEnvironment {
         new BooksLimits.BackupGap(/* jobs= */ 10, /* attempts= */ 10),
         new BooksLimits.Retry(
             /* backoffMillis= */ 0, /* backoffMaxMillis= */ 0, /* avoidNodeMillis= */ 0),
-        HostCircuitBreaker.Settings.DISABLED,
+        CircuitBreakerSettings.DISABLED,
         BooksLimits.StartNow.DISABLED,
         BooksLimits.DEFAULTS.shareHalfLifeMillis(),
         BooksLimits.DEFAULTS.users());

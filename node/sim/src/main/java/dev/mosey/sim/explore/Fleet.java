@@ -1,7 +1,7 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.home.HostCircuitBreaker;
 import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.CircuitBreakerSettings;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.Assignment;
@@ -496,7 +496,7 @@ public final class Fleet implements ModelEnvironment {
             /* backoffMillis= */ 1_000,
             /* backoffMaxMillis= */ 10_000,
             /* avoidNodeMillis= */ 2_000),
-        HostCircuitBreaker.Settings.DISABLED,
+        CircuitBreakerSettings.DISABLED,
         BooksLimits.StartNow.DISABLED,
         BooksLimits.DEFAULTS.shareHalfLifeMillis(),
         BooksLimits.DEFAULTS.users());

@@ -1,7 +1,5 @@
 package dev.mosey.policy.home.books;
 
-import dev.mosey.policy.home.HostCircuitBreaker;
-
 /**
  * The limits and timeouts of a home.
  *
@@ -52,7 +50,7 @@ public record BooksLimits(
     long poisonCorrelationMillis,
     BackupGap backupGap,
     Retry retry,
-    HostCircuitBreaker.Settings circuitBreaker,
+    CircuitBreakerSettings circuitBreaker,
     StartNow startNow,
     long shareHalfLifeMillis,
     UserLimits users) {
@@ -122,7 +120,7 @@ public record BooksLimits(
               /* backoffMillis= */ 1_000,
               /* backoffMaxMillis= */ 300_000,
               /* avoidNodeMillis= */ 30_000),
-          new HostCircuitBreaker.Settings(
+          new CircuitBreakerSettings(
               /* failureThreshold= */ 5,
               /* immediateFailureMillis= */ 10_000,
               /* windowMillis= */ 600_000,

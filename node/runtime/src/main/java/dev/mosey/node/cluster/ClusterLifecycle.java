@@ -3,7 +3,6 @@ package dev.mosey.node.cluster;
 import com.typesafe.config.Config;
 import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.stream.StreamEndpoint;
 import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.BooksId;

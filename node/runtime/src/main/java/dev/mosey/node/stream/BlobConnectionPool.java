@@ -1,5 +1,6 @@
 package dev.mosey.node.stream;
 
+import dev.mosey.node.cluster.StreamEndpoint;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
 import java.io.DataInputStream;

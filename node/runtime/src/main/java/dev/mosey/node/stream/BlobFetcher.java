@@ -1,5 +1,6 @@
 package dev.mosey.node.stream;
 
+import dev.mosey.node.cluster.StreamEndpoint;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.id.NodeName;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mosey.node.cluster.ClusterKey;
+import dev.mosey.node.cluster.StreamEndpoint;
 import dev.mosey.node.testcluster.StolenKey;
 import dev.mosey.policy.key.KeyRing;
 import dev.mosey.protocol.id.NodeName;

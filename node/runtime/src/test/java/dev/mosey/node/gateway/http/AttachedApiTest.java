@@ -3,6 +3,7 @@ package dev.mosey.node.gateway.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.mosey.node.cluster.StreamEndpoint;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.NodeActors;
 import dev.mosey.node.gateway.route.Api;
@@ -12,7 +13,6 @@ import dev.mosey.node.home.Home;
 import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobFetcher;
-import dev.mosey.node.stream.StreamEndpoint;
 import dev.mosey.node.stream.StreamHandoverState;
 import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.node.testcluster.Await;

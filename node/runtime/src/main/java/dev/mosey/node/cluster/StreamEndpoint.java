@@ -1,4 +1,4 @@
-package dev.mosey.node.stream;
+package dev.mosey.node.cluster;
 
 import java.net.InetSocketAddress;
 

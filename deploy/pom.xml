@@ -95,8 +95,8 @@
                 </copy>
                 <copy file="${dev.mosey:mosey-examples:jar}" tofile="${distribution}/share/examples/mosey-examples.jar"/>
                 <copy file="${project.build.directory}/${project.build.finalName}.jar" tofile="${distribution}/lib/demo/mosey-demo.jar"/>
-                <copy todir="${distribution}/lib/node/native" failonerror="false">
-                  <fileset dir="${maven.multiModuleProjectDirectory}/node/runtime/target/native" erroronmissingdir="false">
+                <copy todir="${distribution}/lib/node/native">
+                  <fileset dir="${maven.multiModuleProjectDirectory}/node/runtime/target/native">
                     <include name="mosd-*"/>
                   </fileset>
                 </copy>

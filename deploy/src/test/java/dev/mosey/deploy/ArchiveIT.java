@@ -104,7 +104,6 @@ class ArchiveIT {
       List<String> command = new ArrayList<>(List.of(movedHome.resolve("bin/mosq") + ""));
       command.addAll(submit);
       mosey.run(command.toArray(String[]::new)).ok();
-      assertThat(mosey.logs()).doesNotContain("event=weak-supervision");
     }
   }
 

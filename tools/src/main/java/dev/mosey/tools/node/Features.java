@@ -31,7 +31,7 @@ public final class Features {
                 + " installed (ENGINES). Name a node to see its limits as well.",
             "The last line lists the capabilities common to all nodes that run jobs. A job that"
                 + " needs nothing else can run on any of them.",
-            "SUPERVISION is weak if no C compiler was available to build the process supervisor."
+            "SUPERVISION is weak on a node of an older version that was built without a C compiler."
                 + " Processes that detach themselves may then outlive the node's daemon.",
             "MEMORY is kernel if the kernel prevents a command from using more memory than it"
                 + " requested. It is watched if the daemon polls instead, and kills such a command"

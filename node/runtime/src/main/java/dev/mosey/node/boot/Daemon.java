@@ -175,7 +175,7 @@ final class Daemon {
     } catch (StoreException e) {
       throw new DaemonException(DaemonException.REFUSED, e.getMessage(), e.hint());
     } catch (KeeperException e) {
-      throw new DaemonException(DaemonException.REFUSED, e.getMessage());
+      throw new DaemonException(DaemonException.REFUSED, e.getMessage(), e.hint());
     } finally {
       // On a restart the run file stays until the successor replaces it, so that tools wait for the
       // successor.

@@ -163,7 +163,6 @@ final class Node {
     this.users =
         NodeUsers.of(
             dependencies.settings().users(),
-            dependencies.keeper().supervision(),
             dependencies.deputy() ? null : dependencies.store().directory().path());
     this.transport = FaultInjectingTransport.wrapIfEnabled(dependencies.transport(), unsafe);
     this.crashInjector = new CrashInjector(unsafe.haltAt(), unsafe.haltCount());
@@ -615,10 +614,7 @@ final class Node {
             dependencies.store().directory().space()::admitsNewWork,
             dependencies.settings().roles().contains(NodeSettings.HOME),
             NodeFeatures.of(
-                dependencies.settings(),
-                dependencies.keeper().supervision(),
-                dependencies.keeper().cgroups(),
-                System.getenv("PATH")),
+                dependencies.settings(), dependencies.keeper().cgroups(), System.getenv("PATH")),
             dependencies.key(),
             dependencies.settings().users(),
             UserName.ofThisProcess(),

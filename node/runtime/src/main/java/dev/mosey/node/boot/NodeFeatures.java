@@ -3,7 +3,6 @@ package dev.mosey.node.boot;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.host.live.LiveProbe;
 import dev.mosey.node.host.workload.HostSettings;
-import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.WorkloadCgroups;
 import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.protocol.api.FeaturesView.OfNode;
@@ -26,11 +25,7 @@ final class NodeFeatures {
    * @param cgroups the cgroups for workloads that request memory
    * @param searchPath the executable search path in {@code PATH} format, or null
    */
-  static OfNode of(
-      NodeSettings settings,
-      Keeper.Supervision supervision,
-      WorkloadCgroups cgroups,
-      String searchPath) {
+  static OfNode of(NodeSettings settings, WorkloadCgroups cgroups, String searchPath) {
     boolean isHost = settings.roles().contains(NodeSettings.HOST);
     boolean isHome = settings.roles().contains(NodeSettings.HOME);
     LiveProbe liveProbe =
@@ -41,7 +36,7 @@ final class NodeFeatures {
         Optional.ofNullable(version).orElse("development"),
         settings.roles().stream().sorted().toList(),
         isHost ? List.of("command", "java") : List.of(),
-        supervision == Keeper.Supervision.STRONG ? "native" : "weak",
+        /* supervision= */ "native",
         (System.getProperty("os.name") + "/" + System.getProperty("os.arch"))
             .toLowerCase(Locale.ROOT),
         cgroupVersion(Path.of("/sys/fs/cgroup")),

@@ -2,7 +2,6 @@ package dev.mosey.node.boot;
 
 import dev.mosey.node.config.MultiUserSettings;
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.keeper.Keeper.Supervision;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.user.SystemUsers;
 import dev.mosey.node.user.Users;
@@ -29,14 +28,9 @@ final class NodeUsers {
    * @param dataDirectory this node's data directory, or null if the node runs no tasks
    * @throws DaemonException if tasks could not run as their submitters
    */
-  static Users of(MultiUserSettings settings, Supervision supervision, Path dataDirectory) {
+  static Users of(MultiUserSettings settings, Path dataDirectory) {
     if (!settings.shared()) {
       return Users.SINGLE_USER;
-    }
-    if (supervision != Supervision.STRONG) {
-      throw usageError(
-          "mosd.users.shared needs the native supervisor mosd-keeper, which was not found",
-          "install a C compiler and build again, or set mosd.keeper.path");
     }
     Users users = new SystemUsers(settings.rootJobs(), FILE_ACCESS_TIMEOUT);
     try {

@@ -136,11 +136,6 @@ final class RestartingKeeper implements Keeper {
   }
 
   @Override
-  public Supervision supervision() {
-    return current.supervision();
-  }
-
-  @Override
   public WorkloadCgroups cgroups() {
     return cgroups;
   }

@@ -179,8 +179,7 @@ final class HttpRoutes {
             () -> memberStatus(dependencies.cluster().system()),
             dependencies.cluster()::view,
             () -> queryHomeStatus(queries),
-            dependencies.hasDiskSpace(),
-            dependencies.features().supervision()));
+            dependencies.hasDiskSpace()));
   }
 
   /** Returns this node's member status, or null if it has not joined a cluster. */

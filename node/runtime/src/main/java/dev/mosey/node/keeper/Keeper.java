@@ -7,14 +7,6 @@ import java.time.Duration;
  * and all workloads when the daemon dies or misses the heartbeat timeout.
  */
 public interface Keeper extends AutoCloseable {
-  /** The strength of a keeper's guarantees. */
-  enum Supervision {
-    /**
-     * A separate process. No workload process outlives the daemon or the keeper, even if it has
-     * detached.
-     */
-    STRONG
-  }
 
   /**
    * Starts a workload. A failure may also be reported later through {@link
@@ -35,8 +27,6 @@ public interface Keeper extends AutoCloseable {
    * Requests {@link WorkloadListener#onUsage} for all workloads, in a single scan of {@code /proc}.
    */
   void requestUsage();
-
-  Supervision supervision();
 
   /** Returns the cgroups for workloads that request memory or cores. */
   default WorkloadCgroups cgroups() {

@@ -236,11 +236,6 @@ final class NativeKeeper implements Keeper {
     return process.pid();
   }
 
-  @Override
-  public Supervision supervision() {
-    return Supervision.STRONG;
-  }
-
   // ---- requests ----
 
   @Override

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.config.SettingsLoader;
-import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.WorkloadCgroups;
 import dev.mosey.protocol.api.FeaturesView.OfNode;
 import java.io.IOException;
@@ -56,8 +55,7 @@ class NodeFeaturesTest {
   private static OfNode featuresOf(String role, Path file) {
     Map<String, Object> flags = Map.of("name", "alpha", "role", role);
     NodeSettings settings = SettingsLoader.load(flags, file, Map.of(), new ConfigProblems());
-    return NodeFeatures.of(
-        settings, Keeper.Supervision.STRONG, WorkloadCgroups.unavailable("a reason"), null);
+    return NodeFeatures.of(settings, WorkloadCgroups.unavailable("a reason"), null);
   }
 
   @Test

@@ -30,15 +30,13 @@ public final class Health {
    * @param cluster the current membership
    * @param homeStatus the condition of the job records; fails if the home does not reply in time
    * @param hasDiskSpace whether the disk has space for new jobs
-   * @param supervision {@code native} or {@code weak}
    */
   public record Sources(
       NodeName self,
       Supplier<String> memberStatus,
       Supplier<MembershipView> cluster,
       Supplier<CompletableFuture<Home.Status>> homeStatus,
-      Supplier<Boolean> hasDiskSpace,
-      String supervision) {}
+      Supplier<Boolean> hasDiskSpace) {}
 
   /**
    * A health problem.
@@ -167,14 +165,6 @@ public final class Health {
               "disk_full",
               "the disk is full: new jobs are refused",
               "free some space in the data directory's file system",
-              true));
-    }
-    if (sources.supervision().startsWith("weak")) {
-      findings.add(
-          new Finding(
-              "weak_supervision",
-              "process supervision is " + sources.supervision(),
-              "install a C compiler and rebuild Mosey",
               true));
     }
   }

@@ -25,12 +25,7 @@ class HealthTest {
   private final Health health =
       new Health(
           new Health.Sources(
-              ALPHA,
-              () -> membership,
-              this::cluster,
-              () -> homeStatus,
-              () -> hasDiskSpace,
-              "native supervision"));
+              ALPHA, () -> membership, this::cluster, () -> homeStatus, () -> hasDiskSpace));
 
   private static CompletableFuture<Home.Status> completedStatus(boolean open, boolean closing) {
     return CompletableFuture.completedFuture(new Home.Status(open, closing, 0, 0));

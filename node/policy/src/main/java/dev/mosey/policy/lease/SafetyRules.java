@@ -22,12 +22,6 @@ public record SafetyRules(
   /** Enables all rules. */
   public static final SafetyRules SAFE = new SafetyRules(true, true, true, true);
 
-  /** Creates rules with {@code validatesRenewals} enabled. */
-  public SafetyRules(
-      boolean enforcesLeases, boolean sourceAwaitsCommit, boolean homeWaitsAfterRestart) {
-    this(enforcesLeases, sourceAwaitsCommit, homeWaitsAfterRestart, true);
-  }
-
   /** Returns a copy with {@code enforcesLeases} disabled. */
   public SafetyRules withoutLeases() {
     return new SafetyRules(false, sourceAwaitsCommit, homeWaitsAfterRestart, validatesRenewals);

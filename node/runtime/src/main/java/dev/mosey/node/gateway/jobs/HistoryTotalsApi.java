@@ -85,9 +85,7 @@ public final class HistoryTotalsApi {
     NodeName home = member.name();
     if (clusterQueries.isSelf(home)) {
       return addAllPages(
-              cursor -> reader.totals(JobQueries.withPage(query, 1, cursor), keys),
-              null,
-              new Totals())
+              cursor -> reader.totals(query.withPage(cursor, 1), keys), null, new Totals())
           .thenApply(totals -> new HomeResult(home, totals, null));
     }
     if (!member.reachable()) {

@@ -276,7 +276,7 @@ public final class ClusterQueries {
           || (query.cursor() != null && !cursors.containsKey(name))) {
         continue;
       }
-      HomeQuery homeQuery = JobQueries.withPage(query, query.limit(), cursors.get(name));
+      HomeQuery homeQuery = query.withPage(cursors.get(name), query.limit());
       if (isSelf(member.name())) {
         futures.add(
             localReader
@@ -333,7 +333,7 @@ public final class ClusterQueries {
                   : fetchRows(
                       node,
                       request,
-                      JobQueries.withPage(query, query.limit(), page.next()),
+                      query.withPage(page.next(), query.limit()),
                       results,
                       Math.min(ROWS_PER_CALL, 2 * pageSize));
             });

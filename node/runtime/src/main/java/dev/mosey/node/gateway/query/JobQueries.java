@@ -70,18 +70,4 @@ public final class JobQueries {
           "use ISO 8601, such as 2030-01-31T08:00:00Z");
     }
   }
-
-  /** Returns a copy of the query with a different limit and cursor. */
-  public static HomeQuery withPage(HomeQuery query, int limit, String cursor) {
-    return new HomeQuery(
-        query.states(),
-        query.user(),
-        query.expandArrays(),
-        query.includeFinished(),
-        query.newestFirst(),
-        query.since(),
-        query.until(),
-        limit,
-        cursor);
-  }
 }

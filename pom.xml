@@ -26,8 +26,9 @@
     <maven.compiler.release>25</maven.compiler.release>
     <mosey.root>${maven.multiModuleProjectDirectory}</mosey.root>
 
-    <tidy.skip>false</tidy.skip>
     <skipTests>false</skipTests>
+    <!-- Whether to skip the format check, Checkstyle and the link check. -->
+    <tidy.skip>${skipTests}</tidy.skip>
     <!-- A compiler warning fails the build. These Error Prone checks are disabled because they flag intentional code. -->
     <errorprone.off>-XepDisableWarningsInGeneratedCode -Xep:OperatorPrecedence:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:StringSplitter:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:AssignmentExpression:OFF -Xep:LabelledBreakTarget:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:UnnecessaryParentheses:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF -Xep:ThreadPriorityCheck:OFF -Xep:AnnotateFormatMethod:OFF</errorprone.off>
     <!-- Most tests finish too soon to benefit from the C2 compiler. -->
@@ -82,6 +83,9 @@
     <jqwik.version>1.9.3</jqwik.version>
     <selenium.version>4.27.0</selenium.version>
     <picocli.version>4.7.7</picocli.version>
+    <archunit.version>1.4.1</archunit.version>
+    <!-- Checkstyle runs in Maven's JVM. Version 13 does not support Java 17. -->
+    <checkstyle.version>12.3.1</checkstyle.version>
     <errorprone.version>2.45.0</errorprone.version>
     <google-java-format.version>1.33.0</google-java-format.version>
   </properties>
@@ -137,6 +141,7 @@
       <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><version>${json-schema-validator.version}</version></dependency>
       <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>${jqwik.version}</version></dependency>
       <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><version>${selenium.version}</version></dependency>
+      <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
@@ -204,6 +209,7 @@
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId><version>3.7.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-checkstyle-plugin</artifactId><version>3.6.0</version></plugin>
         <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.5.1</version></plugin>
       </plugins>
     </pluginManagement>
@@ -254,7 +260,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Fetches the formatter for .ci/Tidy.java without adding it to any class path of the product. -->
+        <!-- Fetches the formatter for .ci/format without adding it to any class path of the product. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <inherited>false</inherited>
@@ -285,16 +291,53 @@
         <inherited>false</inherited>
         <executions>
           <execution>
-            <id>tidy</id>
+            <id>c-toolchain</id>
+            <phase>validate</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>sh</executable>
+              <commandlineArgs>node/keeper/build-if-possible --check</commandlineArgs>
+            </configuration>
+          </execution>
+          <execution>
+            <id>format</id>
+            <phase>validate</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>bash</executable>
+              <skip>${tidy.skip}</skip>
+              <commandlineArgs>.ci/format --check</commandlineArgs>
+            </configuration>
+          </execution>
+          <execution>
+            <id>links</id>
             <phase>validate</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
               <executable>java</executable>
               <skip>${tidy.skip}</skip>
-              <arguments>
-                <argument>@.ci/tidy.arguments</argument>
-                <argument>.ci/Tidy.java</argument>
-              </arguments>
+              <commandlineArgs>-XX:TieredStopAtLevel=1 .ci/LinkChecker.java</commandlineArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-checkstyle-plugin</artifactId>
+        <inherited>false</inherited>
+        <dependencies>
+          <dependency><groupId>com.puppycrawl.tools</groupId><artifactId>checkstyle</artifactId><version>${checkstyle.version}</version></dependency>
+        </dependencies>
+        <executions>
+          <execution>
+            <phase>validate</phase>
+            <goals><goal>check</goal></goals>
+            <configuration>
+              <skip>${tidy.skip}</skip>
+              <configLocation>.ci/checkstyle.xml</configLocation>
+              <sourceDirectories><sourceDirectory>${project.basedir}</sourceDirectory></sourceDirectories>
+              <includes>pom.xml,*.md,.ci/**,.mvn/**,protocol/**,node/**,tools/**,deploy/**,docs/**</includes>
+              <excludes>**/target/**,**/__pycache__/**,**/*.iml,**/*.cbor,**/*.gz,**/*.png</excludes>
             </configuration>
           </execution>
         </executions>

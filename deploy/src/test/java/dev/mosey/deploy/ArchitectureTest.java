@@ -1,0 +1,152 @@
+package dev.mosey.deploy;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** Enforces the dependency rules of docs/architecture.md on the compiled classes. */
+class ArchitectureTest {
+  private static final JavaClasses CLASSES =
+      new ClassFileImporter()
+          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+          .importPackages("dev.mosey");
+
+  private static final String JDK = "java..";
+  private static final String PROTOCOL = "dev.mosey.protocol..";
+  private static final String PROGRAM = "dev.mosey.program..";
+  private static final String POLICY = "dev.mosey.policy..";
+  private static final String NODE = "dev.mosey.node..";
+  private static final String SIMULATOR = "dev.mosey.sim..";
+  private static final String TOOLS = "dev.mosey.tools..";
+  private static final String PEKKO = "org.apache.pekko..";
+
+  /** The packages of the daemon, from the bottom up. Each may use only those before it. */
+  private static final List<String> NODE_LAYERS =
+      List.of(
+          "kernel",
+          "config",
+          "metrics",
+          "user",
+          "store",
+          "keeper",
+          "cluster",
+          "login",
+          "stream",
+          "home",
+          "files",
+          "host",
+          "load",
+          "schedule",
+          "gateway",
+          "boot");
+
+  @Test
+  void packagesHaveNoCycles() {
+    slices().matching("dev.mosey.(**)").should().beFreeOfCycles().check(CLASSES);
+  }
+
+  @Test
+  void nodePackagesUseOnlyLowerLayers() {
+    assertThat(CLASSES.getPackage("dev.mosey.node").getSubpackages())
+        .extracting(layer -> layer.getRelativeName())
+        .containsExactlyInAnyOrderElementsOf(NODE_LAYERS);
+    List<String> layers =
+        NODE_LAYERS.stream().map(name -> "dev.mosey.node." + name + "..").toList();
+    for (int i = 1; i < layers.size(); i++) {
+      forbid(layers.get(i - 1), layers.subList(i, layers.size()).toArray(String[]::new));
+    }
+  }
+
+  @Test
+  void protocolUsesOnlyJdkAndJackson() {
+    classes()
+        .that()
+        .resideInAnyPackage(PROTOCOL, PROGRAM)
+        .should()
+        .onlyDependOnClassesThat()
+        .resideInAnyPackage(JDK, PROTOCOL, PROGRAM, "com.fasterxml.jackson..")
+        .check(CLASSES);
+  }
+
+  @Test
+  void policyUsesOnlyJdkAndProtocol() {
+    classes()
+        .that()
+        .resideInAPackage(POLICY)
+        .should()
+        .onlyDependOnClassesThat()
+        .resideInAnyPackage(JDK, POLICY, PROTOCOL, PROGRAM, "com.fasterxml.jackson.annotation")
+        .check(CLASSES);
+  }
+
+  @Test
+  void nodeSimulatorAndToolsAreIndependent() {
+    forbid(NODE, SIMULATOR, TOOLS);
+    forbid(SIMULATOR, NODE, TOOLS, PEKKO);
+    forbid(TOOLS, NODE, SIMULATOR, POLICY, PEKKO, "org.rocksdb..");
+  }
+
+  @Test
+  void policyAndSimulatorAreDeterministic() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(POLICY, SIMULATOR)
+        .should()
+        .accessTargetWhere(
+            jdkMember(
+                "System.(exit|currentTimeMillis|nanoTime)",
+                "time.\\w+.now",
+                "Clock.system\\w*",
+                "InstantSource.system",
+                "Math.random",
+                "ThreadLocalRandom.current",
+                "UUID.randomUUID",
+                "\\w*Random.<init>\\(\\)"))
+        .because("the time and the seed must be arguments")
+        .check(CLASSES);
+  }
+
+  @Test
+  void policyHasNoSideEffects() {
+    forbid(POLICY, "java.io..", "java.net..", "java.nio.file..", "java.nio.channels..");
+    noClasses()
+        .that()
+        .resideInAPackage(POLICY)
+        .should()
+        .accessTargetWhere(jdkMember("System.(in|out|err|console|getenv|getProperty)"))
+        .orShould()
+        .dependOnClassesThat()
+        .belongToAnyOf(Thread.class)
+        .check(CLASSES);
+  }
+
+  private static void forbid(String source, String... targets) {
+    noClasses()
+        .that()
+        .resideInAPackage(source)
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(targets)
+        .check(CLASSES);
+  }
+
+  /** Matches calls, method references and field accesses by regular expressions for their names. */
+  private static DescribedPredicate<JavaAccess<?>> jdkMember(String... names) {
+    String alternatives = String.join("|", names);
+    Pattern pattern = Pattern.compile("java\\.([a-z]+\\.)*(" + alternatives + ")(\\(.*)?");
+    return describe(
+        "the target is " + alternatives,
+        access -> pattern.matcher(access.getTarget().getFullName()).matches());
+  }
+}

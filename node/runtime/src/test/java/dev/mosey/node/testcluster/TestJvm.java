@@ -27,9 +27,8 @@ import java.util.zip.ZipFile;
 
 /**
  * Builds the command line of a test node from the test's class path and JDK. To start as fast as
- * the distribution, it packs class directories into jars, rewrites libraries with {@code
- * .ci/QuickJars.java}, extracts native libraries and builds an AOT cache. The results are kept in
- * {@code target/testcluster} until the classes change.
+ * the distribution, it packs class directories into jars, extracts native libraries and builds an
+ * AOT cache. The results are kept in {@code target/testcluster} until the classes change.
  */
 final class TestJvm {
   private static final int EXIT_TIMEOUT_SECONDS = 60;
@@ -46,12 +45,7 @@ final class TestJvm {
           "-Dcom.amazon.corretto.crypto.provider.useExternalLib=true",
           "-Xlog:disable");
 
-  /**
-   * Matches jars that load slowly: those written in Scala, compiled for Java 5, signed or
-   * containing native code.
-   */
-  private static final Pattern SLOW_JAR =
-      Pattern.compile("(.+_2\\.13|scala-|Amazon|rocksdbjni).*\\.jar");
+  private static final Pattern NATIVE_JAR = Pattern.compile("(Amazon|rocksdbjni).*\\.jar");
 
   private static final Pattern NATIVE_LIBRARY =
       Pattern.compile("(.*/)?(librocksdbjni-linux(64|-aarch64)|libamazonCorretto\\w+)\\.so");
@@ -76,39 +70,22 @@ final class TestJvm {
         jars.add(entryPath);
       }
     }
-    List<Path> slowJars =
+    List<Path> nativeJars =
         jars.stream()
-            .filter(jar -> SLOW_JAR.matcher(jar.getFileName().toString()).matches())
+            .filter(jar -> NATIVE_JAR.matcher(jar.getFileName().toString()).matches())
             .toList();
-    libraries = workDirectory.resolve("libraries-" + hashPaths(slowJars));
+    libraries = workDirectory.resolve("libraries-" + hashPaths(nativeJars));
     if (!Files.exists(libraries)) {
-      optimizeLibraries(slowJars);
+      unpackLibraries(nativeJars);
     }
-    classPath =
-        jars.stream()
-            .map(jar -> new Path[] {libraries.resolve(jar.getFileName()), jar})
-            .map(candidates -> candidates[Files.exists(candidates[0]) ? 0 : 1].toString())
-            .collect(joining(File.pathSeparator));
+    classPath = jars.stream().map(Path::toString).collect(joining(File.pathSeparator));
     aotCache = workDirectory.resolve(hashPaths(jars) + ".aot");
   }
 
-  private void optimizeLibraries(List<Path> jars) throws IOException {
+  private void unpackLibraries(List<Path> jars) throws IOException {
     Path tempDirectory = Files.createTempDirectory(workDirectory, "libraries");
     for (Path jar : jars) {
-      String name = jar.getFileName().toString();
       unpackNative(jar, tempDirectory);
-      if (!name.startsWith("rocksdbjni")) {
-        Files.copy(jar, tempDirectory.resolve(name));
-      }
-    }
-    Path tool = workDirectory.resolve("../../../../.ci/QuickJars.java").normalize();
-    Process optimizer =
-        new ProcessBuilder(
-                javaBinary(), "-XX:TieredStopAtLevel=1", tool.toString(), tempDirectory.toString())
-            .inheritIO()
-            .start();
-    if (optimizer.onExit().join().exitValue() != 0) {
-      throw new IOException(tool + " failed");
     }
     Files.move(tempDirectory, libraries, StandardCopyOption.ATOMIC_MOVE);
   }

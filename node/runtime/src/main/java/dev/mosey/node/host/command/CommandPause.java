@@ -7,6 +7,9 @@ package dev.mosey.node.host.command;
  *   without checkpoints:  NONE -> FREEZING -> FROZEN -> NONE
  *   with checkpoints:     NONE -> REQUESTED -> SAVING [-> SAVE_CANCELLED] -> NONE
  * </pre>
+ *
+ * <p>A new request returns SAVE_CANCELLED to SAVING. {@link #endSave} and {@link #endFreeze} return
+ * an unanswered request to REQUESTED.
  */
 final class CommandPause {
   /**
@@ -59,7 +62,8 @@ final class CommandPause {
 
   void beginSave(int pauseId) {
     latestId = pauseId;
-    state = State.REQUESTED;
+    // A cancelled save may still be running, and its result then answers this request.
+    state = expectsSave() ? State.SAVING : State.REQUESTED;
   }
 
   void onSaveRequested() {

@@ -46,4 +46,14 @@ class CommandPauseTest {
     assertThat(pause.answer()).isEqualTo(3);
     assertThat(pause.isPending()).isFalse();
   }
+
+  @Test
+  void newPauseTakesOverCancelledSave() {
+    pause.beginSave(3);
+    pause.onSaveRequested();
+    pause.cancel();
+    pause.beginSave(4);
+    assertThat(pause.expectsSave()).isTrue();
+    assertThat(pause.answer()).isEqualTo(4);
+  }
 }

@@ -163,9 +163,22 @@ public final class SettingsLoader {
     return config;
   }
 
+  /** Resolves substitutions within the file if possible, and otherwise against the defaults too. */
+  private Config resolve(Config file) {
+    try {
+      return file.resolve();
+    } catch (ConfigException.UnresolvedSubstitution unresolved) {
+      try {
+        return file.resolveWith(file.withFallback(reference.withOnlyPath(ROOT)));
+      } catch (ConfigException e) {
+        throw unresolved; // resolveWith reports a key that is assigned twice as an internal error.
+      }
+    }
+  }
+
   private Config fromFile(Path file) {
     try {
-      Config config = ConfigFile.read(file).resolve();
+      Config config = resolve(ConfigFile.read(file));
       for (Map.Entry<String, String> rename : RENAMED_KEYS.entrySet()) {
         config = withNewName(config, rename.getKey(), rename.getValue());
       }
@@ -270,8 +283,11 @@ public final class SettingsLoader {
     if (value instanceof ConfigObject object) {
       object.forEach((name, child) -> checkNotNull(key + "." + ConfigUtil.joinPath(name), child));
     } else if (value.valueType() == ConfigValueType.NULL) {
-      problems.addError(
-          ConfigProblems.describeOrigin(value.origin()) + ": " + key + " cannot be null",
+      problems.addWarning(
+          ConfigProblems.describeOrigin(value.origin())
+              + ": ignoring "
+              + key
+              + ": the value is null",
           "set a value, or remove the entry to use the default");
       invalidPaths.add(key);
     }

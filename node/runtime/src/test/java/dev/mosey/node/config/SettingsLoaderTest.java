@@ -298,14 +298,28 @@ final class SettingsLoaderTest {
   }
 
   @Test
-  void rejectsNullValuesWithFileAndLine() throws IOException {
+  void warnsAboutNullValuesAndUsesDefaults() throws IOException {
     Path file = writeConfig("mosd.port = null\nmosd.books.users.\"a.b\".cores = null");
-    load(file);
-    assertThat(problems.errors())
+    assertThat(load(file).network()).isEqualTo(load(null).network());
+    assertThat(problems.errors()).isEmpty();
+    assertThat(problems.warnings())
         .extracting(Problem::message)
         .containsExactlyInAnyOrder(
-            file + ":1: mosd.port cannot be null",
-            file + ":2: mosd.books.users.\"a.b\".cores cannot be null");
+            file + ":1: ignoring mosd.port: the value is null",
+            file + ":2: ignoring mosd.books.users.\"a.b\".cores: the value is null");
+  }
+
+  @Test
+  void loadsFileThatIncludesReleasedDefaultsAndRefersToThem() throws IOException {
+    Path file =
+        writeConfig(
+            """
+            include required("host-reference.conf")
+            mosd.home.page-max = ${mosd.stream.connections-max}
+            """);
+    NodeSettings settings = load(file);
+    assertThat(problems.errors()).isEmpty();
+    assertThat(settings.home().pageMax()).isEqualTo(64);
   }
 
   @Test
@@ -442,5 +456,22 @@ final class SettingsLoaderTest {
             new Problem(
                 "--label: invalid label name 'two words'",
                 "use only letters, digits, -, _ and dots, e.g. ssd"));
+  }
+
+  @Test
+  void reportsUnknownSubstitution() throws IOException {
+    for (String text :
+        List.of(
+            "mosd.port = ${nope}",
+            "mosd.port = 1\nmosd.port = ${nope}",
+            "mosd.name = a\nmosd.name = ${mosd.name}${nope}")) {
+      ConfigProblems found = new ConfigProblems();
+      SettingsLoader.load(Map.of(), writeConfig(text), Map.of(), found);
+      assertThat(found.errors())
+          .singleElement()
+          .extracting(Problem::message)
+          .asString()
+          .contains("Could not resolve", "${nope}");
+    }
   }
 }

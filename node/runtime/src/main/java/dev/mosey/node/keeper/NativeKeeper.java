@@ -148,7 +148,9 @@ final class NativeKeeper implements Keeper {
   }
 
   private void handshake(String name) {
-    queue.hello(settings);
+    synchronized (queueLock) {
+      queue.hello(settings);
+    }
     daemonThread("keeper-writer", this::writeLoop).start();
     daemonThread("keeper-complaints", this::logStderr).start();
     reader.start();

@@ -270,7 +270,9 @@ public final class CommandWorkload implements Workload {
   @Override
   public synchronized void signalMainProcess(int number) {
     if (keeperWorkload != null && pid > 0) {
-      services.blockingExecutor().execute(() -> sendSignal(number, pid));
+      // A respawn resets the field to 0, for which kill signals the daemon's own process group.
+      long mainPid = pid;
+      services.blockingExecutor().execute(() -> sendSignal(number, mainPid));
     }
   }
 

@@ -122,7 +122,7 @@ final class Node {
   private MembershipView lastMembership;
   private boolean hasJoined;
 
-  /** True once the actors are expected to stop. After a fatal error, no drain precedes this. */
+  /** True once the actors are expected to stop, so that the watchdog ignores their termination. */
   private volatile boolean isShuttingDown;
 
   /**

@@ -9,8 +9,8 @@ import java.util.HexFormat;
 /**
  * Settings for node discovery and failure detection ({@code mosd.cluster}).
  *
- * @param discoveryInterval {@code knock-interval}
- * @param joinTimeout {@code join-patience}
+ * @param discoveryInterval the setting {@code knock-interval}
+ * @param joinTimeout the setting {@code join-patience}
  * @param shared whether this is a multi-user cluster ({@code mosd.users.shared})
  */
 public record ClusterSettings(

@@ -8,11 +8,11 @@ import java.util.List;
 /**
  * Limits and defaults of the HTTP API ({@code mosd.gateway}).
  *
- * @param bodyBytesMax {@code body-bytes}
- * @param defaultMoveMode {@code commands-move}
- * @param eventLogCapacity {@code events-kept}
- * @param eventWatchersMax {@code event-watchers}
- * @param eventStallTimeout {@code event-patience}
+ * @param bodyBytesMax the setting {@code body-bytes}
+ * @param defaultMoveMode the setting {@code commands-move}
+ * @param eventLogCapacity the setting {@code events-kept}
+ * @param eventWatchersMax the setting {@code event-watchers}
+ * @param eventStallTimeout the setting {@code event-patience}
  */
 public record GatewaySettings(
     long bodyBytesMax,
@@ -34,7 +34,7 @@ public record GatewaySettings(
   /**
    * Settings for measuring the links to other nodes ({@code mosd.gateway.links}).
    *
-   * @param refreshInterval {@code every}
+   * @param refreshInterval the setting {@code every}
    */
   public record Links(Duration refreshInterval, Duration pause, int bytes) {
     static Links read(ConfigSection section) {

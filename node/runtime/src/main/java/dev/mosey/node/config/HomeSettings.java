@@ -5,10 +5,10 @@ import java.time.Duration;
 /**
  * Limits and timeouts of a home ({@code mosd.home}).
  *
- * @param reopenBackoffMin {@code journal.reopen-least}
- * @param reopenBackoffMax {@code journal.reopen-most}
- * @param exitDeferralMax {@code withheld-max}
- * @param fileRetention {@code files-kept}
+ * @param reopenBackoffMin the setting {@code journal.reopen-least}
+ * @param reopenBackoffMax the setting {@code journal.reopen-most}
+ * @param exitDeferralMax the setting {@code withheld-max}
+ * @param fileRetention the setting {@code files-kept}
  */
 public record HomeSettings(
     int pendingMax,
@@ -30,8 +30,8 @@ public record HomeSettings(
   /**
    * Settings for job completion notifications ({@code mosd.home.notify}).
    *
-   * @param retryDelay {@code pause}
-   * @param concurrency {@code at-once}
+   * @param retryDelay the setting {@code pause}
+   * @param concurrency the setting {@code at-once}
    */
   public record Notifications(
       Duration timeout, int attempts, Duration retryDelay, int concurrency) {

@@ -8,9 +8,9 @@ import java.util.Optional;
  * The keeper's settings ({@code mosd.keeper}).
  *
  * @param binary the path of the native keeper; empty to locate it automatically
- * @param heartbeatTimeout {@code silence-limit}
- * @param workloadsMax {@code bodies-max}
- * @param killTimeout {@code kill-patience}
+ * @param heartbeatTimeout the setting {@code silence-limit}
+ * @param workloadsMax the setting {@code bodies-max}
+ * @param killTimeout the setting {@code kill-patience}
  */
 public record KeeperSettings(
     Optional<Path> binary,

@@ -5,10 +5,10 @@ import java.time.Duration;
 /**
  * The settings for load sampling and gossip ({@code mosd.load}).
  *
- * @param updateIntervalMin {@code news-pause}
- * @param averageAgeSteps {@code gossip-average-age}
- * @param windowMin {@code gossip-window-min}
- * @param windowMax {@code gossip-window-max}
+ * @param updateIntervalMin the setting {@code news-pause}
+ * @param averageAgeSteps the setting {@code gossip-average-age}
+ * @param windowMin the setting {@code gossip-window-min}
+ * @param windowMax the setting {@code gossip-window-max}
  * @param cores this node's core count; 0 detects it
  */
 public record LoadSettings(

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * Settings for multi-user clusters ({@code mosd.users}). Users are identified by name, which must
  * be the same on all machines.
  *
- * @param loginSocket {@code login}
+ * @param loginSocket the setting {@code login}
  */
 public record MultiUserSettings(
     boolean shared,

@@ -9,13 +9,13 @@ import java.time.Duration;
 /**
  * The settings for placement, capacity offers and migration ({@code mosd.schedule}).
  *
- * @param offerRecipientsMax {@code invitations}
- * @param probesMax {@code enquiries}
- * @param probeTimeout {@code enquiry-patience}
- * @param placementTimeout {@code placing-max}
- * @param concurrentMigrationsMax {@code moves-under-way}
- * @param migrationTimeout {@code move-patience}
- * @param evacuationTimeout {@code evacuation-patience}
+ * @param offerRecipientsMax the setting {@code invitations}
+ * @param probesMax the setting {@code enquiries}
+ * @param probeTimeout the setting {@code enquiry-patience}
+ * @param placementTimeout the setting {@code placing-max}
+ * @param concurrentMigrationsMax the setting {@code moves-under-way}
+ * @param migrationTimeout the setting {@code move-patience}
+ * @param evacuationTimeout the setting {@code evacuation-patience}
  * @param freeze the rules for freezing guests under overload
  * @param preemption the rules for preemption between partner clusters
  * @param admission the rules for admitting guests based on owner activity and time of day

@@ -12,7 +12,7 @@ import java.time.Duration;
  *
  * @param shared true if the job records are in a database, which the other components describe
  * @param password the password, or empty for none
- * @param writerLease {@code right}
+ * @param writerLease the setting {@code right}
  */
 public record SharedSettings(
     boolean shared,

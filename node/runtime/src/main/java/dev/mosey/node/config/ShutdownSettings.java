@@ -5,11 +5,11 @@ import java.time.Duration;
 /**
  * Timeouts for stopping a node ({@code mosd.shutdown}).
  *
- * @param drainTimeout {@code drain}
- * @param interruptTimeout {@code interrupt}
- * @param handoverTimeout {@code hand-over}
- * @param takeoverTimeout {@code succession}
- * @param leaveTimeout {@code leave}
+ * @param drainTimeout the setting {@code drain}
+ * @param interruptTimeout the setting {@code interrupt}
+ * @param handoverTimeout the setting {@code hand-over}
+ * @param takeoverTimeout the setting {@code succession}
+ * @param leaveTimeout the setting {@code leave}
  */
 public record ShutdownSettings(
     Duration drainTimeout,

@@ -8,9 +8,9 @@ import java.time.Duration;
  * detected ({@code mosd.unsafe}).
  *
  * @param rules the enabled rules that keep a task from running twice at once
- * @param truncateOutput {@code cut-back}
- * @param messageFaultRate {@code disorder}
- * @param messageDelayMax {@code disorder-most}
+ * @param truncateOutput the setting {@code cut-back}
+ * @param messageFaultRate the setting {@code disorder}
+ * @param messageDelayMax the setting {@code disorder-most}
  */
 public record UnsafeSettings(
     SafetyRules rules,

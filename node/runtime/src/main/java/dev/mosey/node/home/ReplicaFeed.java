@@ -47,7 +47,7 @@ final class ReplicaFeed {
   }
 
   /**
-   * Marks the replica as stale, because a write that failed may nevertheless have been replayed.
+   * Marks the replica as stale, because a write reported as failed may have reached the journal.
    */
   void onRecovered() {
     needsFullCopy = true;

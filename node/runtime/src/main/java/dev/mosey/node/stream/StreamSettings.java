@@ -8,8 +8,8 @@ import java.time.Duration;
 /**
  * Limits for stream connections, from the section {@code mosd.stream}.
  *
- * @param idleTimeout {@code idle}
- * @param stallTimeout {@code stall}
+ * @param idleTimeout the setting {@code idle}
+ * @param stallTimeout the setting {@code stall}
  */
 public record StreamSettings(
     int connectionsMax,
@@ -21,9 +21,9 @@ public record StreamSettings(
   /**
    * Limits for programs with an attached client, from the section {@code attached}.
    *
-   * @param clientTimeout {@code patience}
-   * @param retention {@code kept}
-   * @param windowBytes {@code window}
+   * @param clientTimeout the setting {@code patience}
+   * @param retention the setting {@code kept}
+   * @param windowBytes the setting {@code window}
    */
   public record Attached(
       Duration clientTimeout, Duration grace, Duration retention, int windowBytes) {

@@ -156,7 +156,7 @@ final class HomeLink {
         });
   }
 
-  /** Sends a request about a file that only reads. */
+  /** Sends a read-only request about a file. */
   void send(Op op, Inode inode, Consumer<Frame> fields, Reply reply) {
     send(op, /* attempt= */ null, inode, fields, reply);
   }

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Declares one route under {@code /mosey/v1}. Dispatch, authorization, metrics and the OpenAPI
- * document all read this declaration. A route is either public and has a permission, or is under
- * {@code local/} and serves only calls from other nodes.
+ * document all read this declaration. A route either serves clients and has a permission, or is
+ * under {@code local/} and serves only calls from other nodes.
  *
  * <pre>{@code
  * api.add(

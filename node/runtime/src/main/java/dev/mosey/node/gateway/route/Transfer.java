@@ -12,10 +12,14 @@ public enum Transfer {
   RAW_OUTPUT,
 
   /**
-   * {@code EventStream} serves any authenticated client. The handler gets only indirect requests.
+   * {@code EventStream} serves any authenticated client. The handler only rejects requests that
+   * cannot open a stream, such as forwarded ones.
    */
   EVENT_STREAM,
 
-  /** {@code AttachedApi} serves the connection. The handler gets only indirect requests. */
+  /**
+   * {@code AttachedApi} serves the connection. The handler only rejects requests that cannot open a
+   * stream, such as forwarded ones.
+   */
   ATTACHED_STREAM
 }

@@ -118,7 +118,7 @@ final class CommandStreams {
     streamState = state;
   }
 
-  /** Runs the action if a client is connected. */
+  /** Runs the action if the program has an attachment, even if no client is connected. */
   void ifAttached(Consumer<Attachment> action) {
     Attachment client = attachment;
     if (client != null) {

@@ -310,7 +310,7 @@ public final class CommandWorkload implements Workload {
     if (keeperWorkload != null) {
       keeperWorkload.kill();
     } else if (finalExit == null) {
-      // Prevents a spawn in progress after the exit is reported.
+      // Cancels a spawn that is still being prepared, because the exit is reported here.
       disposition = ExitDisposition.IGNORE;
       events.accept(WorkloadEvent.Exited.byHost(Exit.signal(SIGKILL), previousCpuMillis));
     }

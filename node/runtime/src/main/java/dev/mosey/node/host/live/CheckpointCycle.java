@@ -66,7 +66,8 @@ final class CheckpointCycle {
   }
 
   /**
-   * Also called for the failed dump of a pause, which does not end the archiving of a checkpoint.
+   * Records a failed dump and schedules the next checkpoint. An earlier checkpoint may still be
+   * archiving.
    */
   void onDumpFailed(long nowNanos) {
     state.compareAndSet(State.DUMPING, State.IDLE);

@@ -19,7 +19,7 @@ import java.util.Set;
  *     outputWindowBytes}
  * @param checkpointBounds size limits for directories transferred between nodes: checkpoints, input
  *     files and result files
- * @param imageInlineBytes {@code image-inline}
+ * @param imageInlineBytes the setting {@code image-inline}
  * @param live the tools for live migration
  */
 public record HostSettings(

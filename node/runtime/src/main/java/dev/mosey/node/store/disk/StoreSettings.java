@@ -15,7 +15,7 @@ public record StoreSettings(
   /**
    * The settings of RocksDB and the group commit writer.
    *
-   * @param linger {@code patience}
+   * @param linger the setting {@code patience}
    * @param syncEnabled true if commits wait for the sync; false only in fault-injection tests
    */
   public record Books(

@@ -100,16 +100,19 @@ final class NetworkPartitionIT {
     String thirdNode = host.name().equals("beta") ? "gamma" : "beta";
     alpha.controlNode(thirdNode, "block");
     StartLatencyProbe latencyProbe = new StartLatencyProbe(cluster.node("alpha"), executionLog);
-    long partitionedAtMillis = System.currentTimeMillis();
     network.partition(host.name());
+    long partitionedAtMillis = System.currentTimeMillis();
     int storedCount = ExecutionLog.storedCheckpoints(host, remoteJob).getLast().count();
     alpha.await(
         id, "is requeued after lease expiry", job -> job.path("state").asText().equals("waiting"));
+    long requeueMillis = System.currentTimeMillis() - partitionedAtMillis;
     alpha.controlNode(thirdNode, "noblock");
+    long unblockMillis = System.currentTimeMillis() - partitionedAtMillis;
     ExecutionLog.Event secondStart = executionLog.awaitStartAfter(id, 1);
     assertThat(firstStart.isAlive()).isFalse();
     assertThat(secondStart.host()).isNotEqualTo(host.name());
     assertThat(secondStart.millis() - partitionedAtMillis)
+        .as("restart delay (requeued at %d ms, unblocked at %d ms)", requeueMillis, unblockMillis)
         .isBetween(0L, RESTART_MILLIS_MAX + latencyProbe.stopAndGetMaxMillis());
     ExecutionLog.Event checkpoint = executionLog.awaitCheckpoint(remoteJob, partitionedAtMillis);
     executionLog.awaitExit(checkpoint);

@@ -14,7 +14,6 @@ import dev.mosey.node.testcluster.TestNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
@@ -107,18 +106,16 @@ final class NetworkPartitionIT {
         id, "is requeued after lease expiry", job -> job.path("state").asText().equals("waiting"));
     long requeueMillis = System.currentTimeMillis() - partitionedAtMillis;
     alpha.controlNode(thirdNode, "noblock");
-    long unblockMillis = System.currentTimeMillis() - partitionedAtMillis;
     ExecutionLog.Event secondStart = executionLog.awaitStartAfter(id, 1);
     assertThat(firstStart.isAlive()).isFalse();
     assertThat(secondStart.host()).isNotEqualTo(host.name());
     assertThat(secondStart.millis() - partitionedAtMillis)
-        .as("restart delay (requeued at %d ms, unblocked at %d ms)", requeueMillis, unblockMillis)
+        .as("restart delay (requeued at %d ms)", requeueMillis)
         .isBetween(0L, RESTART_MILLIS_MAX + latencyProbe.stopAndGetMaxMillis());
     ExecutionLog.Event checkpoint = executionLog.awaitCheckpoint(remoteJob, partitionedAtMillis);
     executionLog.awaitExit(checkpoint);
     awaitRemovalOf(host);
-    List<String> newJobs =
-        Stream.of(alpha, host.jobs()).map(NetworkPartitionIT::runShortJob).toList();
+    List<String> newJobs = List.of(runShortJob(alpha), runShortJob(host.jobs()));
 
     // If the network came back within the lease, the task would resume in the same attempt.
     host.jobs()

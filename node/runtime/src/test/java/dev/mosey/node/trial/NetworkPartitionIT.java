@@ -131,12 +131,16 @@ final class NetworkPartitionIT {
     // the host reports.
     assertThat(executionLog.awaitStartAfter(remoteJob, 1).count())
         .isBetween(storedCount, checkpoint.count());
-    for (String jobId : new String[] {id, remoteJob}) {
+    assertSucceededOnce(alpha, host, id, remoteJob);
+    assertThat(executionLog.concurrentRuns()).isEmpty();
+  }
+
+  private static void assertSucceededOnce(TestJobs alpha, TestNode host, String... jobIds) {
+    for (String jobId : jobIds) {
       assertThat(alpha.awaitFinished(jobId).path("state").asText()).isEqualTo("done");
       assertThat(host.jobs().output(jobId)).isEqualTo(ExecutionLog.expectedOutput(LONG_COUNT));
       assertThat(executionLog.events(jobId, "ended")).hasSize(1);
     }
-    assertThat(executionLog.concurrentRuns()).isEmpty();
   }
 
   private void awaitRemovalOf(TestNode host) {

@@ -82,7 +82,7 @@ public final class Attachment {
     }
   }
 
-  /** An attachment leaves {@code OPEN} once, whether or not its program has exited. */
+  /** The state of the streams, regardless of whether the program has exited. They never reopen. */
   private enum State {
     OPEN,
     CLOSED,

@@ -58,7 +58,7 @@ public final class CommandWorkload implements Workload {
 
   private static final long SAVE_RETRY_NANOS = 5_000_000;
 
-  /** Whether the latest spawn has passed any helper and reached the program. */
+  /** Whether the program itself is running yet, as opposed to the helper that launches it. */
   private enum Startup {
     /** The first spawn has not reached the program, so no start has been reported. */
     STARTING,

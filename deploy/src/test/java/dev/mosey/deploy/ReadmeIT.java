@@ -11,7 +11,6 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,15 +30,16 @@ class ReadmeIT {
   private static final List<String> SKIPPED_PREFIXES =
       List.of("deploy/demo", "mvn ", "git clone", "export PATH=");
 
-  @Test
-  void readmeCommandsSucceed() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"README.md", "docs/tutorial.md"})
+  void introductoryCommandsSucceed(String page) throws IOException {
     try (Installation mosey = new Installation()) {
-      runCommands(mosey, "README.md");
+      runCommands(mosey, page);
     }
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"docs/jobs.md", "docs/moving-programs.md", "docs/recipes.md"})
+  @ValueSource(strings = {"docs/jobs.md", "docs/files.md", "docs/migration.md", "docs/recipes.md"})
   @ResourceLock(Installation.SHARED_CLUSTER_LOCK)
   void guideCommandsSucceed(String page) throws IOException {
     try (Installation mosey = Installation.shared()) {

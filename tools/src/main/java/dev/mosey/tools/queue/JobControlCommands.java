@@ -20,7 +20,7 @@ import java.util.Locale;
 final class JobControlCommands {
   static final Option YES = Option.flag("-y, --yes", "Do not ask for confirmation.");
   static final Option FAILED =
-      Option.flag("--failed", "Retry only the array tasks that did not succeed.");
+      Option.flag("--failed", "Retry only the array tasks that failed or were lost.");
 
   static final Option RUNNING = Option.flag("--running", "Also kill and restart running tasks.");
 

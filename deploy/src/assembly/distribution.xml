@@ -58,5 +58,16 @@
       <excludes><exclude>bin/**</exclude></excludes>
       <fileMode>0644</fileMode>
     </fileSet>
+    <fileSet>
+      <directory>../docs</directory>
+      <outputDirectory>share/doc/docs</outputDirectory>
+      <fileMode>0644</fileMode>
+    </fileSet>
   </fileSets>
+  <!-- share/doc has the layout of the repository, so that relative links work in both. -->
+  <files>
+    <file><source>../README.md</source><outputDirectory>share/doc</outputDirectory><fileMode>0644</fileMode></file>
+    <file><source>../CONTRIBUTING.md</source><outputDirectory>share/doc</outputDirectory><fileMode>0644</fileMode></file>
+    <file><source>../LICENSE</source><outputDirectory>share/doc</outputDirectory><fileMode>0644</fileMode></file>
+  </files>
 </assembly>

@@ -136,6 +136,17 @@ class ArchiveIT {
   }
 
   @Test
+  void shipsLicenceAndManualWithWorkingLinks() throws IOException {
+    Path manual = original.resolve("share/doc");
+    for (String name : List.of("LICENSE", "README.md", "docs/reference/mosq.md")) {
+      assertThat(manual.resolve(name)).hasSameBinaryContentAs(installation.root().resolve(name));
+    }
+    String java = System.getProperty("java.home") + "/bin/java";
+    String linkChecker = installation.root().resolve(".ci/LinkChecker.java").toString();
+    installation.run("env", "-C", manual.toString(), java, linkChecker).ok();
+  }
+
+  @Test
   void shipsReferenceConfigurationWithDefaults() throws IOException {
     Path reference = original.resolve("conf/reference.conf");
     assertThat(ConfigFactory.parseFile(reference.toFile()).getConfig("mosd").root().keySet())

@@ -49,6 +49,7 @@ class PackageIT {
       assertThat(names)
           .contains("usr/bin/mosq", "usr/bin/mosmon", "usr/lib/systemd/system/mosd.service")
           .contains("usr/share/man/man1/mosq.1.gz", "usr/share/bash-completion/completions/mosq")
+          .contains("usr/share/doc/mosey/manual", "usr/lib/mosey/share/doc/LICENSE")
           .doesNotContain("usr/bin/mon", "usr/bin/launch")
           .containsAll(distributionFiles());
     }

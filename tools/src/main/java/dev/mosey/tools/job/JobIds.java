@@ -175,9 +175,6 @@ public final class JobIds {
           page.get("items").items().forEach(item -> ids.add(item.text("id")));
         }
         default -> {
-          if (mayBeName(context, text) && text.indexOf('.') < 0) {
-            names.rejectIfInOtherState(text);
-          }
           String id =
               text.startsWith("last.")
                   ? lastSubmittedId(context) + text.substring(LAST_KEYWORD_LENGTH)

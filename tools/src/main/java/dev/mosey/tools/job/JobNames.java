@@ -30,6 +30,8 @@ final class JobNames {
 
   /**
    * Returns all candidates with this name or, if there are none, the newest finished job with it.
+   *
+   * @throws Failure if the name belongs to an unfinished job that is not a candidate
    */
   List<String> ids(String name) {
     if (jobs == null) {
@@ -42,6 +44,7 @@ final class JobNames {
     if (!matches.isEmpty()) {
       return matches;
     }
+    rejectIfInOtherState(name);
     if (finishedJobs == null) {
       finishedJobs =
           Pages.fetchAll(context.client(), "/history?mine=true", HISTORY_ROWS_MAX)
@@ -51,8 +54,8 @@ final class JobNames {
     return idsNamed(name, finishedJobs).limit(1).toList();
   }
 
-  /** Fails if {@link #ids} found nothing only because the job is in the wrong state. */
-  void rejectIfInOtherState(String name) {
+  /** Fails if an unfinished job has this name, but its state excludes it from the candidates. */
+  private void rejectIfInOtherState(String name) {
     if (candidateQuery.equals(UNFINISHED_QUERY)) {
       return;
     }
@@ -60,7 +63,7 @@ final class JobNames {
         Pages.fetchAll(context.client(), "/jobs?mine=true&" + UNFINISHED_QUERY, Long.MAX_VALUE);
     for (JsonValue job : page.get("items").items()) {
       if (name.equals(job.text("name"))) {
-        throw Failure.usage(
+        throw Failure.refused(
             "'%s' does not apply to %s (%s): its state is %s"
                 .formatted(
                     context.arguments().command().name(), name, job.text("id"), job.text("state")),

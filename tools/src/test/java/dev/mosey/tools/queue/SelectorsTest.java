@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.ToolTestBase;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -63,6 +64,24 @@ class SelectorsTest extends ToolTestBase {
     assertThat(cli.run("mosq hold sim").err()).contains("'hold'", "alpha.1", "running");
     assertThat(cli.run("mosq hold other").err()).contains("'other' is not a job ID");
     assertThat(node.requestLines()).noneMatch(request -> request.startsWith("POST"));
+  }
+
+  @Test
+  void nameOfRunningJobDoesNotFallBackToOlderFinishedJob() {
+    node.on(
+        "GET /history?mine=true&limit=500", "{\"items\":[{\"id\":\"alpha.1\",\"name\":\"sim\"}]}");
+    node.on(
+        "GET /jobs?mine=true&scope=cluster&limit=500",
+        "{\"items\":[{\"id\":\"alpha.2\",\"name\":\"sim\",\"state\":\"running\"}]}");
+    for (String filter : List.of("state=waiting", "state=held", "ended=true&state=failed,lost")) {
+      node.on("GET /jobs?mine=true&scope=cluster&" + filter + "&limit=500", "{\"items\":[]}");
+    }
+    for (String subcommand : List.of("retry", "hold", "release", "top", "bottom")) {
+      CliResult result = cli.run("mosq " + subcommand + " sim");
+      assertThat(node.requestLines()).noneMatch(request -> request.startsWith("POST"));
+      assertThat(result.err()).contains("alpha.2", "running");
+      assertThat(result.status()).isEqualTo(1);
+    }
   }
 
   @Test

@@ -187,7 +187,11 @@ final class HistoryChecker {
             && previous.incarnation() == line.incarnation()
             && previous.step() > line.step()) {
           String description =
-              line.incarnation() + " saved " + previous.step() + " and started at ";
+              "attempt "
+                  + line.incarnation()
+                  + " saved step "
+                  + previous.step()
+                  + " but started at step ";
           addViolation(Guarantee.STALE_CHECKPOINT, id, description + line.step());
         }
         if (!startTimes.isEmpty() && kind == Kind.ONCE) {

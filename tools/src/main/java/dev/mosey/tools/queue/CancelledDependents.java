@@ -37,7 +37,7 @@ final class CancelledDependents {
       context
           .caller()
           .err()
-          .println("hint: run 'mosq retry " + idList + "', or add --followers next time");
+          .println("hint: run 'mosq retry " + idList + "', or add --dependents next time");
     }
   }
 

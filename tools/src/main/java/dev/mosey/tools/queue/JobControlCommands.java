@@ -26,7 +26,8 @@ final class JobControlCommands {
 
   static final Option FOLLOWERS =
       Option.flag(
-          "--followers", "Also retry jobs that were cancelled because they depended on these.");
+          "--followers, --dependents",
+          "Also retry jobs that were cancelled because they depended on these.");
 
   private static final String UNFINISHED_QUERY = "scope=cluster";
   private static final int PRIORITY_MAX = 1_000_000;

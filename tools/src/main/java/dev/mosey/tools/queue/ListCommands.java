@@ -25,7 +25,8 @@ import java.util.Set;
 
 /** Implements {@code mosq list}, {@code listall}, {@code locallist} and {@code locallistall}. */
 final class ListCommands {
-  static final Option ELEMENTS = Option.flag("--elements", "Print one row per array task.");
+  static final Option ELEMENTS =
+      Option.flag("--elements, --tasks", "Print one row per array task.");
   static final Option ALL = Option.flag("-a, --all", "Include finished jobs.");
   static final Option USER = Option.value("--user", "USER", "List only this user's jobs.");
   static final Option STATE =

@@ -152,7 +152,7 @@ class SelectorsTest extends ToolTestBase {
                 "alpha.1 waiting\n",
                 """
                 mosq: dependent jobs alpha.3 alpha.4 remain cancelled
-                hint: run 'mosq retry alpha.3 alpha.4', or add --followers next time
+                hint: run 'mosq retry alpha.3 alpha.4', or add --dependents next time
                 """));
     cli.run("mosq retry --followers alpha.1");
     assertThat(node.requestLines())

@@ -35,7 +35,7 @@ final class SubmitAdmission {
         return Decision.refused(
             "key-used",
             "this idempotency key was already used for a different job: " + existingId,
-            "use a different --key for each job");
+            "use a different --key (HTTP: Idempotency-Key) for each job");
       }
       return new Decision(List.of(), new BooksReply.Accepted(existingId, /* isDuplicate= */ true));
     }

@@ -138,7 +138,7 @@ public final class ExitReasons {
   public static Reason dependencyFailed(JobId dependency, String failure) {
     String detail = failure == null ? "" : " (" + failure + ")";
     return new Reason(
-        Cause.DEPENDENCY_FAILED, JobView.IN_VAIN + dependency + ", which failed" + detail);
+        Cause.DEPENDENCY_FAILED, JobView.IN_VAIN + dependency + ", which did not succeed" + detail);
   }
 
   /** The home of a dependency has no record of it. */

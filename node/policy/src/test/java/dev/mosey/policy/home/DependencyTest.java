@@ -65,7 +65,7 @@ class DependencyTest {
       assertThat(job(jobNumber).exitOf(0).outcome()).isEqualTo(Outcome.CANCELLED);
     }
     assertThat(job(third).exitOf(0).exit().why())
-        .isEqualTo("it waited for alpha." + second + ", which failed");
+        .isEqualTo("it waited for alpha." + second + ", which did not succeed");
     assertThat(job(afterAnyJob).ready().contains(0)).isTrue();
   }
 
@@ -83,7 +83,7 @@ class DependencyTest {
     assertThat(job(first).exitOf(0).exit()).isEqualTo(Exit.signal(15).because("time limit"));
     assertThat(job(second).exitOf(0).outcome()).isEqualTo(Outcome.CANCELLED);
     assertThat(job(second).exitOf(0).exit().why())
-        .isEqualTo("it waited for alpha." + first + ", which failed (time limit)");
+        .isEqualTo("it waited for alpha." + first + ", which did not succeed (time limit)");
   }
 
   @Test

@@ -71,7 +71,7 @@ public record Authenticator(
                 ? "authentication required: no token was sent"
                 : "authentication failed: wrong cluster key or token",
             "run 'moskey invite' on a cluster node for a command that installs the key; with curl,"
-                + " send 'Authorization: Bearer $(moskey show --token)'");
+                + " add -H \"Authorization: Bearer $(moskey show --token)\"");
   }
 
   private boolean isPublic(String method, String path) {

@@ -13,7 +13,37 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  *     srun
  * @param append true to append to existing output files, rather than truncate them
  * @param partition the partition exactly as the user gave it, or null
+ * @param account the account, which is only recorded, or null
+ * @param qos the quality of service, which is only recorded, or null
+ * @param comment the user's comment, or null
+ * @param wckey the workload characterization key, which is only recorded, or null
+ * @param reservation the reservation, which is only recorded, or null
+ * @param ntasks the number of Slurm tasks, or null if the user did not request one
+ * @param cpusPerTask the cores per Slurm task, or null if the user did not request a number
+ * @param constraint the constraint exactly as the user gave it, or null
+ * @param nice the priority adjustment, or null
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record SlurmSpec(
-    Integer signal, Integer signalSeconds, Boolean batch, Boolean append, String partition) {}
+    Integer signal, Integer signalSeconds, Boolean batch, Boolean append, String partition,
+    String account, String qos, String comment, String wckey, String reservation, Integer ntasks,
+    Integer cpusPerTask, String constraint, Integer nice) {
+  /** The maximum length of each recorded text, because listings carry these settings. */
+  public static final int TEXT_LENGTH_MAX = 1024;
+
+  /** Checks the lengths of the recorded texts. */
+  public SlurmSpec {
+    for (String text : new String[] {account, qos, comment, wckey, reservation, constraint}) {
+      if (text != null && text.length() > TEXT_LENGTH_MAX) {
+        throw new IllegalArgumentException(
+            "each text in slurm must be at most " + TEXT_LENGTH_MAX + " characters long");
+      }
+    }
+  }
+
+  /** Creates settings without the values that are only recorded. */
+  public SlurmSpec(
+      Integer signal, Integer signalSeconds, Boolean batch, Boolean append, String partition) {
+    this(signal, signalSeconds, batch, append, partition, null, null, null, null, null, null, null, null, null);
+  }
+}

@@ -2,7 +2,6 @@ package dev.mosey.node.host.workload;
 
 import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.user.Account;
-import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.SlurmSpec;
@@ -117,32 +116,10 @@ public final class CommandLine {
     return environment;
   }
 
-  private static String hostname() {
-    try {
-      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-    } catch (IOException e) {
-      return "localhost";
-    }
-  }
-
   /** Adds the Slurm variables whose values only the host knows. */
   private static void addSlurmVariables(
       WorkloadRequest request, String host, Map<String, String> environment) {
-    ProcessId id = request.id();
-    String jobNumber = Long.toString(JobNumber.of(id));
-    environment.put("SLURM_JOB_ID", jobNumber);
-    environment.put("SLURM_JOBID", jobNumber);
-    if (id.isElement()) {
-      environment.put("SLURM_ARRAY_JOB_ID", Long.toString(JobNumber.of(id.jobId().process(-1))));
-      environment.put("SLURM_ARRAY_TASK_ID", Integer.toString(id.task()));
-    }
-    environment.put("SLURMD_NODENAME", host);
-    // Distributed programs derive their rendezvous address from the node list, so use the hostname.
-    environment.put("SLURM_JOB_NODELIST", hostname());
-    environment.put("SLURM_NODELIST", hostname());
-    if (request.incarnation() > 1) {
-      environment.put("SLURM_RESTART_COUNT", Integer.toString(request.incarnation() - 1));
-    }
+    SlurmVariables.addTo(environment, request, host);
     if (!ignoreSignalPrefix(request.spec().slurm()).isEmpty()) {
       environment.put("MOSEY_WARNED_BY", request.spec().slurm().signal().toString());
     }

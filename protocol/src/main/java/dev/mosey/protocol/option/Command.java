@@ -1,7 +1,9 @@
 package dev.mosey.protocol.option;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -26,6 +28,7 @@ public final class Command<R> {
   private List<Command<R>> subcommands = List.of();
   private List<String> examples = List.of();
   private List<String> exitStatuses = List.of();
+  private Map<String, String> hints = Map.of();
   private Option assignmentOption;
   private boolean lenient;
   private boolean stopsAtOperand;
@@ -57,6 +60,7 @@ public final class Command<R> {
     copy.exitStatuses = exitStatuses;
     copy.assignmentOption = assignmentOption;
     copy.lenient = lenient;
+    copy.hints = hints;
     copy.stopsAtOperand = stopsAtOperand;
     copy.operandWithDash = operandWithDash;
     copy.action = action;
@@ -72,6 +76,25 @@ public final class Command<R> {
   /** Sets names that keep working but are not advertised in help or suggested for a typo. */
   public Command<R> hiddenAlias(String... names) {
     return with(copy -> copy.hiddenAliases = List.of(names));
+  }
+
+  /**
+   * Sets the advice for options or subcommands that users know from other tools. The parser prints
+   * it if the name is unknown, or if the option's value is not one of its keywords.
+   *
+   * @param names such as {@code "-d, --dependency"}
+   */
+  public Command<R> hint(String names, String advice) {
+    Map<String, String> newHints = new HashMap<>(hints);
+    for (String hintedName : names.split(", ")) {
+      newHints.put(hintedName, advice);
+    }
+    return with(copy -> copy.hints = newHints);
+  }
+
+  /** Returns the advice that was set with {@link #hint}, or null. */
+  String hintFor(String argument) {
+    return hints.get(argument);
   }
 
   /** Adds options that help and the manual page list under their own heading. */

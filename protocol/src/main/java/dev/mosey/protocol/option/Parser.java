@@ -88,6 +88,9 @@ public final class Parser<R> {
         return subcommand;
       }
     }
+    if (tool.hintFor(argument) != null) {
+      throw Failure.usage("unknown subcommand '" + argument + "'", tool.hintFor(argument));
+    }
     tool.verbs().forEach(subcommand -> names.addAll(subcommand.names()));
     String nearest = Nearest.to(argument, names);
     String suggestion = nearest == null ? suggestAssignment(argument) : nearest;
@@ -184,16 +187,23 @@ public final class Parser<R> {
         names.addAll(option.names());
       }
     }
-    String nearest = name.startsWith("--") ? suggestOption(name, names) : null;
-    String commandName =
-        tool.name().equals(command.name()) ? tool.name() : tool.name() + " " + command.name();
     throw Failure.usage(
         "unknown option "
             + name
             + (name.equals(argument) || argument.startsWith("--") ? "" : " in '" + argument + "'"),
-        nearest == null
-            ? "run '" + commandName + " --help' to list the options"
-            : "did you mean " + nearest + "?");
+        unknownOptionHint(name, names));
+  }
+
+  private String unknownOptionHint(String name, List<String> knownNames) {
+    if (command.hintFor(name) != null) {
+      return command.hintFor(name);
+    }
+    String nearest = name.startsWith("--") ? suggestOption(name, knownNames) : null;
+    String commandName =
+        tool.name().equals(command.name()) ? tool.name() : tool.name() + " " + command.name();
+    return nearest == null
+        ? "run '" + commandName + " --help' to list the options"
+        : "did you mean " + nearest + "?";
   }
 
   /** Returns the one or two options that start with the name, else the nearest one, else null. */
@@ -230,8 +240,18 @@ public final class Parser<R> {
     for (Map.Entry<Option, List<String>> entry : parsed.values().entrySet()) {
       Option option = entry.getKey();
       if (option.values().kind() == Values.Kind.WORDS) {
-        entry.getValue().forEach(value -> option.values().check(option.name(), value));
+        entry.getValue().forEach(value -> checkKeyword(option, value));
       }
+    }
+  }
+
+  private void checkKeyword(Option option, String value) {
+    try {
+      option.values().check(option.name(), value);
+    } catch (Failure failure) {
+      throw failure.hint() != null
+          ? failure
+          : Failure.usage(failure.getMessage(), command.hintFor(option.name()));
     }
   }
 }

@@ -3,6 +3,7 @@ package dev.mosey.tools.command;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.client.CallerKeys;
@@ -11,10 +12,14 @@ import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Timestamps;
+import dev.mosey.tools.output.Units;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -22,11 +27,14 @@ import java.util.function.Consumer;
  * target node.
  */
 public final class CommandContext implements AutoCloseable {
+  private static final int PAST_TOLERANCE_SECONDS = 60;
+
   private final Parsed<CommandContext> arguments;
   private final Caller caller;
   private final OutputFormat format;
   private CallerKeys keys;
   private Client client;
+  private final Set<String> printedNotes = new HashSet<>();
   private final List<Path> temporaryFiles = new ArrayList<>();
 
   /** Creates a context without contacting a node. */
@@ -72,6 +80,32 @@ public final class CommandContext implements AutoCloseable {
     return client;
   }
 
+  /** Parses a duration option and warns if its unit is ambiguous. Returns null if it is absent. */
+  public Double seconds(Option option) {
+    String text = arguments.text(option);
+    if (text == null) {
+      return null;
+    }
+    double seconds = Units.parseSeconds(option.name(), text);
+    printNoteIfAny(Units.ambiguousDurationWarning(option.name(), text));
+    return seconds;
+  }
+
+  /** Converts a start time option to the API's format. Returns null if it is absent. */
+  public String beginTime(Option option) {
+    String text = arguments.text(option);
+    if (text == null) {
+      return null;
+    }
+    String time = TimeArgument.parse(text, caller.zone());
+    if (TimeArgument.isRelative(text)) {
+      printNoteIfAny(Units.ambiguousDurationWarning(option.name(), text));
+    } else if (Units.secondsSince(time, Instant.now()) > PAST_TOLERANCE_SECONDS) {
+      printNote(option.name() + " " + text + " is in the past, so it does not delay the job");
+    }
+    return time;
+  }
+
   /** Converts the timestamps in a node's message to the caller's time zone. Accepts null. */
   public String localizeTimes(String message) {
     return Timestamps.localize(message, caller.zone());
@@ -97,11 +131,10 @@ public final class CommandContext implements AutoCloseable {
     caller.err().flush();
   }
 
-  /** Prints a diagnostic line unless it is null. */
+  /** Prints a diagnostic line unless it is null or this method has already printed it. */
   public void printNoteIfAny(String line) {
-    if (line != null) {
+    if (line != null && printedNotes.add(line)) {
       printNote(line);
-      caller.err().flush();
     }
   }
 
@@ -159,10 +192,10 @@ public final class CommandContext implements AutoCloseable {
   /** Warns that a list is incomplete because a home is unreachable. */
   public void printNotes(JsonValue page) {
     List<String> notes = page.texts("notes");
-    notes.forEach(note -> printNote(localizeTimes(note)));
+    notes.forEach(note -> printNoteIfAny(localizeTimes(note)));
     if (notes.isEmpty()) {
       page.texts("incomplete")
-          .forEach(home -> printNote(home + " is unreachable: its jobs are not shown"));
+          .forEach(home -> printNoteIfAny(home + " is unreachable: its jobs are not shown"));
     }
   }
 

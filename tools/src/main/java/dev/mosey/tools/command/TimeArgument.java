@@ -2,11 +2,13 @@ package dev.mosey.tools.command;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.output.Units;
+import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.OffsetDateTime;
 import java.time.zone.ZoneRules;
 
 /** Parses the time arguments of options such as {@code --begin} and {@code --since}. */
@@ -15,10 +17,19 @@ public final class TimeArgument {
 
   /** Converts a {@code --begin} value to the API's format: {@code +SECONDS} or a UTC instant. */
   public static String parse(String text, ZoneRules zone) {
-    if (text.startsWith("+")) {
-      return "+" + Units.parseSeconds("--begin", text.substring(1));
+    if (isRelative(text)) {
+      double seconds = Units.parseSeconds("--begin", text.substring(text.indexOf('+') + 1));
+      return "+" + BigDecimal.valueOf(seconds).toPlainString();
+    }
+    if (text.equals("now")) {
+      return "+0";
     }
     return parseFuture("--begin", text, Instant.now(), zone).toString();
+  }
+
+  /** True for a delay such as {@code +1h} or {@code now+1h}. */
+  static boolean isRelative(String text) {
+    return text.startsWith("+") || text.startsWith("now+");
   }
 
   /**
@@ -30,25 +41,43 @@ public final class TimeArgument {
     return parseInstant(optionName, text, now, zone, 1);
   }
 
-  /** Parses a time, taking {@code HH:MM} as its most recent occurrence. */
+  /**
+   * Parses a time or an age such as {@code 2d}, taking {@code HH:MM} as its most recent occurrence.
+   */
   public static Instant parsePast(String optionName, String text, Instant now, ZoneRules zone) {
+    if (text.matches("(now-)?\\d[\\d.a-z]*[a-z]")) {
+      double seconds = Units.parseSeconds(optionName, text.substring(text.indexOf('-') + 1));
+      return now.minusMillis((long) (seconds * 1000));
+    }
     return parseInstant(optionName, text, now, zone, -1);
   }
 
   private static Instant parseInstant(
       String optionName, String text, Instant now, ZoneRules zone, int direction) {
+    LocalDate date = LocalDate.ofInstant(now, zone.getOffset(now));
+    String isoText =
+        switch (text) {
+          case "now" -> now.toString();
+          case "yesterday" -> date.minusDays(1).toString();
+          case "today" -> date.toString();
+          case "tomorrow" -> date.plusDays(1).toString();
+          case "midnight" -> "00:00";
+          case "noon" -> "12:00";
+          default -> text.replaceFirst(" +", "T").replaceFirst("(^|T)(?=\\d:)", "$1\\0");
+        };
     try {
-      if (text.endsWith("Z")) {
-        return Instant.parse(text);
+      if (isoText.matches(".*T.*[Z+-].*")) {
+        return OffsetDateTime.parse(isoText).toInstant();
       }
-      if (text.indexOf('-') < 0) {
-        LocalDateTime localTime = LocalDateTime.ofInstant(now, zone.getOffset(now));
-        LocalDateTime today = localTime.with(LocalTime.parse(text));
+      if (isoText.indexOf('-') < 0) {
+        LocalDateTime today = date.atTime(LocalTime.parse(isoText));
         boolean isOtherDay = direction * toInstant(today, zone).compareTo(now) < 0;
         return toInstant(isOtherDay ? today.plusDays(direction) : today, zone);
       }
       return toInstant(
-          text.indexOf('T') < 0 ? LocalDate.parse(text).atStartOfDay() : LocalDateTime.parse(text),
+          isoText.indexOf('T') < 0
+              ? LocalDate.parse(isoText).atStartOfDay()
+              : LocalDateTime.parse(isoText),
           zone);
     } catch (DateTimeException e) {
       throw Failure.usage(

@@ -1,9 +1,12 @@
 package dev.mosey.tools.output;
 
+import dev.mosey.protocol.option.ClockDuration;
 import dev.mosey.protocol.option.Failure;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Parses and formats human-readable durations and sizes. */
 public final class Units {
@@ -16,13 +19,51 @@ public final class Units {
   private Units() {}
 
   /**
-   * Parses a duration such as {@code 90}, {@code 90s}, {@code 1h30m}, {@code 1d} or {@code 500ms}
-   * to seconds.
+   * Parses a duration such as {@code 90}, {@code 90s}, {@code 1h30m}, {@code 500ms} or {@code
+   * 01:30:00} to seconds.
    *
    * @param optionName the option name for the error message
    * @throws Failure a usage error if the text is invalid
    */
   public static double parseSeconds(String optionName, String text) {
+    double seconds =
+        ClockDuration.parse(text)
+            .map(duration -> (double) duration.toSeconds())
+            .orElseGet(() -> sumUnits(optionName, text));
+    if (text.isEmpty()) {
+      throw invalidDuration(optionName, text);
+    }
+    if (seconds > SECONDS_MAX) {
+      throw Failure.usage(
+          "invalid value '" + text + "' for " + optionName + ": the maximum is 10 years",
+          /* hint= */ null);
+    }
+    return seconds;
+  }
+
+  /** Returns a warning if a valid duration is easily misread, otherwise null. */
+  public static String ambiguousDurationWarning(String optionName, String text) {
+    String prefix = optionName + " " + text + " means ";
+    if (text.matches("(now)?\\+?\\d+:\\d+")) {
+      return prefix + "minutes and seconds; write " + text + ":00 for hours and minutes";
+    }
+    // Seconds are the natural reading after minutes, as in 1m30, but not in 1h30.
+    Matcher bareNumber = Pattern.compile("(?:now)?\\+?(.*[hd])?([\\d.]+)").matcher(text);
+    if (!bareNumber.matches() || Double.parseDouble(bareNumber.group(2)) == 0) {
+      return null;
+    }
+    return prefix
+        + (bareNumber.group(1) == null ? "" : bareNumber.group(1) + " and ")
+        + bareNumber.group(2)
+        + (bareNumber.group(2).equals("1") ? " second" : " seconds")
+        + "; write "
+        + text
+        + "m for minutes, or "
+        + text
+        + "s to silence this warning";
+  }
+
+  private static double sumUnits(String optionName, String text) {
     double total = 0;
     int position = 0;
     while (position < text.length()) {
@@ -45,19 +86,18 @@ public final class Units {
         throw invalidDuration(optionName, text);
       }
     }
-    if (text.isEmpty() || total > SECONDS_MAX) {
-      throw invalidDuration(optionName, text);
-    }
+
     return total;
   }
 
   private static double secondsPerUnit(String unit) {
     return switch (unit) {
-      case "", "s" -> 1;
+      case "", "s", "sec", "second", "seconds" -> 1;
       case "ms" -> 0.001;
-      case "m" -> MINUTE;
-      case "h" -> HOUR;
-      case "d" -> DAY;
+      case "m", "min", "minute", "minutes" -> MINUTE;
+      case "h", "hour", "hours" -> HOUR;
+      case "d", "day", "days" -> DAY;
+      case "w", "week", "weeks" -> 7 * DAY;
       default -> -1;
     };
   }
@@ -65,21 +105,21 @@ public final class Units {
   private static Failure invalidDuration(String optionName, String text) {
     return Failure.usage(
         "invalid value '" + text + "' for " + optionName + ": expected a duration",
-        "use 90, 90s, 5m, 2h or 1d");
+        "use 90s, 5m, 2h, 1d or HH:MM:SS");
   }
 
   /**
-   * Parses a size such as {@code 200}, {@code 200M}, {@code 1.5G} or {@code 512K} to MiB.
+   * Parses a size such as {@code 200}, {@code 200M}, {@code 1.5GB} or {@code 512K} to MiB.
    *
    * @throws Failure a usage error if the text is invalid
    */
   public static double parseMegabytes(String optionName, String text) {
-    String number = text;
+    String number = text.replaceFirst("(?i)(?<=[KMGT])i?B$", "");
     double factor = 1;
-    if (!text.isEmpty()) {
-      int unit = "KMGT".indexOf(Character.toUpperCase(text.charAt(text.length() - 1)));
+    if (!number.isEmpty()) {
+      int unit = "KMGT".indexOf(Character.toUpperCase(number.charAt(number.length() - 1)));
       if (unit >= 0) {
-        number = text.substring(0, text.length() - 1);
+        number = number.substring(0, number.length() - 1);
         factor = Math.pow(1024, unit - 1);
       }
     }

@@ -12,7 +12,6 @@ import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -120,10 +119,6 @@ final class HistoryCommand {
     String text = context.arguments().text(option);
     if (text == null) {
       return null;
-    }
-    if (!text.isEmpty() && "smhd".indexOf(text.charAt(text.length() - 1)) >= 0) {
-      double seconds = Units.parseSeconds(option.name(), text);
-      return Instant.now().minus(Duration.ofMillis((long) (seconds * 1000))).toString();
     }
     return TimeArgument.parsePast(option.name(), text, Instant.now(), context.caller().zone())
         .toString();

@@ -38,7 +38,7 @@ public enum Cause {
   COMMAND_NOT_FOUND,
   /** The command is not executable. */
   NOT_EXECUTABLE,
-  /** A job on which this job depends did not succeed. */
+  /** A dependency of the job can no longer be satisfied. */
   DEPENDENCY_FAILED,
 
   // Why an attempt was interrupted.
@@ -92,6 +92,8 @@ public enum Cause {
   USER_LIMIT,
   /** The task waits for its turn or for free capacity. */
   QUEUED,
+  /** No node could run the task, even if the cluster were idle. */
+  UNSCHEDULABLE,
 
   // Why a node does not run a job.
 

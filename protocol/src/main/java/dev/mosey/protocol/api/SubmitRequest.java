@@ -71,6 +71,16 @@ import java.util.Map;
  * @param usesDirectory for a job with {@code in} or {@code out}: a directory that it changes into,
  *     which is then checked like the {@code cwd} of other jobs
  * @param exports absolute paths that the job sees on every host, in addition to the home directory
+ * @param afterNotOk the ids of jobs that must fail first
+ * @param afterStart the ids of jobs that must start first
+ * @param singleton true to wait for the user's earlier jobs with the same name
+ * @param exclusive true to give each task a whole node, of at least the requested size
+ * @param whereAny groups of labels; a host must have at least one label of each group
+ * @param gpuType the type of the requested GPUs
+ * @param placeholders false to keep <code>{}</code> from being replaced by the array index; the
+ *     default is true, except for Slurm jobs
+ * @param taskEnv environment variables in whose values placeholders are replaced for each task
+ * @param values each task's values for GNU parallel's placeholders, instead of {@code entries}
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record SubmitRequest(
@@ -121,7 +131,16 @@ public record SubmitRequest(
     String cwdId,
     String cwdMarker,
     String usesDirectory,
-    List<String> exports) {
+    List<String> exports,
+    List<String> afterNotOk,
+    List<String> afterStart,
+    Boolean singleton,
+    Boolean exclusive,
+    List<List<String>> whereAny,
+    String gpuType,
+    Boolean placeholders,
+    Map<String, String> taskEnv,
+    List<List<String>> values) {
 
   /** Creates a request that leaves the directory check to the node's defaults. */
   public SubmitRequest(
@@ -216,15 +235,25 @@ public record SubmitRequest(
         /* cwdId= */ null,
         /* cwdMarker= */ null,
         /* usesDirectory= */ null,
-        /* exports= */ null);
+        /* exports= */ null,
+        /* afterNotOk= */ null,
+        /* afterStart= */ null,
+        /* singleton= */ null,
+        /* exclusive= */ null,
+        /* whereAny= */ null,
+        /* gpuType= */ null,
+        /* placeholders= */ null,
+        /* taskEnv= */ null,
+        /* values= */ null);
   }
 
   /**
-   * Returns the number of tasks listed in {@code commands} or {@code entries}, or -1 if both are
-   * absent.
+   * Returns the number of tasks listed in {@code commands}, {@code values} or {@code entries}, or
+   * -1 if all are absent.
    */
   public int listed() {
-    return commands != null ? commands.size() : entries != null ? entries.size() : -1;
+    List<?> tasks = commands != null ? commands : values != null ? values : entries;
+    return tasks == null ? -1 : tasks.size();
   }
 
   /** Returns the command to display for the whole job, which may be empty. */

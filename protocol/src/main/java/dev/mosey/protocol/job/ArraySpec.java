@@ -18,6 +18,8 @@ import java.util.stream.IntStream;
  */
 public record ArraySpec(List<Range> ranges, int atOnce) {
   private static final Pattern ARRAY_PATTERN = Pattern.compile("([\\d,:-]+)(?:%(\\d{1,9}))?");
+  private static final Pattern LONG_NUMBER = Pattern.compile("\\d{10}");
+  private static final Pattern PADDED_INDEX = Pattern.compile("(?<![\\d:%])0\\d+");
   private static final Pattern RANGE_PATTERN =
       Pattern.compile("(\\d{1,9})(?:-(\\d{1,9})(?::(\\d{1,9}))?)?");
 
@@ -72,6 +74,10 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
    */
   @JsonCreator
   public static ArraySpec parse(String text) {
+    if (text.matches("[\\d,:%-]+") && LONG_NUMBER.matcher(text).find()) {
+      throw new IllegalArgumentException(
+          "array '" + text + "' is too large: its numbers can have at most 9 digits");
+    }
     Matcher matcher = ARRAY_PATTERN.matcher(text);
     List<Range> parsedRanges = new ArrayList<>();
     for (String part : matcher.matches() ? matcher.group(1).split(",", -1) : new String[] {""}) {
@@ -96,6 +102,22 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
     }
     int atOnce = matcher.group(2) == null ? 0 : Integer.parseInt(matcher.group(2));
     return new ArraySpec(parsedRanges.size() == 1 ? parsedRanges : normalize(parsedRanges), atOnce);
+  }
+
+  /** Returns the width of the zero-padded indices in a text such as {@code 008-010}, or 0. */
+  public static int indexWidth(String text) {
+    return PADDED_INDEX
+        .matcher(text)
+        .results()
+        .mapToInt(match -> match.group().length())
+        .max()
+        .orElse(0);
+  }
+
+  /** Formats an index with leading zeros up to the width. */
+  public static String pad(int index, int width) {
+    String digits = Integer.toString(index);
+    return "0".repeat(Math.max(0, width - digits.length())) + digits;
   }
 
   private static List<Range> normalize(List<Range> parsedRanges) {

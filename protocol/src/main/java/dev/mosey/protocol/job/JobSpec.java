@@ -3,14 +3,12 @@ package dev.mosey.protocol.job;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mosey.protocol.id.NodeName;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The complete, validated specification of a job, which never changes after submission. Large
- * values are stored as {@link Blob}s.
+ * The complete, validated specification of a job. Large values are stored as {@link Blob}s.
  *
  * @param kind the kind of workload
  * @param name the name shown in lists; may be empty
@@ -51,6 +49,9 @@ import java.util.stream.Stream;
  * @param retryMemory the factor by which the memory request grows on each retry, or null
  * @param origin the directory that a host must prove to see under {@code cwd}, or null if any
  *     directory with that path will do
+ * @param number the numeric id that the home assigned, or null if it is derived from the job id
+ * @param singleton true to wait for the user's earlier jobs with the same name; null means false
+ * @param placeholders the placeholder settings, or null if at most the command has placeholders
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record JobSpec(
@@ -88,7 +89,10 @@ public record JobSpec(
     String notice,
     SlurmSpec slurm,
     Double retryMemory,
-    DirectoryOrigin origin) {
+    DirectoryOrigin origin,
+    Integer number,
+    Boolean singleton,
+    Placeholders placeholders) {
 
   /** Absent lists and maps become empty ones, so that readers need no null checks. */
   public JobSpec {
@@ -171,7 +175,10 @@ public record JobSpec(
         notice,
         slurm,
         retryMemory,
-        /* origin= */ null);
+        /* origin= */ null,
+        /* number= */ null,
+        /* singleton= */ null,
+        /* placeholders= */ null);
   }
 
   /** Creates a job without Slurm settings or memory growth on retries. */
@@ -324,13 +331,19 @@ public record JobSpec(
 
   /**
    * True if the other specification counts as a retry of this submission. Ignores the environment,
-   * which differs between shells, the begin time, which may be relative, and the result of the
-   * directory check.
+   * which differs between shells, the begin time, which may be relative, and the values that the
+   * node adds.
    */
   public boolean asksTheSameAs(JobSpec other) {
     return equals(
-        other.with(
-            other.command, other.array, other.entries, env, beginMillis, other.resources, origin));
+        other.toBuilder()
+            .env(env)
+            .beginMillis(beginMillis)
+            .origin(origin)
+            .number(number)
+            .resources(
+                other.resources.with(Resources.NODE_CORES, resources.get(Resources.NODE_CORES)))
+            .build());
   }
 
   /**
@@ -338,72 +351,32 @@ public record JobSpec(
    * array. Older hosts cannot parse index lists.
    */
   public JobSpec ofTask(List<String> taskCommand) {
-    return with(
-        taskCommand,
-        /* newArray= */ null,
-        /* newEntries= */ null,
-        env,
-        beginMillis,
-        resources,
-        origin);
+    return toBuilder().command(taskCommand).array(null).entries(null).build();
   }
 
   /** Returns a copy with this memory request. */
   public JobSpec withMemory(double megabytes) {
-    SortedMap<String, Double> amounts = new TreeMap<>(resources.amounts());
-    amounts.put(Resources.MEMORY_MB, megabytes);
-    return with(command, array, entries, env, beginMillis, new Resources(amounts), origin);
+    return toBuilder().resources(resources.with(Resources.MEMORY_MB, megabytes)).build();
   }
 
   /** Returns a copy that runs only on nodes that see this directory; null lifts the restriction. */
   public JobSpec withOrigin(DirectoryOrigin newOrigin) {
-    return with(command, array, entries, env, beginMillis, resources, newOrigin);
+    return toBuilder().origin(newOrigin).build();
   }
 
-  private JobSpec with(
-      List<String> newCommand,
-      ArraySpec newArray,
-      Blob newEntries,
-      Blob newEnv,
-      long newBegin,
-      Resources newResources,
-      DirectoryOrigin newOrigin) {
-    return new JobSpec(
-        kind,
-        name,
-        user,
-        newCommand,
-        cwd,
-        newResources,
-        priority,
-        newArray,
-        newEntries,
-        newEnv,
-        stdin,
-        stdoutFile,
-        stderrFile,
-        timeLimitMillis,
-        graceMillis,
-        leaseMillis,
-        retries,
-        move,
-        nodeLoss,
-        lock,
-        on,
-        not,
-        after,
-        newBegin,
-        jar,
-        className,
-        checkpointMillis,
-        attached,
-        script,
-        idleLimitMillis,
-        staging,
-        notice,
-        slurm,
-        retryMemory,
-        newOrigin);
+  /** Returns a copy with this numeric id. */
+  public JobSpec withNumber(Integer newNumber) {
+    return toBuilder().number(newNumber).build();
+  }
+
+  /** Returns a builder for a copy with some fields changed. */
+  public JobSpecBuilder toBuilder() {
+    return new JobSpecBuilder(this);
+  }
+
+  /** Returns the variables that a host adds to the environment of this task. */
+  public Map<String, String> taskVariables() {
+    return placeholders == null ? Map.of() : placeholders.variables();
   }
 
   /** True if the job starts immediately, regardless of load. */

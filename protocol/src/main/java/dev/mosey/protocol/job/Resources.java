@@ -2,9 +2,11 @@ package dev.mosey.protocol.job;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -17,7 +19,8 @@ import java.util.function.DoubleBinaryOperator;
  * floating-point error.
  *
  * <p>A label is modelled as an inexhaustible resource: a node with the label has {@link #PLENTY} of
- * it, and a job requests 1. Any code that checks resources therefore also checks labels.
+ * it, and a job requests 1. Any code that checks resources therefore also checks labels. A
+ * requested label of the form {@code a|b} is satisfied by either alternative.
  *
  * @param amounts the amounts, sorted by name; never negative in a request, but possibly in a
  *     difference
@@ -35,7 +38,24 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
   /** The effectively unlimited amount that a node has of each of its labels. */
   public static final double PLENTY = 1e9;
 
-  /** The name of a consumable resource never contains a colon. */
+  /** Graphics processors, of any type. */
+  public static final String GPU = "gpu";
+
+  /** The right to use a node alone. Each host has 1, and an exclusive task requests it. */
+  public static final String EXCLUSIVE = "node:exclusive";
+
+  /**
+   * In a node's totals, the number of cores that the node offers. In an exclusive request, the
+   * number that counts toward the user's limits and fair share.
+   */
+  public static final String NODE_CORES = "node:cores";
+
+  /** Marks nodes that understand {@link Placeholders}. Works like a label, but is not displayed. */
+  public static final String PLACEHOLDER_SUPPORT = "node:placeholders";
+
+  private static final String GPU_TYPE_PREFIX = GPU + ":";
+
+  /** Names that users choose never contain a colon. */
   private static final String LABEL_PREFIX = "label:";
 
   /** The empty set of resources. */
@@ -72,12 +92,72 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
   }
 
   /**
-   * Returns a copy with only the consumable resources, without labels and machine compatibility
-   * entries.
+   * Returns a copy with only the resources that users name, without labels and internal entries.
    */
   public Resources withoutLabels() {
     SortedMap<String, Double> result = new TreeMap<>(amounts);
     return result.keySet().removeIf(name -> name.contains(":")) ? new Resources(result) : this;
+  }
+
+  /** Returns a copy with only the entries that a running task takes from its host. */
+  public Resources consumable() {
+    SortedMap<String, Double> result = new TreeMap<>(amounts);
+    return result.keySet().removeIf(name -> !isConsumable(name)) ? new Resources(result) : this;
+  }
+
+  /** True if tasks use the resource up, unlike a label. */
+  public static boolean isConsumable(String name) {
+    return name.indexOf(':') < 0 || name.equals(EXCLUSIVE) || name.startsWith(GPU_TYPE_PREFIX);
+  }
+
+  /** Returns a copy with this amount of one resource; 0 removes the resource. */
+  public Resources with(String name, double amount) {
+    SortedMap<String, Double> result = new TreeMap<>(amounts);
+    result.put(name, amount);
+    return new Resources(result);
+  }
+
+  /** True if this request is for a whole node. */
+  public boolean exclusive() {
+    return amounts.containsKey(EXCLUSIVE);
+  }
+
+  /** Returns this request as it applies to one node: an exclusive task takes all of the cores. */
+  public Resources sizedFor(Resources nodeTotal) {
+    return exclusive()
+        ? with(CORES, Math.max(cores(), nodeTotal.get(NODE_CORES))).with(NODE_CORES, 0)
+        : this;
+  }
+
+  /** Returns the requested GPU type, or null if any type will do. */
+  public String gpuType() {
+    SortedMap<String, Double> tail = amounts.tailMap(GPU_TYPE_PREFIX);
+    return tail.isEmpty() ? null : gpuTypeIn(tail.firstKey());
+  }
+
+  /** Returns the name under which GPUs of a type are counted, in addition to {@link #GPU}. */
+  public static String gpuResource(String type) {
+    return GPU_TYPE_PREFIX + type.toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns the GPU type that a resource name encodes, or null if it encodes none. */
+  public static String gpuTypeIn(String resource) {
+    return resource.startsWith(GPU_TYPE_PREFIX)
+        ? resource.substring(GPU_TYPE_PREFIX.length())
+        : null;
+  }
+
+  /**
+   * Returns the amount that can serve a request for the name, which may list alternative labels.
+   */
+  public double supplyOf(String name) {
+    if (name.indexOf('|') < 0) {
+      return get(name);
+    }
+    return Arrays.stream(labelIn(name).split("\\|"))
+        .mapToDouble(label -> get(LABEL_PREFIX + label))
+        .max()
+        .orElse(0);
   }
 
   /** Returns the names of the labels. */
@@ -107,8 +187,9 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
   public String lackedBy(Resources nodeTotal) {
     for (Map.Entry<String, Double> entry : amounts.entrySet()) {
       String name = entry.getKey();
-      boolean isHardLimit = !name.equals(CORES) && !name.equals(MEMORY_MB);
-      if (isHardLimit && entry.getValue() > nodeTotal.get(name)) {
+      boolean isHardLimit =
+          !name.equals(CORES) && !name.equals(MEMORY_MB) && !name.equals(NODE_CORES);
+      if (isHardLimit && entry.getValue() > nodeTotal.supplyOf(name)) {
         return labelIn(name) == null ? name : "the label " + labelIn(name);
       }
     }
@@ -150,7 +231,7 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
   /** True if no amount in this request exceeds the amount in {@code free}. */
   public boolean fits(Resources free) {
     for (Map.Entry<String, Double> entry : amounts.entrySet()) {
-      if (entry.getValue() > free.get(entry.getKey())) {
+      if (entry.getValue() > free.supplyOf(entry.getKey())) {
         return false;
       }
     }

@@ -1,6 +1,11 @@
 package dev.mosey.tools.submit;
 
 import static dev.mosey.tools.submit.SubmitOptions.*;
+import static dev.mosey.tools.submit.SubmitOptions.AFTER_NOT_OK;
+import static dev.mosey.tools.submit.SubmitOptions.AFTER_START;
+import static dev.mosey.tools.submit.SubmitOptions.EXCLUSIVE;
+import static dev.mosey.tools.submit.SubmitOptions.GPU_TYPE;
+import static dev.mosey.tools.submit.SubmitOptions.SINGLETON;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
@@ -254,36 +259,33 @@ public final class SubmitCommand {
     return explicitKey;
   }
 
-  private JsonValue.Members buildBody(SubmittedTasks tasks) {
+  /** Returns the request body for the given arguments, without submitting it. */
+  public static JsonValue.Members requestBody(CommandContext context) {
+    return prepare(context).body();
+  }
+
+  /** Returns the given options among those that {@code mosq update} shares, as request fields. */
+  public static JsonValue.Members updatableFields(CommandContext context) {
+    return new SubmitCommand(context).updatableFields();
+  }
+
+  private JsonValue.Members updatableFields() {
     JsonValue.Members body = new JsonValue.Members();
-    body.put("command", tasks.command()).put("kind", arguments.has(JAR) ? "java" : "command");
     body.put("name", arguments.text(NAME));
     body.put("priority", arguments.number(PRIORITY, 0, PRIORITY_MAX));
     body.put("resources", resources());
-    body.put("array", tasks.array());
-    body.put("entries", tasks.entries());
-    body.put("template", tasks.template()).put("commands", tasks.commands());
-    body.put("env", new ExportedEnvironment(context).variables());
-    describeDirectory(body);
-    body.put("stdout_file", absolutePath(STDOUT));
-    body.put("stderr_file", absolutePath(STDERR));
+    body.put("exclusive", arguments.has(EXCLUSIVE) ? true : null);
+    body.put("gpu_type", arguments.text(GPU_TYPE));
     body.put("time_limit_seconds", timeLimit());
-    body.put("grace_seconds", seconds(GRACE));
-    body.put("lease_seconds", secondsAtLeastOne(LEASE));
-    body.put("checkpoint_seconds", seconds(CHECKPOINT));
     body.put("retries", arguments.number(RETRIES, 0, 1000));
-    body.put("retry_memory", retryMemory());
-    body.put(
-        "move",
-        arguments.has(MOVE) || arguments.has(JAR)
-            ? arguments.text(MOVE)
-            : context.caller().variable(MOVE_VARIABLE));
-    body.put("node_loss", arguments.text(NODE_LOSS));
-    body.put("lock", arguments.has(LOCK) ? true : null);
     body.put("on", nodes(ON));
     body.put("not", nodes(NOT));
+    body.put("where", arguments.has(WHERE) ? commaSeparated(WHERE) : null);
     body.put("after", jobIds(AFTER));
     body.put("after_any", jobIds(AFTER_ANY));
+    body.put("after_not_ok", jobIds(AFTER_NOT_OK));
+    body.put("after_start", jobIds(AFTER_START));
+    body.put("singleton", arguments.has(SINGLETON) ? true : null);
     body.put(
         "after_each",
         arguments.has(AFTER_EACH) ? JobIds.resolveOne(context, arguments.text(AFTER_EACH)) : null);
@@ -292,11 +294,34 @@ public final class SubmitCommand {
         arguments.has(BEGIN)
             ? TimeArgument.parse(arguments.text(BEGIN), context.caller().zone())
             : null);
+    return body;
+  }
+
+  private JsonValue.Members buildBody(SubmittedTasks tasks) {
+    JsonValue.Members body = updatableFields();
+    body.put("command", tasks.command()).put("kind", arguments.has(JAR) ? "java" : "command");
+    body.put("array", tasks.array());
+    body.put("entries", tasks.entries());
+    body.put("template", tasks.template()).put("commands", tasks.commands());
+    body.put("env", new ExportedEnvironment(context).variables());
+    describeDirectory(body);
+    body.put("stdout_file", absolutePath(STDOUT));
+    body.put("stderr_file", absolutePath(STDERR));
+    body.put("grace_seconds", seconds(GRACE));
+    body.put("lease_seconds", secondsAtLeastOne(LEASE));
+    body.put("checkpoint_seconds", seconds(CHECKPOINT));
+    body.put("retry_memory", retryMemory());
+    body.put(
+        "move",
+        arguments.has(MOVE) || arguments.has(JAR)
+            ? arguments.text(MOVE)
+            : context.caller().variable(MOVE_VARIABLE));
+    body.put("node_loss", arguments.text(NODE_LOSS));
+    body.put("lock", arguments.has(LOCK) ? true : null);
     body.put("hold", arguments.has(HOLD) ? true : null);
     body.put("stdin", arguments.has(STDIN) ? files.upload(arguments.text(STDIN)) : null);
     body.put("jar", arguments.has(JAR) ? files.uploadJar(arguments.text(JAR)) : null);
     body.put("class_name", arguments.text(CLASS));
-    body.put("where", arguments.has(WHERE) ? commaSeparated(WHERE) : null);
     body.put("idle_limit_seconds", secondsAtLeastOne(IDLE_LIMIT));
     body.put("in", arguments.has(IN) ? new InputFiles(context).upload(arguments.all(IN)) : null);
     body.put("out", arguments.has(OUT) ? arguments.all(OUT) : null);

@@ -8,12 +8,12 @@ import dev.mosey.tools.follow.WaitCommand;
 
 /** The options of {@code mosq submit}. */
 public final class SubmitOptions {
-  static final Option NAME = Option.value("-J, --name", "NAME", "Name the job.");
-  static final Option PRIORITY =
+  public static final Option NAME = Option.value("-J, --name", "NAME", "Name the job.");
+  public static final Option PRIORITY =
       Option.value("-p, --priority", "N", "Set the priority; lower starts sooner (default: 50).");
-  static final Option CORES =
+  public static final Option CORES =
       Option.value("-c, --cores", "N", "Request N cores per task (default: 1).");
-  static final Option MEMORY =
+  public static final Option MEMORY =
       Option.value("-m, --memory", "SIZE", "Request memory per task, e.g. 2G.");
   static final Option ARRAY =
       Option.value(
@@ -48,34 +48,45 @@ public final class SubmitOptions {
           "Give each task up to N consecutive values; chunks get smaller toward the end. {} expands"
               + " to all values of the chunk, {1} to the first and {-1} to the last. Other"
               + " placeholders work as with --each.");
-  static final Option AFTER =
+  public static final Option AFTER =
       Option.value("--after", "ID,..", "Start after these jobs succeed; cancel if one fails.")
           .many()
           .of(Values.ID);
-  static final Option AFTER_ANY =
+  public static final Option AFTER_ANY =
       Option.value("--after-any", "ID,..", "Start after these jobs finish, even if they fail.")
           .many()
           .of(Values.ID);
-  static final Option AFTER_EACH =
+  public static final Option AFTER_NOT_OK =
+      Option.value(
+              "--after-not-ok", "ID,..", "Start after these jobs fail; cancel if one succeeds.")
+          .many()
+          .of(Values.ID);
+  public static final Option AFTER_START =
+      Option.value("--after-start", "ID,..", "Start after these jobs have started.")
+          .many()
+          .of(Values.ID);
+  public static final Option SINGLETON =
+      Option.flag("--singleton", "Start after your earlier jobs with the same --name finish.");
+  public static final Option AFTER_EACH =
       Option.value(
               "--after-each",
               "ID",
               "Start each task after the task with the same index in that array.")
           .of(Values.ID);
-  static final Option BEGIN =
+  public static final Option BEGIN =
       Option.value(
           "--begin",
           "WHEN",
           "Do not start before WHEN: +DURATION, HH:MM or YYYY-MM-DD[THH:MM[:SS]]. Append Z for"
               + " UTC.");
-  static final Option TIME_LIMIT =
+  public static final Option TIME_LIMIT =
       Option.value("-t, --time-limit", "TIME", "Kill and fail a task that runs longer than this.");
   static final Option IDLE_LIMIT =
       Option.value(
           "--idle-limit",
           "TIME",
           "Kill and fail a task that neither uses CPU nor writes output for this long.");
-  static final Option RETRIES =
+  public static final Option RETRIES =
       Option.value("--retries", "N", "Retry a failed task up to N times.");
   static final Option RETRY_MEMORY =
       Option.value(
@@ -133,14 +144,28 @@ public final class SubmitOptions {
           "--notify",
           "CMD|URL",
           "When the whole job finishes, run CMD on the home node, or POST the job to URL as JSON.");
-  static final Option ON =
+  public static final Option ON =
       Option.value("--on", "NODE,..", "Run only on these nodes.").many().of(Values.NODE);
-  static final Option NOT =
+  public static final Option NOT =
       Option.value("--not", "NODE,..", "Never run on these nodes.").many().of(Values.NODE);
-  static final Option NEED =
+  public static final Option NEED =
       Option.value("--need", "NAME[=N],..", "Request a named resource, e.g. gpu or gpu=2.").many();
-  static final Option WHERE =
-      Option.value("--where", "LABEL,..", "Run only on nodes that have all these labels.").many();
+  public static final Option GPU_TYPE =
+      Option.value(
+          "--gpu-type",
+          "TYPE",
+          "Request GPUs of this type, e.g. a100; one unless --need gives a number.");
+  public static final Option EXCLUSIVE =
+      Option.flag(
+          "--exclusive",
+          "Give each task a whole node with at least --cores cores. The node's core count is in"
+              + " $MOSEY_CORES.");
+  public static final Option WHERE =
+      Option.value(
+              "--where",
+              "LABEL,..",
+              "Run only on nodes that have all these labels; 'a|b' accepts either.")
+          .many();
 
   /** The environment variable that sets the user's default for {@code --move}. */
   public static final String MOVE_VARIABLE = "MOSEY_MOVE";
@@ -216,7 +241,20 @@ public final class SubmitOptions {
             WAIT,
             FOLLOW)
         .optionGroup("Job arrays", ARRAY, EACH_LINE, NULL, EACH, CHUNK)
-        .optionGroup("When and where to start", AFTER_ANY, AFTER_EACH, BEGIN, HOLD, ON, NOT, WHERE)
+        .optionGroup(
+            "When and where to start",
+            AFTER_ANY,
+            AFTER_NOT_OK,
+            AFTER_START,
+            AFTER_EACH,
+            SINGLETON,
+            BEGIN,
+            HOLD,
+            ON,
+            NOT,
+            WHERE,
+            GPU_TYPE,
+            EXCLUSIVE)
         .optionGroup(
             "Environment and files",
             ENV,

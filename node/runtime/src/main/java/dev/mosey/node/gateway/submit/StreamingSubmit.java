@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.spec.SpecFields;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.text.CommandTemplate;
@@ -267,7 +268,7 @@ public final class StreamingSubmit {
 
     private String readString() throws IOException {
       String text = parser.getText();
-      SubmitRules.rejectNulCharacter(fieldName, text);
+      SpecFields.rejectNulCharacter(fieldName, text);
       return text;
     }
 

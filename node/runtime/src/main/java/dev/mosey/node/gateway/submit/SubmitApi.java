@@ -133,6 +133,8 @@ public final class SubmitApi {
     return Stream.of(
             submission.after(),
             submission.afterAny(),
+            submission.afterNotOk(),
+            submission.afterStart(),
             submission.afterEach() == null ? null : List.of(submission.afterEach()))
         .flatMap(ids -> ids == null ? Stream.empty() : ids.stream())
         .filter(Objects::nonNull)

@@ -1,12 +1,25 @@
 package dev.mosey.node.gateway.submit;
 
+import static dev.mosey.node.gateway.spec.SpecFields.PRIORITY_MAX;
+import static dev.mosey.node.gateway.spec.SpecFields.RETRIES_MAX;
+import static dev.mosey.node.gateway.spec.SpecFields.parseBeginTime;
+import static dev.mosey.node.gateway.spec.SpecFields.parseDependencies;
+import static dev.mosey.node.gateway.spec.SpecFields.parseNodeLoss;
+import static dev.mosey.node.gateway.spec.SpecFields.parseNodes;
+import static dev.mosey.node.gateway.spec.SpecFields.rejectNulCharacters;
+import static dev.mosey.node.gateway.spec.SpecFields.rejectNulls;
+import static dev.mosey.node.gateway.spec.SpecFields.requireInRange;
+import static dev.mosey.node.gateway.spec.SpecFields.requireSomeNode;
+import static dev.mosey.node.gateway.spec.SpecFields.toMillis;
+import static dev.mosey.node.gateway.spec.SpecFields.validateName;
+import static dev.mosey.node.gateway.spec.SpecFields.validateSlurm;
+
 import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.spec.ResourceFields;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.SubmitRequest;
-import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
-import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Attached;
 import dev.mosey.protocol.job.Blob;
@@ -15,18 +28,11 @@ import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.NodeLoss;
 import dev.mosey.protocol.job.Resources;
-import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.text.CommandTemplate;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 
 /**
  * Validates a submit request and applies defaults to produce a job specification. Has no side
@@ -44,11 +50,9 @@ public record SubmitRules(
     Duration graceDefault,
     MoveMode defaultMoveMode,
     Tunes tunes) {
-  private static final int NAME_MAX = 200;
+
   private static final int TERMINAL_SIZE_MAX = 65_535;
   private static final int RETRY_MEMORY_MAX = 100;
-  private static final int PRIORITY_MAX = 1_000_000;
-  private static final double SECONDS_MAX = 10.0 * 365 * 24 * 3600;
 
   /**
    * Builds the job specification.
@@ -78,11 +82,7 @@ public record SubmitRules(
     }
     List<NodeName> allowedNodes = parseNodes(request.on());
     List<NodeName> excludedNodes = parseNodes(request.not());
-    if (!allowedNodes.isEmpty() && excludedNodes.containsAll(allowedNodes)) {
-      throw ApiException.refused(
-          "no node can run the job: --not excludes every node in --on",
-          "remove at least one of the --on nodes from --not");
-    }
+    requireSomeNode(allowedNodes, excludedNodes);
     MoveMode moveMode = parseMoveMode(request, kind);
     return new JobSpec(
         kind,
@@ -91,8 +91,8 @@ public record SubmitRules(
         command,
         request.cwd(),
         kind == Kind.COMMAND && moveMode == MoveMode.LIVE
-            ? parseResources(request).withLabels(List.of(Resources.MOVES_ANY), 1)
-            : parseResources(request),
+            ? ResourceFields.parse(request).withLabels(List.of(Resources.MOVES_ANY), 1)
+            : ResourceFields.parse(request),
         priority(request),
         parseArray(request.array(), request.listed()),
         entries,
@@ -103,7 +103,7 @@ public record SubmitRules(
         toMillis(request.timeLimitSeconds(), Duration.ZERO, "time_limit_seconds", 0),
         toMillis(request.graceSeconds(), graceDefault, "grace_seconds", 0),
         toMillis(request.leaseSeconds(), defaultLease(moveMode), "lease_seconds", 1),
-        requireInRange(request.retries(), 0, 1000, "retries"),
+        requireInRange(request.retries(), 0, RETRIES_MAX, "retries"),
         moveMode,
         request.attached() != null && request.nodeLoss() == null
             ? NodeLoss.FAIL
@@ -122,7 +122,11 @@ public record SubmitRules(
         StagingRules.parseStaging(request, kind),
         StagingRules.validateNotifyTarget(request.notice()),
         validateSlurm(request.slurm()),
-        validateRetryMemory(request));
+        validateRetryMemory(request),
+        /* origin= */ null,
+        /* number= */ null,
+        Boolean.TRUE.equals(request.singleton()) ? true : null,
+        /* placeholders= */ null);
   }
 
   private static Double validateRetryMemory(SubmitRequest request) {
@@ -138,7 +142,7 @@ public record SubmitRules(
               + RETRY_MEMORY_MAX,
           "use 2 to double the memory request on each retry");
     }
-    if (parseResources(request).memoryMb() == 0) {
+    if (ResourceFields.parse(request).memoryMb() == 0) {
       throw ApiException.refused(
           "retry_memory requires a memory request to multiply",
           "set --memory (resources.memory_mb in the HTTP API)");
@@ -162,14 +166,6 @@ public record SubmitRules(
       return Duration.ofMillis(tunes.millis(tune));
     }
     return moveMode.moves() ? leaseShort : leaseLong;
-  }
-
-  private static SlurmSpec validateSlurm(SlurmSpec slurmSpec) {
-    String partition = slurmSpec == null ? null : slurmSpec.partition();
-    if (partition != null && !partition.matches("[\\w.,-]{1,200}")) {
-      throw ApiException.refused("invalid partition name '" + partition + "'");
-    }
-    return slurmSpec;
   }
 
   /** Validates the script's name, which becomes a file name on the host. */
@@ -235,61 +231,6 @@ public record SubmitRules(
     return toMillis(seconds, Duration.ZERO, "checkpoint_seconds", 1);
   }
 
-  private static void rejectNulls(SubmitRequest request) {
-    listFields(request)
-        .forEach(
-            (name, list) -> {
-              if (list != null && list.stream().anyMatch(Objects::isNull)) {
-                throw ApiException.refused("'" + name + "' must not contain null");
-              }
-            });
-  }
-
-  private static Map<String, List<String>> listFields(SubmitRequest request) {
-    Map<String, List<String>> lists = new LinkedHashMap<>();
-    lists.put("command", request.command());
-    lists.put("entries", request.entries());
-    lists.put("on", request.on());
-    lists.put("not", request.not());
-    lists.put("after", request.after());
-    lists.put("after_any", request.afterAny());
-    lists.put("where", request.where());
-    lists.put("out", request.out());
-    lists.put("template", request.template());
-    return lists;
-  }
-
-  /**
-   * Rejects NUL characters. Arguments, variables and paths cannot contain them, so the job could
-   * never start.
-   */
-  private static void rejectNulCharacters(SubmitRequest request) {
-    Map<String, String> stringFields = new LinkedHashMap<>();
-    stringFields.put("name", request.name());
-    stringFields.put("user", request.user());
-    stringFields.put("cwd", request.cwd());
-    stringFields.put("uses_directory", request.usesDirectory());
-    stringFields.put("stdout_file", request.stdoutFile());
-    stringFields.put("stderr_file", request.stderrFile());
-    stringFields.put("class_name", request.className());
-    stringFields.put("notify", request.notice());
-    stringFields.forEach(SubmitRules::rejectNulCharacter);
-    listFields(request)
-        .forEach((name, list) -> orEmpty(list).forEach(text -> rejectNulCharacter(name, text)));
-    if (request.commands() != null) {
-      request
-          .commands()
-          .forEach(
-              command -> orEmpty(command).forEach(text -> rejectNulCharacter("commands", text)));
-    }
-    Map<String, String> env = request.env() == null ? Map.of() : request.env();
-    env.forEach(
-        (name, value) -> {
-          rejectNulCharacter("env", name);
-          rejectNulCharacter("env", value);
-        });
-  }
-
   /** Requires {@code commands}, if present, to be the only definition of what each task runs. */
   private static void rejectConflictingCommands(SubmitRequest request) {
     if (request.commands() == null) {
@@ -318,14 +259,6 @@ public record SubmitRules(
 
   private static List<String> orEmpty(List<String> list) {
     return list == null ? List.of() : list;
-  }
-
-  static void rejectNulCharacter(String name, String text) {
-    if (text != null && text.indexOf('\0') >= 0) {
-      throw ApiException.refused(
-          "'" + name + "' contains a NUL character",
-          "remove it: NUL cannot be passed to a program");
-    }
   }
 
   private static Kind parseKind(SubmitRequest request) {
@@ -377,57 +310,6 @@ public record SubmitRules(
     };
   }
 
-  private static NodeLoss parseNodeLoss(String value) {
-    return switch (value == null ? "restart" : value) {
-      case "restart" -> NodeLoss.RESTART;
-      case "fail" -> NodeLoss.FAIL;
-      default ->
-          throw ApiException.refused(
-              "unknown node loss policy '" + value + "'", "use restart or fail");
-    };
-  }
-
-  private static String validateName(SubmitRequest request) {
-    String name = request.name() == null ? "" : request.name();
-    if (name.length() > NAME_MAX || name.chars().anyMatch(Character::isISOControl)) {
-      throw ApiException.refused(
-          "invalid job name: expected at most "
-              + NAME_MAX
-              + " characters and no control characters");
-    }
-    return name;
-  }
-
-  private static Resources parseResources(SubmitRequest request) {
-    Map<String, Double> requestedAmounts =
-        request.resources() == null ? Map.of() : request.resources();
-    requestedAmounts.forEach(
-        (name, amount) -> {
-          if (!Resources.isName(name)) {
-            throw ApiException.refused(
-                "invalid resource name '" + name + "'", "use only a-z, 0-9 and _, as in 'gpu'");
-          }
-          if (amount == null || !(amount >= 0 && amount <= 1e12)) {
-            throw ApiException.refused(
-                "invalid amount "
-                    + amount
-                    + " for resource '"
-                    + name
-                    + "': expected a number from 0 to 1e12");
-          }
-        });
-    Map<String, Double> amounts = new TreeMap<>(requestedAmounts);
-    amounts.putIfAbsent(Resources.CORES, 1.0);
-    for (String label : orEmpty(request.where())) {
-      if (!Resources.isLabel(label)) {
-        throw ApiException.refused(
-            "invalid label '" + label + "'",
-            "use only letters, digits, '-', '_' and '.', as in 'ssd'");
-      }
-    }
-    return Resources.of(amounts).withLabels(orEmpty(request.where()), 1);
-  }
-
   /** A job that starts immediately gets the most urgent priority, 0. */
   private static int priority(SubmitRequest request) {
     if (request.attached() != null && request.attached().now()) {
@@ -435,17 +317,6 @@ public record SubmitRules(
     }
     Integer priority = request.priority();
     return priority == null ? 50 : requireInRange(priority, 0, PRIORITY_MAX, "priority");
-  }
-
-  private static int requireInRange(Integer value, int min, int max, String name) {
-    if (value == null) {
-      return 0;
-    }
-    if (value < min || value > max) {
-      throw ApiException.refused(
-          "invalid " + name + " " + value + ": expected a number from " + min + " to " + max);
-    }
-    return value;
   }
 
   /**
@@ -482,69 +353,5 @@ public record SubmitRules(
       throw ApiException.refused("invalid " + name + " '" + path + "': expected an absolute path");
     }
     return path;
-  }
-
-  private static long toMillis(Double seconds, Duration defaultValue, String name, double min) {
-    if (seconds == null) {
-      return defaultValue.toMillis();
-    }
-    if (!(seconds >= min && seconds <= SECONDS_MAX)) {
-      throw ApiException.refused(
-          "invalid "
-              + name
-              + " "
-              + seconds
-              + ": expected "
-              + (long) min
-              + " to "
-              + (long) SECONDS_MAX
-              + " seconds");
-    }
-    return Math.round(seconds * 1000);
-  }
-
-  private static List<NodeName> parseNodes(List<String> names) {
-    try {
-      return names == null ? List.of() : names.stream().map(NodeName::of).toList();
-    } catch (IllegalArgumentException e) {
-      throw ApiException.refused(e.getMessage(), "run 'mosctl status' to list the nodes");
-    }
-  }
-
-  private static List<After> parseDependencies(SubmitRequest request) {
-    List<After> dependencies = new ArrayList<>();
-    addDependencies(dependencies, After.Kind.OK, request.after());
-    addDependencies(dependencies, After.Kind.ANY, request.afterAny());
-    addDependencies(
-        dependencies,
-        After.Kind.EACH,
-        request.afterEach() == null ? null : List.of(request.afterEach()));
-    return dependencies;
-  }
-
-  private static void addDependencies(List<After> dependencies, After.Kind kind, List<String> ids) {
-    try {
-      for (String id : ids == null ? List.<String>of() : ids) {
-        dependencies.add(new After(kind, JobId.parse(id)));
-      }
-    } catch (IllegalArgumentException e) {
-      throw ApiException.refused(
-          e.getMessage(), "specify a whole job as the dependency, such as alpha.17");
-    }
-  }
-
-  private static long parseBeginTime(String text, Instant now) {
-    if (text == null || text.isBlank()) {
-      return 0;
-    }
-    try {
-      return text.startsWith("+")
-          ? now.toEpochMilli() + Math.round(Double.parseDouble(text.substring(1)) * 1000)
-          : Instant.parse(text).toEpochMilli();
-    } catch (DateTimeParseException | NumberFormatException e) {
-      throw ApiException.refused(
-          "invalid begin time '" + text + "'",
-          "use ISO 8601 in UTC, such as 2030-01-31T08:00:00Z, or +SECONDS");
-    }
   }
 }

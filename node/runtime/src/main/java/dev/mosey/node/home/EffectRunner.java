@@ -217,12 +217,13 @@ final class EffectRunner {
   }
 
   /**
-   * Adds the task's input line to each start order of a job with per-task entries. If the entry is
-   * a whole command, the order goes in a separate message with a spec for that task alone.
+   * Adds the task's input line to each start order of a job with per-task entries. If the task
+   * differs in more than that, the order goes in a separate message with a spec for that task
+   * alone.
    */
   private List<Orders> withEntries(Orders orders) {
     if (orders.specs().values().stream()
-        .allMatch(spec -> spec.entries() == null && !hasMultipleRanges(spec))) {
+        .allMatch(spec -> !TaskEntries.differsPerTask(spec) && !hasMultipleRanges(spec))) {
       return List.of(orders);
     }
     List<Order> sharedOrders = new ArrayList<>(orders.orders().size());
@@ -231,18 +232,19 @@ final class EffectRunner {
     for (Order order : orders.orders()) {
       JobSpec spec =
           order instanceof Order.Start start ? orders.specs().get(start.id().job()) : null;
-      if (spec == null || spec.entries() == null) {
+      if (spec == null || !TaskEntries.differsPerTask(spec)) {
         sharedOrders.add(order);
         continue;
       }
       Order.Start start = (Order.Start) order;
       try {
-        TaskEntries.Entry entry = taskEntries.entryOf(spec, start.id());
-        if (entry.command() == null) {
-          sharedOrders.add(withLine(start, entry.line()));
+        TaskEntries.Launch launch = taskEntries.launchOf(spec, start.id());
+        Order.Start taskStart = withLine(start, launch.entry());
+        if (launch.spec() == null) {
+          sharedOrders.add(taskStart);
         } else {
-          JobSpec taskSpec = spec.ofTask(entry.command());
-          messages.add(withOrders(orders, List.of(start), Map.of(start.id().job(), taskSpec)));
+          messages.add(
+              withOrders(orders, List.of(taskStart), Map.of(start.id().job(), launch.spec())));
         }
       } catch (RuntimeException e) {
         // Never start a task with the wrong line. If the entries become readable, a later order

@@ -41,6 +41,7 @@ final class HomeOutput {
   private final OutputReceiver outputReceiver;
   private final DeferredReports deferredReports;
   private final OutputCopies copies;
+  private final TaskEntries taskEntries;
   private final SlurmOutputFiles slurmFiles;
   private final EarlyResults earlyResults;
 
@@ -64,6 +65,7 @@ final class HomeOutput {
     Users users = dependencies.users();
     HomeSettings settings = dependencies.settings();
     this.copies = new OutputCopies(store, dependencies.blobs(), users);
+    this.taskEntries = new TaskEntries(dependencies.blobs());
     this.slurmFiles = new SlurmOutputFiles(store, copies, users);
     this.earlyResults =
         new EarlyResults(peers.results(), peers.fetcher(), dependencies.blobs(), users, bootClock);
@@ -153,23 +155,14 @@ final class HomeOutput {
   void deliver(HomeEffect.Deliver delivery, Consumer<BooksCommand> commandSink) {
     JobSpec spec = delivery.spec();
     boolean isSlurmJob = spec.slurm() != null;
-    boolean isCollected = spec.staging() != null && spec.staging().collected() != null;
-    OutputCopies.CopyRequest request =
-        new OutputCopies.CopyRequest(
-            delivery.process(),
-            spec.user(),
-            isSlurmJob ? null : spec.stdoutFile(),
-            isSlurmJob ? null : spec.stderrFile(),
-            spec.cwd(),
-            isCollected && !Files.isDirectory(Path.of(spec.cwd())) ? null : delivery.files(),
-            spec.env());
+
     copyExecutor.execute(
         () -> {
           OutputCopies.CopyResult result;
           try {
             String failure = isSlurmJob ? slurmFiles.finish(delivery.process(), spec) : null;
             earlyResults.stopDelivery(delivery.process());
-            result = copies.copy(request).withFailure(failure);
+            result = copies.copy(copyRequest(delivery)).withFailure(failure);
             earlyResults.deleteStaleFiles(
                 delivery.process(), result.filesDelivered() ? delivery.files() : null);
           } catch (RuntimeException e) {
@@ -185,6 +178,21 @@ final class HomeOutput {
                   result.failure(),
                   result.filesDelivered()));
         });
+  }
+
+  private OutputCopies.CopyRequest copyRequest(HomeEffect.Deliver delivery) {
+    JobSpec spec = delivery.spec();
+    ProcessId id = delivery.process();
+    boolean isSlurmJob = spec.slurm() != null;
+    boolean isCollected = spec.staging() != null && spec.staging().collected() != null;
+    return new OutputCopies.CopyRequest(
+        id,
+        spec.user(),
+        isSlurmJob ? null : taskEntries.outputFile(spec, id, spec.stdoutFile()),
+        isSlurmJob ? null : taskEntries.outputFile(spec, id, spec.stderrFile()),
+        spec.cwd(),
+        isCollected && !Files.isDirectory(Path.of(spec.cwd())) ? null : delivery.files(),
+        spec.env());
   }
 
   void close() {

@@ -111,6 +111,9 @@ final class OrderPages {
     for (String resource : spec.resources().amounts().keySet()) {
       bytes += textBytes(resource) + VALUE_OVERHEAD_BYTES;
     }
+    if (spec.placeholders() != null) {
+      bytes += Json.bytes(spec.placeholders()).length;
+    }
     if (spec.origin() != null) {
       bytes += Json.bytes(spec.origin()).length;
     }

@@ -2,10 +2,12 @@ package dev.mosey.node.home;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import dev.mosey.node.home.output.OutputCopies;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.text.TaskPlaceholders;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -18,7 +20,7 @@ import java.util.Map;
 /**
  * Reads the per-task entries of a job from a blob. The blob is a JSON array with one element per
  * task: either a line of {@code --each-line} input or a command as an array of strings. Tasks start
- * in order, so a window of upcoming entries is cached for recently placed jobs.
+ * in order, so a window of upcoming entries is cached for recently placed jobs. Thread-safe.
  */
 final class TaskEntries {
   private static final int CACHED_JOBS_MAX = 8;
@@ -52,8 +54,42 @@ final class TaskEntries {
         }
       };
 
+  /**
+   * The values with which a host starts one task.
+   *
+   * @param entry the replacement for the command's placeholder, or null
+   * @param spec the task's own specification, or null to use the job's
+   */
+  record Launch(String entry, JobSpec spec) {}
+
   TaskEntries(BlobStore blobs) {
     this.blobs = blobs;
+  }
+
+  static boolean differsPerTask(JobSpec spec) {
+    return spec.entries() != null || spec.placeholders() != null;
+  }
+
+  /** Returns the launch values of a task for whose job {@link #differsPerTask} is true. */
+  Launch launchOf(JobSpec spec, ProcessId id) {
+    if (spec.placeholders() != null) {
+      TaskPlaceholders placeholders = placeholdersOf(spec, id);
+      return new Launch(placeholders.entry(), placeholders.taskSpec());
+    }
+    Entry entry = entryOf(spec, id);
+    return new Launch(entry.line(), entry.command() == null ? null : spec.ofTask(entry.command()));
+  }
+
+  /** Returns the name of a task's output file, or null if there is no pattern. */
+  String outputFile(JobSpec spec, ProcessId id, String pattern) {
+    return TaskPlaceholders.areInFile(spec, pattern)
+        ? placeholdersOf(spec, id).file(OutputCopies.expandIds(pattern, id))
+        : OutputCopies.expandFileName(pattern, id);
+  }
+
+  private TaskPlaceholders placeholdersOf(JobSpec spec, ProcessId id) {
+    return new TaskPlaceholders(
+        spec, id.task(), spec.entries() == null ? null : entryOf(spec, id).line());
   }
 
   /**
@@ -61,7 +97,7 @@ final class TaskEntries {
    *
    * @throws RuntimeException if the blob is unreadable or has too few entries
    */
-  Entry entryOf(JobSpec spec, ProcessId id) {
+  synchronized Entry entryOf(JobSpec spec, ProcessId id) {
     int position = spec.array() == null ? 0 : spec.array().positionOf(id.task());
     String sha256 = spec.entries().sha256();
     Window window = cache.get(sha256);

@@ -66,8 +66,8 @@ public final class OutputCopies {
    * The output and result files of a task, with their destinations.
    *
    * @param user the owner of the task
-   * @param stdoutFile the destination of stdout, or null
-   * @param stderrFile the destination of stderr, or null
+   * @param stdoutFile the expanded file name for stdout, or null
+   * @param stderrFile the expanded file name for stderr, or null
    * @param resultDirectory the destination directory for result files
    * @param files the image of the result files, or null
    * @param env the submission environment, which holds the umask; may be null
@@ -119,8 +119,8 @@ public final class OutputCopies {
             new CopyRequest(
                 row.id(),
                 row.user() == null ? row.view().user() : row.user(),
-                row.stdoutFile(),
-                row.stderrFile(),
+                expandFileName(row.stdoutFile(), row.id()),
+                expandFileName(row.stderrFile(), row.id()),
                 row.filesTo(),
                 files,
                 row.env()));
@@ -198,8 +198,8 @@ public final class OutputCopies {
   }
 
   private String copyStreams(CopyRequest request) {
-    String stdout = expandFileName(request.stdoutFile(), request.id());
-    String stderr = expandFileName(request.stderrFile(), request.id());
+    String stdout = request.stdoutFile();
+    String stderr = request.stderrFile();
     List<String> failures = new ArrayList<>();
     if (stdout != null && stdout.equals(stderr)) {
       write(request, stdout, failures, OutputStore.STDOUT, OutputStore.STDERR);
@@ -220,9 +220,15 @@ public final class OutputCopies {
     if (pattern == null || pattern.isEmpty()) {
       return null;
     }
-    String index = id.isElement() ? String.valueOf(id.task()) : "0";
-    String name = pattern.replace("%j", id.jobId().toString()).replace("%t", index);
-    return id.isElement() && !pattern.contains("%t") ? name + "." + index : name;
+    String name = expandIds(pattern, id);
+    return id.isElement() && !pattern.contains("%t") ? name + "." + id.task() : name;
+  }
+
+  /** Replaces {@code %j} and {@code %t} without adding a suffix. */
+  public static String expandIds(String pattern, ProcessId id) {
+    return pattern
+        .replace("%j", id.jobId().toString())
+        .replace("%t", id.isElement() ? String.valueOf(id.task()) : "0");
   }
 
   private void write(CopyRequest request, String name, List<String> failures, int... streams) {

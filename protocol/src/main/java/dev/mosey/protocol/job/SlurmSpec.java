@@ -22,12 +22,13 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  * @param cpusPerTask the cores per Slurm task, or null if the user did not request a number
  * @param constraint the constraint exactly as the user gave it, or null
  * @param nice the priority adjustment, or null
+ * @param script the absolute path of the batch script at submission, or null
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record SlurmSpec(
     Integer signal, Integer signalSeconds, Boolean batch, Boolean append, String partition,
     String account, String qos, String comment, String wckey, String reservation, Integer ntasks,
-    Integer cpusPerTask, String constraint, Integer nice) {
+    Integer cpusPerTask, String constraint, Integer nice, String script) {
   /** The maximum length of each recorded text, because listings carry these settings. */
   public static final int TEXT_LENGTH_MAX = 1024;
 
@@ -44,6 +45,6 @@ public record SlurmSpec(
   /** Creates settings without the values that are only recorded. */
   public SlurmSpec(
       Integer signal, Integer signalSeconds, Boolean batch, Boolean append, String partition) {
-    this(signal, signalSeconds, batch, append, partition, null, null, null, null, null, null, null, null, null);
+    this(signal, signalSeconds, batch, append, partition, null, null, null, null, null, null, null, null, null, null);
   }
 }

@@ -111,6 +111,11 @@ public final class OptionValues {
     return new OptionValues(table, copy, operands);
   }
 
+  /** Returns a copy without those of the given options whose value is empty. */
+  OptionValues withoutEmpty(List<String> keys) {
+    return without(keys.stream().filter(key -> "".equals(text(key))).toArray(String[]::new));
+  }
+
   /** Returns these values, plus the defaults that they do not override. */
   public OptionValues withDefaults(OptionValues defaults) {
     Map<String, Setting> merged = new LinkedHashMap<>(defaults.settings);

@@ -1,0 +1,146 @@
+package dev.mosey.tools.slurm.option;
+
+import dev.mosey.protocol.option.Failure;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The resources that Slurm options request for a job or step on one node.
+ *
+ * @param cores the cores of all tasks together; the minimum if the job is exclusive
+ * @param memoryMb the memory of all tasks together, or 0 for no request
+ * @param gpuType the GPU type, or null for any
+ * @param named the amounts of generic resources other than GPUs
+ */
+public record Allocation(int tasks, int cpusPerTask, int cores, long memoryMb, int gpus, String gpuType,
+    Map<String, Long> named, boolean isExclusive) {
+  private static final int COUNT_MAX = 1_000_000;
+  private static final String SINGLE_NODE = "a task runs on a single node";
+  private static final Pattern NODE_RANGE = Pattern.compile("(\\d{1,9})(?:-(\\d{1,9})?)?");
+  private static final List<String> GPU_OPTIONS =
+      List.of("gres", "gpus", "gpus-per-node", "gpus-per-socket", "gpus-per-task");
+
+  /**
+   * Derives the counts that the options leave open from those that they give.
+   *
+   * @throws Failure a usage error if a value is invalid or several nodes are needed
+   */
+  public static Allocation of(OptionValues values) {
+    requireSingleNode(values);
+    long gpus = Math.max(gpuCount(values, "gres"), gpuCount(values, "gpus"));
+    gpus = Math.max(gpus, gpuCount(values, "gpus-per-node"));
+    if (values.has("gpus-per-socket")) {
+      gpus = Math.max(gpus, gpuCount(values, "gpus-per-socket") * values.count("sockets-per-node", 1));
+    }
+    long gpusPerTask = gpuCount(values, "gpus-per-task");
+    int tasksPerGpu = values.count("ntasks-per-gpu", 0);
+    int impliedTasks = bounded(gpusPerTask > 0 ? gpus / gpusPerTask : gpus * tasksPerGpu, "tasks");
+    int tasks = bounded(values.count("ntasks", values.count("ntasks-per-node", Math.max(1, impliedTasks))), "tasks");
+    gpus = Math.max(gpus, gpusPerTask * tasks);
+    gpus = bounded(Math.max(gpus, tasksPerGpu == 0 ? 0 : Math.ceilDiv(tasks, tasksPerGpu)), "GPUs");
+
+    int cpusPerTask = values.count("cpus-per-task", 1);
+    long cores = (long) cpusPerTask * (values.has("overcommit") ? 1 : tasks);
+    cores = Math.max(cores, gpus * values.count("cpus-per-gpu", 0));
+    cores = bounded(Math.max(cores, values.count("mincpus", 1)), "cores");
+    return new Allocation(tasks, cpusPerTask, (int) cores, memory(values, cores, gpus), (int) gpus,
+        commonGpuType(values), namedResources(values), parseExclusive(values));
+  }
+
+  private static void requireSingleNode(OptionValues values) {
+    Matcher range = NODE_RANGE.matcher(values.text("nodes", "1-"));
+    int minNodes = range.matches() ? Integer.parseInt(range.group(1)) : 0;
+    if (minNodes == 0 || (range.group(2) != null && Integer.parseInt(range.group(2)) < minNodes)) {
+      throw values.invalid("nodes", "expected a positive number or a range such as 1-4");
+    }
+    int tasks = values.count("ntasks", 0);
+    // Slurm reduces the node count to the task count.
+    if (minNodes > 1 && tasks != 1) {
+      throw values.unsupported("nodes", SINGLE_NODE,
+          "to run independent tasks on several nodes, submit an array with '-a 1-" + minNodes + "'");
+    }
+    if (!values.has("nodes") && tasks > values.count("ntasks-per-node", tasks)) {
+      throw Failure.usage(
+          values.describe("ntasks") + " with " + values.describe("ntasks-per-node") + " needs several nodes, but multi-node jobs are not supported",
+          "remove --ntasks-per-node to run all tasks on one node");
+    }
+  }
+
+  private static int bounded(long count, String unit) {
+    if (count < 0 || count > COUNT_MAX) {
+      throw Failure.usage("cannot request more than " + COUNT_MAX + " " + unit, /* hint= */ null);
+    }
+    return (int) count;
+  }
+
+  private static List<Gres> requests(OptionValues values, String key) {
+    if (!values.has(key)) {
+      return List.of();
+    }
+    return key.equals("gres")
+        ? Gres.parse(values.source(key), values.text(key))
+        : Gres.parseGpus(values.source(key), values.text(key));
+  }
+
+  private static long gpuCount(OptionValues values, String key) {
+    long count = 0;
+    for (Gres request : requests(values, key)) {
+      count += request.name().equals(Gres.GPU) ? bounded(request.count(), "GPUs") : 0;
+    }
+    return count;
+  }
+
+  private static String commonGpuType(OptionValues values) {
+    String type = null;
+    for (String key : GPU_OPTIONS) {
+      for (Gres request : requests(values, key)) {
+        if (request.type() == null) {
+          continue;
+        }
+        if (!request.name().equals(Gres.GPU)) {
+          throw values.unsupported(key, "only GPUs have types", "label the nodes, and select them with --constraint");
+        }
+        if (type != null && !type.equals(request.type())) {
+          throw values.unsupported(key, "a job can request only one GPU type", "omit the types to accept any GPU");
+        }
+        type = request.type();
+      }
+    }
+    return type;
+  }
+
+  private static Map<String, Long> namedResources(OptionValues values) {
+    Map<String, Long> amounts = new LinkedHashMap<>();
+    for (Gres request : requests(values, "gres")) {
+      if (List.of("cores", "memory_mb", "help").contains(request.name())) {
+        throw values.invalid("gres", "expected a resource that 'sinfo -o %G' lists");
+      }
+      amounts.merge(request.name(), request.count(), Long::sum);
+    }
+    amounts.remove(Gres.GPU);
+    return amounts;
+  }
+
+  private static long memory(OptionValues values, long cores, long gpus) {
+    double total = (double) megabytes(values, "mem")
+        + (double) megabytes(values, "mem-per-cpu") * (double) cores
+        + (double) megabytes(values, "mem-per-gpu") * (double) gpus;
+    return (long) total;
+  }
+
+  static long megabytes(OptionValues values, String key) {
+    return values.has(key) ? SlurmValues.megabytes(values.source(key), values.text(key)) : 0;
+  }
+
+  private static boolean parseExclusive(OptionValues values) {
+    return switch (values.text("exclusive", "no").toLowerCase(Locale.ROOT)) {
+      case "", "1", "yes", "exclusive", "user", "mcs", "topo" -> true;
+      case "0", "no", "oversubscribe" -> false;
+      default -> throw values.invalid("exclusive", "expected no value, user or mcs");
+    };
+  }
+}

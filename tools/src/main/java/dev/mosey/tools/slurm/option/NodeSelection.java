@@ -1,0 +1,66 @@
+package dev.mosey.tools.slurm.option;
+
+import dev.mosey.tools.caller.FileArgument;
+import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.job.JobIds;
+import dev.mosey.tools.json.JsonValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** Translates partitions, constraints and node lists to the placement fields of a request. */
+public final class NodeSelection {
+  private NodeSelection() {}
+
+  /** Returns {@code on}, {@code not}, {@code where} and {@code where_any}, omitting empty ones. */
+  public static JsonValue.Members fields(OptionValues values, CommandContext context) {
+    List<String> allowed = nodes(values, values.has("nodefile") ? "nodefile" : "nodelist", context);
+    List<List<String>> clauses = new ArrayList<>();
+    Partitions partitions = existingPartitions(values, context);
+    if (!partitions.nodes().isEmpty() && !partitions.nodes().containsKey(Partitions.DEFAULT)) {
+      clauses.add(List.copyOf(partitions.nodes().keySet()));
+    }
+    for (String key : List.of("constraint", "batch")) {
+      clauses.addAll(Constraints.alternatives(values.text(key, "")));
+    }
+    JsonValue.Members fields = new JsonValue.Members()
+        .put("on", allowed)
+        .put("not", nodes(values, "exclude", context))
+        .put("where", clauses.stream().filter(labels -> labels.size() == 1).map(List::getFirst).toList())
+        .put("where_any", clauses.stream().filter(labels -> labels.size() > 1).toList());
+    fields.entries().values().removeIf(list -> list.items().isEmpty());
+    return fields;
+  }
+
+  private static Partitions existingPartitions(OptionValues values, CommandContext context) {
+    List<String> names = values.list("partition");
+    if (names.isEmpty()) {
+      return new Partitions(Map.of());
+    }
+    if (!values.text("partition").matches("[\\w.,-]{1,200}")) {
+      throw values.invalid("partition", "expected names that 'sinfo' lists");
+    }
+    Partitions partitions = Partitions.fetch(context.client()).filter(values.text("partition"));
+    List<String> unknown = names.stream().filter(name -> !partitions.nodes().containsKey(name)).toList();
+    if (!unknown.isEmpty()) {
+      context.printNote("ignoring " + values.source("partition") + "=" + String.join(",", unknown) + ": no node has such a label");
+    }
+    return partitions;
+  }
+
+  /** Reads a host list. As in Slurm, a value with a slash names a file. */
+  private static List<String> nodes(OptionValues values, String key, CommandContext context) {
+    String text = values.text(key, "");
+    if (key.equals("nodefile") || text.contains("/")) {
+      text = String.join("\n", new FileArgument(context.caller(), text).readLines()).replaceAll("#.*", "");
+      if (text.isBlank() && !key.equals("exclude")) {
+        throw values.invalid(key, "the file lists no nodes");
+      }
+    }
+    // Node names are host names in lower case, without the domain.
+    return HostList.expand(text).stream()
+        .map(host -> host.toLowerCase(Locale.ROOT).replaceFirst("\\.[a-z].*", ""))
+        .map(JobIds::parseNodeName).distinct().toList();
+  }
+}

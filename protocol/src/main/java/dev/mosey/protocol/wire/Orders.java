@@ -9,6 +9,7 @@ import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.SignalTarget;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,6 +48,7 @@ public record Orders(
     @JsonSubTypes.Type(value = Order.Drop.class, name = "drop"),
     @JsonSubTypes.Type(value = Order.PleaseMove.class, name = "please-move"),
     @JsonSubTypes.Type(value = Order.Signal.class, name = "signal"),
+    @JsonSubTypes.Type(value = Order.SignalSteps.class, name = "signal-steps"),
     @JsonSubTypes.Type(value = Order.Freeze.class, name = "freeze"),
     @JsonSubTypes.Type(value = Order.Save.class, name = "save")
   })
@@ -163,8 +165,36 @@ public record Orders(
      *
      * @param signal the signal number
      * @param request a unique request id, so that a repeated order signals only once
+     * @param target the processes to signal, or null for all. Older hosts always signal all
+     * @param step the only job step to signal, or null
      */
-    record Signal(ProcessId id, int incarnation, int signal, String request) implements Order {}
+    record Signal(
+        ProcessId id,
+        int incarnation,
+        int signal,
+        String request,
+        SignalTarget target,
+        Integer step)
+        implements Order {
+      /** Creates a signal to all processes. */
+      public Signal(ProcessId id, int incarnation, int signal, String request) {
+        this(id, incarnation, signal, request, /* target= */ null, /* step= */ null);
+      }
+    }
+
+    /**
+     * Delivers a signal to job steps. This is a separate type so that older hosts drop the order
+     * instead of signalling the whole task.
+     *
+     * @param step the only job step to signal, or null for all steps
+     */
+    record SignalSteps(ProcessId id, int incarnation, int signal, String request, Integer step)
+        implements Order {
+      /** Returns the equivalent general order. */
+      public Signal asSignal() {
+        return new Signal(id, incarnation, signal, request, SignalTarget.STEPS, step);
+      }
+    }
 
     /**
      * Freezes or thaws a task. Freezing checkpoints and evicts the task or, if that is impossible,

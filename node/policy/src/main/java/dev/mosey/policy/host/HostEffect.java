@@ -7,6 +7,7 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.WireMessage;
 import java.util.List;
 import java.util.Map;
@@ -82,8 +83,10 @@ public sealed interface HostEffect {
   /** Sets the boot-time deadline at which the keeper kills the workload. */
   record SetLease(ProcessId id, int incarnation, long deadlineBootMillis) implements HostEffect {}
 
-  /** Sends a signal to the workload. */
-  record SignalWorkload(ProcessId id, int incarnation, int signal) implements HostEffect {}
+  /** Sends a signal to the workload. {@code step} is the only job step to signal, or null. */
+  record SignalWorkload(
+      ProcessId id, int incarnation, int signal, SignalTarget target, Integer step)
+      implements HostEffect {}
 
   /**
    * Fetches an image into this node's store, then verifies and syncs it. The result is {@code

@@ -6,6 +6,7 @@ import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -101,10 +102,13 @@ final class OrdersHandler {
         boolean canReceive =
             guest != null && guest.bodyThere() && canReceiveSignal(guest.phase(), signal.signal());
         if (canReceive && table.markRequestSeen(signal.request(), guest.id())) {
+          SignalTarget target = signal.target() == null ? SignalTarget.ALL : signal.target();
           transition.addEffect(
-              new HostEffect.SignalWorkload(guest.id(), guest.incarnation(), signal.signal()));
+              new HostEffect.SignalWorkload(
+                  guest.id(), guest.incarnation(), signal.signal(), target, signal.step()));
         }
       }
+      case Order.SignalSteps steps -> applyOrder(steps.asSignal(), sentAt, specs);
       case Order.Freeze freeze ->
           new GuestFreezing(transition).onFreezeOrder(guest, freeze.frozen());
       case Order.Save save -> onCheckpoint(save, guest);

@@ -18,6 +18,7 @@ import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report.GuestState;
@@ -184,7 +185,9 @@ class HostFreezingTest {
     assertThat(effects).noneMatch(HostEffect.SignalWorkload.class::isInstance);
     handle(new HostInput.WorkloadStarted(OTHER_ID, 1, 8));
     sendOrder(new Order.Signal(OTHER_ID, 1, 9, "end it"));
-    assertThat(effects).contains(new HostEffect.SignalWorkload(OTHER_ID, 1, 9));
+    assertThat(effects)
+        .contains(
+            new HostEffect.SignalWorkload(OTHER_ID, 1, 9, SignalTarget.ALL, /* step= */ null));
     sendOrder(new Order.Signal(OTHER_ID, 1, 9, "end it"));
     assertThat(effects)
         .as("delivered only once")
@@ -211,7 +214,8 @@ class HostFreezingTest {
     handle(new HostInput.WorkloadStarted(OTHER_ID, 1, 8));
     for (ProcessId task : List.of(ID, OTHER_ID)) {
       sendOrder(new Order.Signal(task, 1, 10, "signal request"));
-      assertThat(effects).contains(new HostEffect.SignalWorkload(task, 1, 10));
+      assertThat(effects)
+          .contains(new HostEffect.SignalWorkload(task, 1, 10, SignalTarget.ALL, /* step= */ null));
       sendOrder(new Order.Save(task, 1, "checkpoint request"));
       assertThat(effects).contains(new HostEffect.PauseWorkload(task, 1));
     }

@@ -80,6 +80,7 @@ final class OrderPages {
       case Order.MoveAborted aborted -> ORDER_BYTES + textBytes(aborted.why());
       case Order.PleaseMove move -> ORDER_BYTES + textBytes(move.reason());
       case Order.Signal signal -> ORDER_BYTES + textBytes(signal.request());
+      case Order.SignalSteps signal -> ORDER_BYTES + textBytes(signal.request());
       case Order.Renew renew -> ORDER_BYTES;
       case Order.Moved moved -> ORDER_BYTES;
       case Order.Drop drop -> ORDER_BYTES;

@@ -372,7 +372,9 @@ final class HostActor {
               new ProcessCommand.SetLease(lease.deadlineBootMillis()));
       case HostEffect.SignalWorkload signal ->
           sendToGuest(
-              signal.id(), signal.incarnation(), new ProcessCommand.Signal(signal.signal()));
+              signal.id(),
+              signal.incarnation(),
+              new ProcessCommand.Signal(signal.signal(), signal.target(), signal.step()));
       case HostEffect.FetchImage fetch ->
           workloadFactory
               .fetch(fetch)

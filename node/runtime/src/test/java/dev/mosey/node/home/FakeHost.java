@@ -129,6 +129,7 @@ public final class FakeHost {
       case Order.Renew renew -> false;
       case Order.PleaseMove moveRequest -> false;
       case Order.Signal signal -> false;
+      case Order.SignalSteps signal -> false;
       case Order.Freeze freeze ->
           isSameAttempt && setState(freeze.id(), new GuestState.Running(1, null, freeze.frozen()));
       case Order.Save save -> false;

@@ -11,6 +11,7 @@ import dev.mosey.policy.host.HostInput.WorkloadStarted;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.SignalTarget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,7 +82,7 @@ class OwnerSuspensionTest {
     fixture.await(WorkloadStarted.class);
     process.tell(new ProcessCommand.SetSuspended(true));
     awaitSuspended(true);
-    process.tell(new ProcessCommand.Signal(18));
+    process.tell(new ProcessCommand.Signal(18, SignalTarget.ALL, /* step= */ null));
     process.tell(new ProcessCommand.Checkpoint());
     awaitSuspended(true);
     Files.createFile(directory.resolve("go"));

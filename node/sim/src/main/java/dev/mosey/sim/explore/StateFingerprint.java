@@ -370,6 +370,7 @@ final class StateFingerprint {
       case Orders.Order.Drop drop -> add(6);
       case Orders.Order.PleaseMove moveRequest -> add(7);
       case Orders.Order.Signal signal -> add(8);
+      case Orders.Order.SignalSteps signal -> add(8);
       case Orders.Order.Freeze freeze -> add(freeze.frozen() ? 9 : 10);
       case Orders.Order.Save save -> add(11);
     }

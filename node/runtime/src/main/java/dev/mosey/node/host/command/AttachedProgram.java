@@ -6,6 +6,7 @@ import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.node.stream.Attachment;
 import dev.mosey.protocol.job.Attached;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Pipes;
 import java.nio.file.Path;
 import java.util.Map;
@@ -21,6 +22,7 @@ final class AttachedProgram implements Attachment.Program {
   private static final byte[] END_OF_INPUT = {4};
 
   private final KeeperWorkload workload;
+  private final JobSpec spec;
   private final boolean hasTerminal;
   private final boolean hasDirectStdin;
   private final SharedOutputCredit sharedCredit;
@@ -32,10 +34,12 @@ final class AttachedProgram implements Attachment.Program {
    */
   AttachedProgram(
       KeeperWorkload workload,
+      JobSpec spec,
       boolean hasTerminal,
       boolean hasDirectStdin,
       SharedOutputCredit sharedCredit) {
     this.workload = workload;
+    this.spec = spec;
     this.hasTerminal = hasTerminal;
     this.hasDirectStdin = hasDirectStdin;
     this.sharedCredit = sharedCredit;
@@ -89,7 +93,8 @@ final class AttachedProgram implements Attachment.Program {
    */
   @Override
   public void signal(int number) {
-    workload.signal(number == SIGTSTP && !hasTerminal ? SIGSTOP : number, Scope.GROUP);
+    int signal = number == SIGTSTP && !hasTerminal ? SIGSTOP : number;
+    workload.signal(signal, hasTerminal ? Scope.GROUP : SignalScopes.of(spec, signal));
   }
 
   @Override
@@ -124,7 +129,7 @@ final class AttachedProgram implements Attachment.Program {
   @Override
   public void hangUp() {
     workload.signal(SIGHUP, Scope.GROUP);
-    workload.signal(SIGCONT, Scope.GROUP);
+    signal(SIGCONT);
   }
 
   @Override

@@ -97,7 +97,7 @@ final class CommandStreams {
 
   private AttachedProgram attachedProgram(KeeperWorkload workload, boolean directStdin) {
     boolean hasTerminal = request.spec().attached().terminal() != null;
-    return new AttachedProgram(workload, hasTerminal, directStdin, sharedCredit);
+    return new AttachedProgram(workload, request.spec(), hasTerminal, directStdin, sharedCredit);
   }
 
   /** Disconnects the client of a checkpointed program, and keeps its state for the next spawn. */

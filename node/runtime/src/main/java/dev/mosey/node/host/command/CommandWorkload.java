@@ -13,6 +13,7 @@ import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadEvent.StoredImage;
 import dev.mosey.node.host.workload.WorkloadRequest;
 import dev.mosey.node.host.workload.WorkloadServices;
+import dev.mosey.node.keeper.JobProcesses;
 import dev.mosey.node.keeper.KeeperException;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.KeeperWorkload.Scope;
@@ -29,10 +30,9 @@ import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs a command as an OS process tree under the keeper.
@@ -47,14 +47,10 @@ import org.slf4j.LoggerFactory;
  * ResultCollector} stores the files after the exit.
  */
 public final class CommandWorkload implements Workload {
-  private static final Logger LOG = LoggerFactory.getLogger(CommandWorkload.class);
   private static final int SIGTERM = 15;
   private static final int SIGKILL = 9;
   private static final int SIGCONT = 18;
   private static final int KILLED_STATUS = 128 + SIGKILL;
-
-  /** Peak memory below this is not reported as a default for later tasks of the array. */
-  private static final long REPORTED_PEAK_BYTES_MIN = 256 << 20;
 
   private static final long SAVE_RETRY_NANOS = 5_000_000;
 
@@ -106,6 +102,9 @@ public final class CommandWorkload implements Workload {
 
   /** The exit status, held while the task's files are stored; null before the exit. */
   private FinalExit finalExit;
+
+  /** Keeps the signals that are sent in the background in order. */
+  private CompletableFuture<Void> lastSignal = CompletableFuture.completedFuture(null);
 
   public CommandWorkload(
       WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
@@ -262,28 +261,26 @@ public final class CommandWorkload implements Workload {
   @Override
   public synchronized void signal(int number) {
     if (keeperWorkload != null && !(isSuspended && number == SIGCONT)) {
-      keeperWorkload.signal(number, Scope.GROUP);
+      keeperWorkload.signal(number, SignalScopes.of(request.spec(), number));
     }
   }
 
-  /** Runs {@code kill} in a shell: the keeper has no frame for this rare operation. */
   @Override
-  public synchronized void signalMainProcess(int number) {
-    if (keeperWorkload != null && pid > 0) {
-      // A respawn resets the field to 0, for which kill signals the daemon's own process group.
-      long mainPid = pid;
-      services.blockingExecutor().execute(() -> sendSignal(number, mainPid));
-    }
+  public void signalMainProcess(int number) {
+    signalSome(number, processes -> processes.signalScript(number));
   }
 
-  private static void sendSignal(int number, long pid) {
-    try {
-      new ProcessBuilder("/bin/sh", "-c", "kill -" + number + " " + pid)
-          .redirectErrorStream(true)
-          .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-          .start();
-    } catch (IOException e) {
-      LOG.warn("event=signal-not-sent pid={} why=\"{}\"", pid, e.getMessage());
+  @Override
+  public void signalSteps(int number, Integer step) {
+    signalSome(number, processes -> processes.signalSteps(number, step));
+  }
+
+  private synchronized void signalSome(int number, Consumer<JobProcesses> sender) {
+    long mainPid = pid;
+    if (keeperWorkload != null && mainPid > 0 && !(isSuspended && number == SIGCONT)) {
+      lastSignal =
+          lastSignal.whenCompleteAsync(
+              (_, _) -> sender.accept(new JobProcesses(mainPid)), services.blockingExecutor());
     }
   }
 
@@ -512,10 +509,8 @@ public final class CommandWorkload implements Workload {
     if (status.shellStatus() == KILLED_STATUS && launcher.wasOomKilled()) {
       status = status.withReason(ExitReasons.memoryLimit(request.spec().resources().memoryMb()));
     }
-    if (exit.peakRssBytes() >= REPORTED_PEAK_BYTES_MIN) {
-      // The peak becomes the default memory request for later tasks of the array.
-      events.accept(new WorkloadEvent.Usage(previousCpuMillis, exit.peakRssBytes(), 0));
-    }
+    // Sampling misses the peak memory of a short task.
+    events.accept(new WorkloadEvent.Usage(previousCpuMillis, exit.peakRssBytes(), 0));
     if (!results.hasFiles()) {
       events.accept(new WorkloadEvent.Exited(status, previousCpuMillis, unprompted));
     } else {

@@ -101,6 +101,7 @@ public final class GuestProcess {
   private int stopCount;
   private long cpuMillis;
   private long rssBytes;
+  private long peakRssBytes;
   private String progress;
   private long lastOutputAtMillis;
 
@@ -114,6 +115,8 @@ public final class GuestProcess {
 
   /** The workload's start time on the monotonic clock, or 0 before the start. */
   private long startMonotonicMillis;
+
+  private long startWallClockMillis;
 
   /** Disabled until the workload has started. */
   private IdleTracker idleTracker = new IdleTracker(0, 0);
@@ -354,11 +357,7 @@ public final class GuestProcess {
                 workload.setLease(workloadLease());
                 yield Behaviors.same();
               }
-              case ProcessCommand.Signal signal -> {
-                termination.recordSignal(signal.number());
-                workload.signal(signal.number());
-                yield Behaviors.same();
-              }
+              case ProcessCommand.Signal signal -> signal(signal);
               case ProcessCommand.Checkpoint ignored -> {
                 workload.checkpoint();
                 yield Behaviors.same();
@@ -389,7 +388,7 @@ public final class GuestProcess {
                 if (Boolean.TRUE.equals(slurm.batch())) {
                   workload.signalMainProcess(slurm.signal());
                 } else {
-                  workload.signal(slurm.signal());
+                  workload.signalSteps(slurm.signal(), /* step= */ null);
                 }
                 yield Behaviors.same();
               }
@@ -427,13 +426,14 @@ public final class GuestProcess {
         reportUsage();
       }
       case WorkloadEvent.Usage usage -> {
-        dependencies.oomDetector().poll();
         cpuMillis = usage.cpuMillis();
         rssBytes = usage.rssBytes();
-        reportUsage();
+        peakRssBytes = Math.max(peakRssBytes, rssBytes);
         if (usage.processes() == 0) {
-          return Behaviors.same(); // Final usage after the exit.
+          return Behaviors.same(); // The final usage is reported with the exit.
         }
+        dependencies.oomDetector().poll();
+        reportUsage();
         int processesMax = dependencies.settings().processesMax();
         if (processesMax > 0 && usage.processes() > processesMax) {
           return kill(ExitReasons.processLimit(usage.processes(), processesMax));
@@ -478,6 +478,7 @@ public final class GuestProcess {
   private void startMonitoring(long startedAtMillis) {
     JobSpec spec = start.spec();
     idleTracker = new IdleTracker(spec.idleLimitMillis(), monotonicMillis());
+    startWallClockMillis = startedAtMillis;
     startMonotonicMillis = monotonicMillis() - Math.max(0, wallClockMillis() - startedAtMillis);
     scheduleTimeLimit();
     if (workload.needsPolling()) {
@@ -511,6 +512,17 @@ public final class GuestProcess {
       scheduleTimeLimit();
     }
     workload.setSuspended(suspended);
+    return Behaviors.same();
+  }
+
+  private Behavior<ProcessCommand> signal(ProcessCommand.Signal signal) {
+    termination.recordSignal(signal.number());
+    switch (signal.target()) {
+      case ALL -> workload.signal(signal.number());
+      case BATCH -> workload.signalMainProcess(signal.number());
+      case STEPS -> workload.signalSteps(signal.number(), signal.step());
+      case UNKNOWN -> {}
+    }
     return Behaviors.same();
   }
 
@@ -586,15 +598,23 @@ public final class GuestProcess {
     return finish(
         exited.cpuMillis(),
         new HostInput.WorkloadExited(
-            id, incarnation, exit, outbox.endOffsets(), wallClockMillis(), isOutputAcked, files),
+            id, incarnation, exit, outbox.endOffsets(), exitMillis(), isOutputAcked, files),
         isOutputAcked);
+  }
+
+  /** Returns an exit time that yields the true run time even if the wall clock has jumped. */
+  private long exitMillis() {
+    return startMonotonicMillis == 0
+        ? wallClockMillis()
+        : startWallClockMillis + monotonicMillis() - startMonotonicMillis;
   }
 
   private Behavior<ProcessCommand> finish(
       long totalCpuMillis, HostInput finalInput, boolean isOutputAcked) {
     timers.cancelAll();
     cpuMillis = Math.max(cpuMillis, totalCpuMillis);
-    if (cpuMillis > 0) {
+    rssBytes = peakRssBytes; // The home records the last value as the peak.
+    if (cpuMillis > 0 || rssBytes > 0) {
       reportUsage();
     }
     workload.discard();

@@ -6,6 +6,7 @@ import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.OutputTaken;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -64,8 +65,8 @@ public sealed interface ProcessCommand {
   /** Sets the lease deadline on the boot clock; {@link Long#MAX_VALUE} means no lease. */
   record SetLease(long deadlineBootMillis) implements ProcessCommand {}
 
-  /** Delivers a signal to the workload. */
-  record Signal(int number) implements ProcessCommand {}
+  /** Delivers a signal to the workload. {@code step} is the only job step to signal, or null. */
+  record Signal(int number, SignalTarget target, Integer step) implements ProcessCommand {}
 
   /** Takes a checkpoint and leaves the workload running. */
   record Checkpoint() implements ProcessCommand {}

@@ -28,6 +28,9 @@ public interface Workload {
     signal(number);
   }
 
+  /** Delivers a signal to one job step, or to all steps if {@code step} is null. */
+  default void signalSteps(int number, Integer step) {}
+
   /** Sends SIGTERM. The exit is reported as {@link WorkloadEvent.Exited}. */
   void terminate();
 

@@ -26,6 +26,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
@@ -236,7 +237,7 @@ class CommandWorkloadTest {
         fixture.start(HostSpecs.shell(MoveMode.NEVER, "sleep 60"), null);
     fixture.await(WorkloadStarted.class);
     Files.writeString(fixture.vmstatFile, "oom_kill 4\n");
-    process.tell(new ProcessCommand.Signal(9));
+    process.tell(new ProcessCommand.Signal(9, SignalTarget.ALL, /* step= */ null));
     assertThat(fixture.await(WorkloadExited.class).exit())
         .as("killed by the user")
         .isEqualTo(Exit.signal(9));

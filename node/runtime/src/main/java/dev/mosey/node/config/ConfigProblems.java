@@ -33,7 +33,10 @@ public final class ConfigProblems {
 
   /** Records a problem that does not prevent the settings from being used. */
   public void addWarning(String message, String hint) {
-    warnings.add(new Problem(message, hint));
+    Problem problem = new Problem(message, hint);
+    if (!warnings.contains(problem)) {
+      warnings.add(problem);
+    }
   }
 
   /** Returns the errors in the order in which they were found. */

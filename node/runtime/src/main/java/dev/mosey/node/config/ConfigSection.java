@@ -10,6 +10,7 @@ import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
+import dev.mosey.protocol.option.ClockDuration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 
 /**
  * Reads one section of the settings, for example {@code mosd.cluster}. A value that has the wrong
@@ -30,7 +30,6 @@ public final class ConfigSection {
   /** The value that tells the node to determine a setting automatically. */
   public static final String AUTO = "auto";
 
-  private static final Map<String, Integer> TIME_UNITS = Map.of("s", 1000);
   private static final Map<String, Integer> SIZE_UNITS =
       Map.of("K", 1 << 10, "M", 1 << 20, "G", 1 << 30);
 
@@ -173,20 +172,23 @@ public final class ConfigSection {
         "a number");
   }
 
-  /** Reads a duration ({@code 500ms}, {@code 10s}, {@code 5m}) within its declared range. */
+  /** Reads a duration ({@code 500ms}, {@code 5m}, {@code "01:30:00"}) within its declared range. */
   public Duration duration(String key) {
     Duration value =
         read(
             key,
-            source -> source.getDuration(fullPath(key)),
+            source ->
+                ClockDuration.parse(source.getString(fullPath(key)))
+                    .orElseGet(() -> source.getDuration(fullPath(key))),
             parsed -> durationRangeError(key, parsed),
             "a duration such as 500ms, 10s or 5m");
-    warnIfUnitMissing(
-        key,
-        value.toMillis(),
-        "ms",
-        () -> defaults.getDuration(fullPath(key)).toMillis(),
-        TIME_UNITS);
+    String rawValue = String.valueOf(config.getValue(fullPath(key)).unwrapped()).strip();
+    // A rejected value was replaced by the default, and its error already mentions the unit.
+    if (!value.isZero()
+        && rawValue.matches("\\d+(\\.\\d+)?")
+        && (long) Double.parseDouble(rawValue) == value.toMillis()) {
+      warnAboutMissingUnit(key, rawValue, "ms", "s");
+    }
     return value;
   }
 
@@ -216,7 +218,7 @@ public final class ConfigSection {
             source -> source.getBytes(fullPath(key)),
             parsed -> bytesRangeError(key, parsed),
             "a size such as 64K, 512M or 2G");
-    warnIfUnitMissing(key, value, "B", () -> defaults.getBytes(fullPath(key)), SIZE_UNITS);
+    warnIfSizeLacksUnit(key, value);
     return value;
   }
 
@@ -226,33 +228,23 @@ public final class ConfigSection {
   }
 
   /**
-   * Warns about a number without a unit if adding a unit would bring it closer to the default. For
-   * example, {@code 90} probably does not mean milliseconds when the default is one minute. The
-   * parsed value is not changed.
-   *
-   * @param value the parsed value
-   * @param defaultSupplier the default, in the same unit
-   * @param units the candidate units and their multipliers
+   * Warns about a size without a unit if adding one would bring it closer to the default. For
+   * example, {@code 64} probably does not mean bytes when the default is 16M.
    */
-  private void warnIfUnitMissing(
-      String key,
-      long value,
-      String unit,
-      LongSupplier defaultSupplier,
-      Map<String, Integer> units) {
+  private void warnIfSizeLacksUnit(String key, long value) {
     String rawValue = String.valueOf(config.getValue(fullPath(key)).unwrapped()).strip();
     if (value <= 0 || !rawValue.matches("\\d+") || !rawValue.equals(Long.toString(value))) {
       return;
     }
     double defaultValue;
     try {
-      defaultValue = defaultSupplier.getAsLong();
+      defaultValue = defaults.getBytes(fullPath(key));
     } catch (ConfigException defaultIsAuto) {
       return;
     }
     String nearestUnit = null;
     double distance = Math.abs(Math.log(value / defaultValue));
-    for (Map.Entry<String, Integer> candidate : units.entrySet()) {
+    for (Map.Entry<String, Integer> candidate : SIZE_UNITS.entrySet()) {
       double candidateDistance =
           Math.abs(Math.log(value * (double) candidate.getValue() / defaultValue));
       if (candidateDistance < distance) {
@@ -261,22 +253,26 @@ public final class ConfigSection {
       }
     }
     if (defaultValue > 0 && nearestUnit != null) {
-      problems.addWarning(
-          locationPrefix(key)
-              + fullPath(key)
-              + " = "
-              + value
-              + " has no unit and is read as "
-              + value
-              + unit,
-          "write "
-              + value
-              + nearestUnit
-              + " if you meant that, or "
-              + value
-              + unit
-              + " to silence this warning");
+      warnAboutMissingUnit(key, rawValue, "B", nearestUnit);
     }
+  }
+
+  private void warnAboutMissingUnit(String key, String value, String unit, String likelyUnit) {
+    problems.addWarning(
+        locationPrefix(key)
+            + fullPath(key)
+            + " = "
+            + value
+            + " has no unit and is read as "
+            + value
+            + unit,
+        "write "
+            + value
+            + likelyUnit
+            + " if you meant that, or "
+            + value
+            + unit
+            + " to silence this warning");
   }
 
   /**

@@ -277,7 +277,7 @@ final class SettingsLoaderTest {
             """
             mosd.shutdown.drain = 90
             mosd.cluster.message-bytes = 65536
-            mosd.schedule.move-patience = 600000
+            mosd.schedule.move-patience = "00:10:00"
             mosd.cluster.join-patience = 10s
             """);
     load(file);
@@ -473,5 +473,11 @@ final class SettingsLoaderTest {
           .asString()
           .contains("Could not resolve", "${nope}");
     }
+  }
+
+  @Test
+  void warnsAboutEveryDurationWithoutUnit() throws IOException {
+    load(writeConfig("mosd.gateway.grace = 1200"));
+    assertThat(problems.warnings()).singleElement().asString().contains("is read as 1200ms");
   }
 }

@@ -50,9 +50,6 @@ public final class AccessCheck {
 
   private static final Set<String> EVICTION_TARGETS = Set.of("freeze", "home", "out");
 
-  /** How many of a user's newest jobs are searched for the last submitted one. */
-  private static final String RECENT_JOBS_LIMIT = "100";
-
   private final Api api;
   private final ClusterQueries clusterQueries;
   private final Function<ProcessId, CompletableFuture<Optional<JobView>>> jobLookup;
@@ -96,7 +93,7 @@ public final class AccessCheck {
     }
     Optional<Route> route = api.findRoute(request);
     if (route.isPresent() && route.get().accessRule() == AccessRule.OWN_LAST_JOB) {
-      return findLastJob(requester.principal(), request);
+      return new LastJobLookup(api::handle, request, requester.principal().user()).find();
     }
     boolean redactsJobs = route.isPresent() && route.get().redactsJobs();
     return api.handle(request, resolvedRequest -> authorize(requester, resolvedRequest))
@@ -295,37 +292,6 @@ public final class AccessCheck {
                         authorizedRequest,
                         targetTask.toString(),
                         AccessPolicy.owners(job.user())));
-  }
-
-  /**
-   * Returns the principal's own last job, because the last job across all users is rarely the
-   * intended one.
-   */
-  private CompletableFuture<ApiResponse> findLastJob(Principal principal, ApiRequest request) {
-    ApiRequest listRequest =
-        request
-            .withPath(List.of("jobs"))
-            .withParameter("user", principal.user())
-            .withParameter("ended", "true")
-            .withParameter("order", "newest")
-            .withParameter("limit", RECENT_JOBS_LIMIT);
-    return api.handle(listRequest)
-        .thenApply(
-            response -> {
-              if (response.status() != 200) {
-                return response;
-              }
-              return ClusterQueries.parseJobPage(response).items().stream()
-                  .max(java.util.Comparator.comparing(JobView::submitted))
-                  .map(ApiResponse::ok)
-                  .orElseGet(
-                      () ->
-                          ApiResponse.of(
-                              ApiException.notFound(
-                                      "no recent job found for user " + principal.user(),
-                                      "run 'mosq listall' to see the jobs of all users")
-                                  .problem()));
-            });
   }
 
   private static ApiResponse redactResponse(Principal principal, ApiResponse response) {

@@ -105,11 +105,14 @@ public final class NodesApi {
     static final ActionOptions NONE = new ActionOptions(null, null, null, null);
   }
 
+  private record Evacuation(Scheduler.EvacuationResult result, LostWork lostWork) {}
+
   private record LocalIdentity(String url, BooksId books) {
     static final LocalIdentity UNKNOWN = new LocalIdentity(null, null);
   }
 
   private volatile LocalIdentity localIdentity = LocalIdentity.UNKNOWN;
+  private volatile Api localApi;
   private final ActorQueries queries;
   private final Dependencies dependencies;
   private final ForgetNodeApi forgetNodeApi;
@@ -135,6 +138,7 @@ public final class NodesApi {
   }
 
   public void register(Api api) {
+    localApi = api;
     api.add(
         Route.get("nodes", AUTHENTICATED, (request, captures) -> listNodes())
             .query("limit", "after")
@@ -523,17 +527,30 @@ public final class NodesApi {
         .thenApply(
             evacuation -> {
               long movedCount =
-                  evacuation.outcomes().stream().filter(move -> move.failure() == null).count();
+                  evacuation.result().outcomes().stream()
+                      .filter(move -> move.failure() == null)
+                      .count();
               return actionResponse(
                   "migrated "
                       + formatTaskCount(movedCount)
                       + " to other nodes"
-                      + describeRemaining(evacuation),
-                  List.copyOf(evacuation.remainingTasks().keySet()));
+                      + describeRemaining(evacuation.result())
+                      + evacuation.lostWork().describe(),
+                  List.copyOf(evacuation.result().remainingTasks().keySet()),
+                  evacuation.lostWork().responseFields());
             });
   }
 
-  private CompletableFuture<Scheduler.EvacuationResult> requestEvacuation(
+  private CompletableFuture<Evacuation> requestEvacuation(
+      String reason, Predicate<ProcessId> filter, Duration timeout) {
+    return LostWork.atRisk(localApi, dependencies.self())
+        .thenCompose(
+            work ->
+                askScheduler(reason, filter, timeout)
+                    .thenApply(result -> new Evacuation(result, work.after(result))));
+  }
+
+  private CompletableFuture<Scheduler.EvacuationResult> askScheduler(
       String reason, Predicate<ProcessId> filter, Duration timeout) {
     return queries
         .withTimeout(timeout == null ? MOVE_TIMEOUT : MOVE_TIMEOUT.plus(timeout))
@@ -549,18 +566,25 @@ public final class NodesApi {
         .thenCompose(
             evacuation -> {
               long countDeadline = System.nanoTime() + RUNNING_COUNT_LAG.toNanos();
-              return awaitRunningAtMost(evacuation.remainingTasks().size(), countDeadline)
+              return awaitRunningAtMost(evacuation.result().remainingTasks().size(), countDeadline)
                   .thenCompose(_ -> awaitRunningAtMost(0, deadline))
                   .thenApply(count -> drainResponse(count, evacuation));
             });
   }
 
-  private ApiResponse drainResponse(int running, Scheduler.EvacuationResult evacuation) {
+  private ApiResponse drainResponse(int running, Evacuation evacuation) {
     return running == 0
-        ? actionResponse("is drained: no tasks are running", List.of())
+        ? actionResponse(
+            "is drained: no tasks are running" + evacuation.lostWork().describe(),
+            List.of(),
+            evacuation.lostWork().responseFields())
         : actionResponse(
-            "is still running " + formatTaskCount(running) + describeRemaining(evacuation),
-            List.copyOf(evacuation.remainingTasks().keySet()));
+            "is still running "
+                + formatTaskCount(running)
+                + describeRemaining(evacuation.result())
+                + evacuation.lostWork().describe(),
+            List.copyOf(evacuation.result().remainingTasks().keySet()),
+            evacuation.lostWork().responseFields());
   }
 
   private static String formatTaskCount(long count) {

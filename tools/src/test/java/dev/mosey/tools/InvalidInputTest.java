@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.CsvFileSource;
 class InvalidInputTest extends ToolTestBase {
   @BeforeEach
   void prepareResponsesAndFiles() throws IOException {
-    node.on("GET /jobs?mine=true&scope=cluster&limit=500", "{\"items\":[]}");
-    node.on("GET /history?mine=true&limit=500", "{\"items\":[]}");
+    node.on("GET /jobs?mine=true&scope=cluster&*", "{\"items\":[]}");
+    node.on("GET /history?mine=true&*", "{\"items\":[]}");
     Files.writeString(directory.resolve("empty"), "");
     Files.writeString(directory.resolve("x.wasm"), "\0asm\1\0\0\0");
     Files.writeString(directory.resolve("plain"), "hello\n");

@@ -1,5 +1,6 @@
 package dev.mosey.tools.client;
 
+import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.json.JsonValue;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -8,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Fetches paginated lists from the node API. */
 public final class Pages {
@@ -55,6 +57,41 @@ public final class Pages {
    */
   public static String forEachPage(
       Client client, String path, long limit, Consumer<JsonValue> consumer) {
+    return readWhile(
+        client,
+        path,
+        limit,
+        page -> {
+          consumer.accept(page);
+          return true;
+        });
+  }
+
+  /**
+   * Reads a job list until the reader returns false. The reader must check the names, because older
+   * nodes cannot filter by them.
+   *
+   * @param path a path with a query
+   * @param name the job name, or null for all jobs
+   */
+  public static void readNamed(
+      Client client, String path, String name, Predicate<JsonValue> reader) {
+    if (name != null) {
+      try {
+        readWhile(client, path + "&name=" + encode(name), Long.MAX_VALUE, reader);
+        return;
+      } catch (Failure failure) {
+        if (!failure.code().equals("bad_request")) {
+          throw failure;
+        }
+      }
+    }
+    readWhile(client, path, Long.MAX_VALUE, reader);
+  }
+
+  private static String readWhile(
+      Client client, String path, long limit, Predicate<JsonValue> reader) {
+    boolean wantsMore;
     long rowsRead = 0;
     long bytesRead = 0;
     String cursor = null;
@@ -71,11 +108,11 @@ public final class Pages {
       Response response =
           client.execute(Request.get(cursor == null ? query : query + "&after=" + encode(cursor)));
       JsonValue page = response.json();
-      consumer.accept(page);
+      wantsMore = reader.test(page);
       rowsRead += page.get("items").items().size();
       bytesRead += response.body().length;
       cursor = page.text("next");
-    } while (cursor != null && rowsRead < limit);
+    } while (wantsMore && cursor != null && rowsRead < limit);
     return cursor;
   }
 

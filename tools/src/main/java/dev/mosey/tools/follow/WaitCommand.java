@@ -5,6 +5,7 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.command.TimeArgument;
 import dev.mosey.tools.job.ArrayTasks;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.job.JobText;
@@ -23,6 +24,12 @@ import java.util.List;
 public final class WaitCommand {
   public static final Option TIMEOUT =
       Option.value("--timeout", "TIME", "Stop waiting after this long and exit with 124.");
+
+  public static final Option SINCE =
+      Option.value(
+          "--since",
+          "TIME",
+          "For a name or 'all', count every job that finished after TIME, e.g. 2h or 08:30.");
 
   private static final long POLL_SECONDS = 30;
   private static final long POLL_ON_TERMINAL_SECONDS = 1;
@@ -49,7 +56,7 @@ public final class WaitCommand {
 
   public static int run(CommandContext context) {
     WaitCommand command = new WaitCommand(context);
-    List<String> ids = JobIds.resolve(context, context.arguments().operands());
+    List<String> ids = resolveJobs(context);
     List<JsonValue> finishedJobs = new ArrayList<>();
     int highestStatus = 0;
     for (String id : ids) {
@@ -73,6 +80,30 @@ public final class WaitCommand {
       case TABLE, WIDE -> {}
     }
     return highestStatus;
+  }
+
+  private static List<String> resolveJobs(CommandContext context) {
+    String sinceText = context.arguments().text(SINCE);
+    Instant since =
+        sinceText == null
+            ? null
+            : TimeArgument.parsePast(
+                SINCE.name(), sinceText, Instant.now(), context.caller().zone());
+    return JobIds.resolve(
+        context,
+        context.arguments().operands(),
+        /* keepTaskRanges= */ false,
+        (names, name) -> {
+          List<JobText> jobs = since == null ? names.series(name) : names.since(name, since);
+          if (name != null) {
+            return jobs;
+          }
+          if (jobs.isEmpty()) {
+            names.requireAllHomes("all");
+          }
+          // Jobs that have already succeeded cannot change the result, and there may be thousands.
+          return jobs.stream().filter(job -> !job.state().equals("done")).toList();
+        });
   }
 
   /**
@@ -125,7 +156,7 @@ public final class WaitCommand {
     String exit = job.describeExit();
     String line = job.id() + " " + job.state();
     if (job.isArray()) {
-      long failedCount = job.count("failed") + job.count("lost");
+      long failedCount = job.failedTaskCount();
       long cancelledCount = job.count("cancelled");
       String arrayReason = job.state().equals("done") ? null : job.json().text("reason");
       return line
@@ -196,8 +227,8 @@ public final class WaitCommand {
           .append("] ");
       line.append(job.finishedTaskCount()).append(" of ").append(job.taskCount());
       line.append(" finished, ").append(job.count("running")).append(" running");
-      if (job.count("failed") > 0) {
-        line.append(", ").append(job.count("failed")).append(" failed");
+      if (job.failedTaskCount() > 0) {
+        line.append(", ").append(job.failedTaskCount()).append(" failed");
       }
       String remainingTime = job.remainingTime(Instant.now());
       line.append(remainingTime.equals("-") ? "" : ", " + remainingTime + " left");
@@ -229,12 +260,22 @@ public final class WaitCommand {
     if (job.state().equals("done")) {
       return 0;
     }
+    int highestStatus = job.count("cancelled") + job.count("lost") > 0 ? Failure.OWN : 0;
+    if (job.count("failed") > 0) {
+      highestStatus =
+          Math.max(highestStatus, job.exitStatus() > 0 ? job.exitStatus() : highestTaskStatus(job));
+    }
+    return highestStatus == 0 ? Failure.OWN : highestStatus;
+  }
+
+  /** Reads every task of an array, because older homes report no status for the array itself. */
+  private int highestTaskStatus(JobText job) {
     JsonValue page = ArrayTasks.fetchByIds(context, ArrayTasks.taskIds(job.json()));
     int highestStatus = 0;
     for (JsonValue task : page.get("items").items()) {
       int status = new JobText(task).exitStatus();
       highestStatus = Math.max(highestStatus, status < 0 ? Failure.OWN : status);
     }
-    return highestStatus == 0 ? Failure.OWN : highestStatus;
+    return highestStatus;
   }
 }

@@ -2,6 +2,7 @@ package dev.mosey.tools.job;
 
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.tools.client.Pages;
+import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import java.util.ArrayList;
@@ -57,10 +58,42 @@ public final class ArrayTasks {
         .put("notes", notes.isEmpty() ? null : notes);
   }
 
-  /** Returns a copy of the page in which each array is replaced by its tasks. */
-  public static JsonValue.Members expandArrays(CommandContext context, JsonValue.Members page) {
+  /** Returns the ids of an array's first tasks in the given states, without reading every task. */
+  public static List<String> taskIdsInStates(
+      CommandContext context, String id, List<String> states, long limit) {
     List<String> ids = new ArrayList<>();
-    page.get("items").items().forEach(job -> ids.addAll(taskIds(job)));
+    String cursor = null;
+    do {
+      String query = cursor == null ? "" : "?after=" + Pages.encode(cursor);
+      JsonValue page =
+          context.client().execute(Request.get("/jobs/" + id + "/elements" + query)).json();
+      for (JsonValue group : page.get("items").items()) {
+        if (states.contains(group.text("state", ""))) {
+          ArraySpec tasks = ArraySpec.parse(group.text("tasks"));
+          for (int i = 0; i < tasks.size() && ids.size() < limit; i++) {
+            ids.add(id + "." + tasks.indexAt(i));
+          }
+        }
+      }
+      cursor = page.text("next");
+    } while (cursor != null && ids.size() < limit);
+    return ids;
+  }
+
+  /**
+   * Returns a copy of the page in which each array is replaced by its first tasks.
+   *
+   * @param states the states of the tasks to include; empty for all
+   */
+  public static JsonValue.Members expandArrays(
+      CommandContext context, JsonValue.Members page, List<String> states, long limit) {
+    List<String> ids = new ArrayList<>();
+    for (JsonValue job : page.get("items").items()) {
+      ids.addAll(
+          states.isEmpty() || !job.has("array")
+              ? taskIds(job).stream().limit(limit).toList()
+              : taskIdsInStates(context, job.text("id"), states, limit));
+    }
     JsonValue.Members expandedPage = fetchByIds(context, ids);
     for (String field : List.of("incomplete", "notes")) {
       Set<String> merged = new LinkedHashSet<>(page.texts(field));

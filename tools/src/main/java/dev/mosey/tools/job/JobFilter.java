@@ -2,8 +2,10 @@ package dev.mosey.tools.job;
 
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
+import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -33,17 +35,45 @@ public final class JobFilter {
     if (idOrName == null) {
       return page;
     }
+    String selector = resolveLast(context, idOrName);
     List<JsonValue> items =
         page.get("items").items().stream()
-            .filter(item -> matches(item, idOrName))
+            .filter(item -> matches(item, selector))
             .limit(limit)
             .toList();
     return page.put("items", items);
   }
 
+  /** Fetches the first rows of a list that match {@link #JOB}, which must be present. */
+  public static JsonValue.Members fetch(CommandContext context, String path, long limit) {
+    String selector = resolveLast(context, context.arguments().text(JOB));
+    boolean mayBeId = selector.matches("(.*\\.)?\\d+");
+    List<JsonValue> items = new ArrayList<>();
+    JsonValue.Members result = new JsonValue.Members().put("items", items);
+    Pages.readNamed(
+        context.client(),
+        path,
+        mayBeId ? null : selector,
+        page -> {
+          page.get("items").items().stream()
+              .filter(item -> matches(item, selector))
+              .limit(limit - items.size())
+              .forEach(items::add);
+          result.put("incomplete", page.members().get("incomplete"));
+          result.put("notes", page.members().get("notes"));
+          return items.size() < limit;
+        });
+    return result.put("items", items);
+  }
+
+  private static String resolveLast(CommandContext context, String idOrName) {
+    return idOrName.equals("last") ? JobIds.resolveOne(context, idOrName) : idOrName;
+  }
+
   private static boolean matches(JsonValue item, String idOrName) {
     return idOrName.equals(item.text("id"))
         || idOrName.equals(item.text("job"))
+        || idOrName.equals(item.text("job_number"))
         || idOrName.equals(item.text("name"));
   }
 }

@@ -4,19 +4,18 @@ import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
-import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
-import dev.mosey.tools.json.JsonValue;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Resolves job arguments: {@code alpha.17}, {@code alpha.17-20}, {@code alpha.18.3}, {@code
  * alpha.18.1-10}, {@code last}, {@code last.3}, {@code all} and Slurm-style ids such as {@code
- * 17384729102_3}. Any other argument without a dot is a job name set with {@code --name}.
+ * 17384729102_3}. Any other argument is a job name set with {@code --name}.
  */
 public final class JobIds {
   /** Accepted by every subcommand that takes job ids. */
@@ -26,6 +25,7 @@ public final class JobIds {
   private static final long RANGE_SIZE_MAX = 10_000;
   private static final int NUMBER_DIGITS_MAX = 18;
   private static final int NODE_NAME_LENGTH_MAX = 63;
+  private static final int JOB_NAME_LENGTH_MAX = 200;
   private static final int NOT_FOUND = 404;
   private static final int LAST_KEYWORD_LENGTH = "last".length();
 
@@ -147,48 +147,113 @@ public final class JobIds {
    */
   public static List<String> resolve(
       CommandContext context, List<String> operands, boolean keepTaskRanges, String allQuery) {
-    List<String> ids = new ArrayList<>();
-    JobNames names = new JobNames(context, allQuery);
-    for (String text : operands) {
-      List<String> idsByNumber =
-          context.arguments().has(JobIds.BY_NAME)
-              ? List.of()
-              : resolveSlurmId(context, text, keepTaskRanges);
-      if (!idsByNumber.isEmpty()) {
-        ids.addAll(idsByNumber);
-        continue;
-      }
-      List<String> idsByName = mayBeName(context, text) ? names.ids(text) : List.of();
-      if (!idsByName.isEmpty()) {
-        ids.addAll(idsByName);
-        continue;
-      }
-      switch (text) {
-        case "last" -> ids.add(lastSubmittedId(context));
-        case "all" -> {
-          if (allQuery == null) {
-            throw Failure.usage("'all' cannot be used here", "specify one job");
-          }
-          JsonValue page =
-              Pages.fetchAll(context.client(), "/jobs?mine=true&" + allQuery, Long.MAX_VALUE);
-          context.printNotes(page);
-          page.get("items").items().forEach(item -> ids.add(item.text("id")));
-        }
-        default -> {
-          String id =
-              text.startsWith("last.")
-                  ? lastSubmittedId(context) + text.substring(LAST_KEYWORD_LENGTH)
-                  : text;
-          ids.addAll(parse(id).ids(keepTaskRanges));
-        }
-      }
-    }
-    return ids;
+    return resolve(
+        context,
+        operands,
+        keepTaskRanges,
+        (names, name) ->
+            allQuery == null
+                ? names.matching(requireName(name), JobNames.UNFINISHED_QUERY)
+                : names.matching(name, allQuery));
+  }
+
+  /** Decides which jobs a name stands for in one subcommand. */
+  public interface NameRule {
+    /** Returns the jobs for a name, or for the operand {@code all} if the name is null. */
+    List<JobText> select(JobNames names, String name);
+  }
+
+  /** Resolves operands to distinct ids, using the rule for names and {@code all}. */
+  public static List<String> resolve(
+      CommandContext context, List<String> operands, boolean keepTaskRanges, NameRule rule) {
+    Set<String> ids = new LinkedHashSet<>();
+    operands.forEach(text -> ids.addAll(resolveOperand(context, text, keepTaskRanges, rule)));
+    return new ArrayList<>(ids);
   }
 
   /** Resolves operands to single ids. {@code all} stands for the caller's unfinished jobs. */
   public static List<String> resolve(CommandContext context, List<String> operands) {
-    return resolve(context, operands, /* keepTaskRanges= */ false, "scope=cluster");
+    return resolve(
+        context,
+        operands,
+        /* keepTaskRanges= */ false,
+        (names, name) -> names.current(name, /* onlyNewest= */ false));
+  }
+
+  private static List<String> resolveOperand(
+      CommandContext context, String text, boolean keepTaskRanges, NameRule rule) {
+    JobNames names = new JobNames(context);
+    List<String> ids =
+        context.arguments().has(BY_NAME)
+            ? List.of()
+            : resolveSlurmId(context, text, keepTaskRanges);
+    if (ids.isEmpty() && mayBeName(context, text)) {
+      ids = rule.select(names, text).stream().map(JobText::id).toList();
+    }
+    if (!ids.isEmpty()) {
+      return ids;
+    }
+    if (text.equals("all")) {
+      return rule.select(names, /* name= */ null).stream().map(JobText::id).toList();
+    }
+    boolean isLast = text.equals("last") || text.startsWith("last.");
+    String id = isLast ? lastSubmittedId(context) + text.substring(LAST_KEYWORD_LENGTH) : text;
+    try {
+      return parse(id).ids(keepTaskRanges);
+    } catch (Failure invalidId) {
+      names.requireAllHomes(text);
+      throw text.matches("[1-9]\\d{0,5}") ? withNodeHint(context, text, invalidId) : invalidId;
+    }
+  }
+
+  private static Failure withNodeHint(CommandContext context, String number, Failure failure) {
+    Response status = context.client().execute(Request.get("/status"));
+    return status.isOk()
+        ? Failure.usage(
+            failure.getMessage(),
+            "a job ID includes its node: did you mean "
+                + status.json().text("node")
+                + "."
+                + number
+                + "?")
+        : failure;
+  }
+
+  /** Suggests {@code -j} if an id such as {@code v1.2} was not found, but is the name of a job. */
+  public static Failure withNameHint(CommandContext context, List<String> ids, Failure failure) {
+    if (!failure.code().equals("not_found") || context.arguments().has(BY_NAME)) {
+      return failure;
+    }
+    try {
+      for (String id : ids) {
+        boolean wasTypedAsId =
+            id.indexOf('.') > 0
+                && !mayBeName(context, id)
+                && context.arguments().operands().contains(id);
+        if (wasTypedAsId
+            && !new JobNames(context).matching(id, JobNames.UNFINISHED_QUERY).isEmpty()) {
+          return new Failure(
+              failure.exit(),
+              failure.code(),
+              failure.getMessage(),
+              "'"
+                  + id
+                  + "' was read as a job ID; write '-j "
+                  + id
+                  + "' for your job with that name");
+        }
+      }
+    } catch (Failure lookupFailure) {
+      // The original error is the one to report.
+    }
+    return failure;
+  }
+
+  private static String requireName(String name) {
+    if (name == null) {
+      throw Failure.usage("'all' cannot be used here", "specify one job");
+    }
+    return name;
   }
 
   /** Resolves a numeric Slurm-style id. Returns an empty list if no home has that job. */
@@ -214,48 +279,65 @@ public final class JobIds {
     return ids;
   }
 
-  /** Resolves operands to single ids, and rejects {@code all}. */
+  /** Resolves the jobs that another job depends on, and rejects {@code all}. */
   public static List<String> resolveExplicit(CommandContext context, List<String> operands) {
-    return resolve(context, operands, /* keepTaskRanges= */ false, /* allQuery= */ null);
+    return resolve(
+        context,
+        operands,
+        /* keepTaskRanges= */ false,
+        (names, name) -> dependencies(context, name, names.series(requireName(name))));
+  }
+
+  /**
+   * Keeps one of the successful jobs, which stands for them all, because a job's number of
+   * dependencies is limited.
+   */
+  private static List<JobText> dependencies(
+      CommandContext context, String name, List<JobText> series) {
+    List<JobText> jobs = new ArrayList<>(series);
+    jobs.removeIf(job -> job.state().equals("done"));
+    List<JobText> unsuccessfulJobs = jobs.stream().filter(JobText::isFinished).toList();
+    if (!unsuccessfulJobs.isEmpty() && series.size() > 1) {
+      context.printNoteIfAny("'" + name + "' includes " + JobNames.describe(unsuccessfulJobs));
+    }
+    series.reversed().stream()
+        .filter(job -> job.state().equals("done"))
+        .findFirst()
+        .ifPresent(jobs::add);
+    return jobs;
   }
 
   /** Resolves one operand to all matching ids. */
   public static List<String> resolveAll(CommandContext context, String operand) {
-    return resolveExplicit(context, List.of(operand));
+    return resolve(
+        context, List.of(operand), /* keepTaskRanges= */ false, /* allQuery= */ (String) null);
   }
 
-  /** An operand with a dot is an id, unless {@code -j} requests a lookup by name. */
+  /** An operand that resembles an id is one, unless {@code -j} requests a lookup by name. */
   private static boolean mayBeName(CommandContext context, String operand) {
     boolean isPrintable = !operand.isBlank() && operand.chars().noneMatch(Character::isISOControl);
     return isPrintable
-        && (context.arguments().has(JobIds.BY_NAME)
-            || operand.indexOf('.') < 0 && !operand.equals("last") && !operand.equals("all"));
+        && operand.length() <= JOB_NAME_LENGTH_MAX
+        && (context.arguments().has(BY_NAME)
+            || !operand.matches("last(\\..*)?|all|[^.]*\\.[-.\\d]*"));
   }
 
   /**
-   * Resolves an operand to one id. If several jobs have that name, picks the newest and prints a
-   * note.
+   * Resolves an operand to one id. If several jobs have that name, picks the newest, preferably an
+   * unfinished one, and prints a note.
    */
   public static String resolveOne(CommandContext context, String operand) {
-    List<String> ids = resolveExplicit(context, List.of(operand));
-    if (ids.size() > 1 && mayBeName(context, operand)) {
-      String newestId = newest(context, ids);
-      context.printNote(
-          ids.size() + " jobs are named " + operand + "; using the newest, " + newestId);
-      return newestId;
-    }
+    List<String> ids =
+        resolve(
+            context,
+            List.of(operand),
+            /* keepTaskRanges= */ false,
+            (names, name) -> names.current(requireName(name), /* onlyNewest= */ true));
     if (ids.size() != 1) {
       throw Failure.usage(
           "'" + operand + "' must match exactly one job", "specify a single job ID");
     }
     return ids.getFirst();
-  }
-
-  private static String newest(CommandContext context, List<String> ids) {
-    return ArrayTasks.fetchByIds(context, ids).get("items").items().stream()
-        .max(Comparator.comparing(job -> job.text("submitted", "")))
-        .map(job -> job.text("id"))
-        .orElse(ids.getLast());
   }
 
   private static String lastSubmittedId(CommandContext context) {

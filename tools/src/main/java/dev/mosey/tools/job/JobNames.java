@@ -4,77 +4,189 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
-/** Looks up the caller's jobs by the name set with {@code --name}. */
-final class JobNames {
-  private static final long HISTORY_ROWS_MAX = 1000;
-  private static final String UNFINISHED_QUERY = "scope=cluster";
+/** Looks up the caller's jobs by the name set with {@code --name}. A null name matches them all. */
+public final class JobNames {
+  /** The {@code /jobs} query for unfinished jobs in any state. */
+  public static final String UNFINISHED_QUERY = "scope=cluster";
+
+  private static final int IDS_SHOWN_MAX = 5;
+
+  /** The fields that selection needs. A long series would not fit in memory with all of them. */
+  private static final Set<String> KEPT_FIELDS =
+      Set.of(
+          "id",
+          "name",
+          "state",
+          "cause",
+          "reason",
+          "submitted",
+          "ended",
+          "command",
+          "class_name",
+          "cwd",
+          "array",
+          "tasks");
 
   private final CommandContext context;
-  private final String candidateQuery;
-  private List<JsonValue> jobs;
-  private List<JsonValue> finishedJobs;
+  private final Set<String> unreachableHomes = new TreeSet<>();
 
-  /**
-   * Creates a lookup that fetches jobs on first use.
-   *
-   * @param candidateQuery the {@code /jobs} query that selects the candidates, or null for all
-   *     unfinished jobs
-   */
-  JobNames(CommandContext context, String candidateQuery) {
+  public JobNames(CommandContext context) {
     this.context = context;
-    this.candidateQuery = candidateQuery == null ? UNFINISHED_QUERY : candidateQuery;
   }
 
   /**
-   * Returns all candidates with this name or, if there are none, the newest finished job with it.
+   * Returns the jobs that match a {@code /jobs} query or, if none has the name, the newest finished
+   * job with it.
    *
-   * @throws Failure if the name belongs to an unfinished job that is not a candidate
+   * @throws Failure if the name belongs to an unfinished job that does not match the query
    */
-  List<String> ids(String name) {
-    if (jobs == null) {
-      JsonValue page =
-          Pages.fetchAll(context.client(), "/jobs?mine=true&" + candidateQuery, Long.MAX_VALUE);
-      context.printNotes(page);
-      jobs = page.get("items").items();
+  List<JobText> matching(String name, String query) {
+    List<JobText> jobs = list(name, query);
+    if (!jobs.isEmpty() || name == null) {
+      return jobs;
     }
-    List<String> matches = idsNamed(name, jobs).toList();
-    if (!matches.isEmpty()) {
-      return matches;
+    List<JobText> otherJobs =
+        query.equals(UNFINISHED_QUERY) ? List.of() : list(name, UNFINISHED_QUERY);
+    if (!otherJobs.isEmpty()) {
+      throw notApplicable(name, otherJobs.getFirst());
     }
-    rejectIfInOtherState(name);
-    if (finishedJobs == null) {
-      finishedJobs =
-          Pages.fetchAll(context.client(), "/history?mine=true", HISTORY_ROWS_MAX)
-              .get("items")
-              .items();
-    }
-    return idsNamed(name, finishedJobs).limit(1).toList();
+    return newest(addRecentHistory(name, List.of())).stream().toList();
   }
 
-  /** Fails if an unfinished job has this name, but its state excludes it from the candidates. */
-  private void rejectIfInOtherState(String name) {
-    if (candidateQuery.equals(UNFINISHED_QUERY)) {
-      return;
+  /** Like {@link #matching} for any state, but names the jobs that are left out. */
+  List<JobText> current(String name, boolean onlyNewest) {
+    List<JobText> unfinishedJobs = list(name, UNFINISHED_QUERY);
+    if (name == null) {
+      return unfinishedJobs;
     }
-    JsonValue page =
-        Pages.fetchAll(context.client(), "/jobs?mine=true&" + UNFINISHED_QUERY, Long.MAX_VALUE);
-    for (JsonValue job : page.get("items").items()) {
-      if (name.equals(job.text("name"))) {
-        throw Failure.refused(
-            "'%s' does not apply to %s (%s): its state is %s"
-                .formatted(
-                    context.arguments().command().name(), name, job.text("id"), job.text("state")),
-            "run 'mosq why " + job.text("id") + "' for details");
-      }
+    List<JobText> knownJobs = addRecentHistory(name, unfinishedJobs);
+    List<JobText> jobs = unfinishedJobs;
+    if (onlyNewest || jobs.isEmpty()) {
+      jobs = newest(jobs.isEmpty() ? knownJobs : jobs).stream().toList();
+    }
+    Set<String> ids = jobs.stream().map(JobText::id).collect(Collectors.toSet());
+    List<JobText> otherJobs = knownJobs.stream().filter(job -> !ids.contains(job.id())).toList();
+    if (!otherJobs.isEmpty()) {
+      context.printNote(
+          "several jobs are named "
+              + name
+              + "; using "
+              + describe(jobs)
+              + ", not "
+              + describe(otherJobs));
+    }
+    return jobs;
+  }
+
+  /** Returns the latest {@link JobSeries}, and warns about recent failures that it leaves out. */
+  public List<JobText> series(String name) {
+    Instant now = Instant.now();
+    JobSeries series =
+        JobSeries.latest(
+            fetch(
+                "/history?mine=true",
+                name,
+                list(name, UNFINISHED_QUERY),
+                jobs -> JobSeries.isCoveredBy(jobs, now)),
+            now);
+    if (!series.earlierFailures().isEmpty()) {
+      context.printNoteIfAny(
+          "'"
+              + (name == null ? "all" : name)
+              + "' does not include an earlier run: "
+              + describe(series.earlierFailures()));
+    }
+    return series.jobs();
+  }
+
+  /** Returns the unfinished jobs and those that finished after a time, in submission order. */
+  public List<JobText> since(String name, Instant time) {
+    String path = "/history?mine=true&since=" + Pages.encode(time.toString());
+    return fetch(path, name, list(name, UNFINISHED_QUERY), jobs -> false).stream()
+        .sorted(JobSeries.SUBMISSION_ORDER)
+        .toList();
+  }
+
+  /** Returns all jobs that match a {@code /jobs} query. */
+  public List<JobText> list(String name, String query) {
+    return fetch("/jobs?mine=true&" + query, name, List.of(), jobs -> false);
+  }
+
+  /** Fails if a home did not answer, because an empty result then proves nothing. */
+  public void requireAllHomes(String operand) {
+    if (!unreachableHomes.isEmpty()) {
+      throw new Failure(
+          Failure.REFUSED,
+          "away",
+          "cannot look up '"
+              + operand
+              + "': no match on the reachable nodes, and no answer from "
+              + String.join(", ", unreachableHomes),
+          "try again when 'mosctl status' shows all nodes as up");
     }
   }
 
-  private static Stream<String> idsNamed(String name, List<JsonValue> candidates) {
-    return candidates.stream()
-        .filter(job -> name.equals(job.text("name")))
-        .map(job -> job.text("id"));
+  /** Creates the error for a named job whose state rules out the current subcommand. */
+  public Failure notApplicable(String name, JobText job) {
+    return Failure.refused(
+        "'%s' does not apply to %s (%s): its state is %s"
+            .formatted(context.arguments().command().name(), name, job.id(), job.state()),
+        "run 'mosq why " + job.id() + "' for details");
+  }
+
+  /** Formats the first few jobs like {@code alpha.1 (failed), alpha.2 (done)}. */
+  public static String describe(List<JobText> jobs) {
+    return jobs.stream()
+        .limit(IDS_SHOWN_MAX)
+        .map(job -> job.id() + " (" + job.state() + ")")
+        .collect(Collectors.joining(", ", "", jobs.size() > IDS_SHOWN_MAX ? " and more" : ""));
+  }
+
+  private static Optional<JobText> newest(List<JobText> jobs) {
+    return jobs.stream().max(JobSeries.SUBMISSION_ORDER);
+  }
+
+  private List<JobText> addRecentHistory(String name, List<JobText> unfinishedJobs) {
+    return fetch("/history?mine=true", name, unfinishedJobs, jobs -> !jobs.isEmpty());
+  }
+
+  /**
+   * Adds pages of jobs to {@code knownJobs}. Callers read the queue before the history, so that a
+   * job that finishes in between is not missed.
+   */
+  private List<JobText> fetch(
+      String path, String name, List<JobText> knownJobs, Predicate<Collection<JobText>> isEnough) {
+    Map<String, JobText> jobs = new LinkedHashMap<>();
+    knownJobs.forEach(job -> jobs.put(job.id(), job));
+    Pages.readNamed(
+        context.client(),
+        path,
+        name,
+        page -> {
+          for (String home : page.texts("incomplete")) {
+            unreachableHomes.add(home);
+            context.printNoteIfAny(home + " is unreachable: jobs submitted there are not included");
+          }
+          for (JsonValue item : page.get("items").items()) {
+            if (name == null || name.equals(item.text("name"))) {
+              item.members().keySet().retainAll(KEPT_FIELDS);
+              // The history may still hold the earlier outcome of a job that was retried.
+              jobs.putIfAbsent(item.text("id"), new JobText(item));
+            }
+          }
+          return page.has("next") && !isEnough.test(jobs.values());
+        });
+    return List.copyOf(jobs.values());
   }
 }

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Reads the fields of a job or task and formats them for display.
@@ -26,16 +27,21 @@ public record JobText(JsonValue json) {
   }
 
   /**
-   * Returns the state or, for an array with mixed states, counts such as {@code running:4,held:6}.
+   * Returns the state or, for an array with mixed states, counts such as {@code
+   * running:4,failed:6}.
    */
   public String stateSummary() {
     if (!isArray()) {
       return state();
     }
     List<String> states = new ArrayList<>();
+    int activeStateCount = 0;
     for (Map.Entry<String, JsonValue> entry : json.get("tasks").members().entrySet()) {
-      if (!isTerminalState(entry.getKey())) {
-        states.add(entry.getKey() + ":" + (long) entry.getValue().asNumber());
+      boolean isFailure = isFailureState(entry.getKey()) && !isFinished();
+      if (isFailure || !isTerminalState(entry.getKey())) {
+        states.add(
+            isFailure ? states.size() : activeStateCount++,
+            entry.getKey() + ":" + (long) entry.getValue().asNumber());
       }
     }
     return states.size() < 2 ? state() : String.join(",", states);
@@ -50,6 +56,26 @@ public record JobText(JsonValue json) {
       case "done", "failed", "cancelled", "lost" -> true;
       default -> false;
     };
+  }
+
+  private static boolean isFailureState(String state) {
+    return state.equals("failed") || state.equals("lost");
+  }
+
+  /** Returns the number of tasks that failed or were lost, also while an array is running. */
+  public long failedTaskCount() {
+    return isArray() ? count("failed") + count("lost") : isFailureState(state()) ? 1 : 0;
+  }
+
+  /** Returns the submission time, or the epoch if it is unknown. */
+  public Instant submitted() {
+    return Objects.requireNonNullElse(Units.parseInstant(json.text("submitted")), Instant.EPOCH);
+  }
+
+  /** Returns the finish time, or {@link Instant#MAX} if the job has not finished. */
+  public Instant ended() {
+    Instant time = isFinished() ? Units.parseInstant(json.text("ended")) : null;
+    return time == null ? Instant.MAX : time;
   }
 
   /** True if the job, or one of its array tasks, is assigned to a host. */
@@ -104,12 +130,27 @@ public record JobText(JsonValue json) {
     return finishedCount;
   }
 
-  /** Returns the command on one line. */
+  /** Returns the command on one line, quoted as for a shell. */
   public String command() {
     List<String> argv = json.texts("command");
+    argv.replaceAll(JobText::quote);
     String line = String.join(" ", argv);
     String main = json.text("class_name");
     return Table.printable(main == null ? line : (main + " " + line).strip());
+  }
+
+  private static String quote(String argument) {
+    boolean isPlain = !argument.isEmpty();
+    for (int i = 0; isPlain && i < argument.length(); i++) {
+      char c = argument.charAt(i);
+      isPlain = Character.isLetterOrDigit(c) || "_@%+=:,./{}-".indexOf(c) >= 0;
+    }
+    if (isPlain) {
+      return argument;
+    }
+    boolean prefersDoubleQuotes =
+        argument.contains("'") && argument.chars().noneMatch(c -> "\"$`\\!".indexOf(c) >= 0);
+    return prefersDoubleQuotes ? '"' + argument + '"' : "'" + argument.replace("'", "'\\''") + "'";
   }
 
   /** Returns the command, prefixed with the job name if there is one. */
@@ -147,6 +188,9 @@ public record JobText(JsonValue json) {
 
   /** Returns the seconds from the start until the exit, or until now if the job is unfinished. */
   public double runSeconds(Instant now) {
+    if (json.has("run_seconds")) {
+      return json.number("run_seconds"); // unlike the timestamps, immune to clock changes
+    }
     Instant endTime = Units.parseInstant(json.text("ended"));
     return Units.secondsSince(json.text("started"), endTime == null ? now : endTime);
   }

@@ -139,7 +139,7 @@ public final class Table {
   }
 
   /** Wraps text to the given width, breaking at spaces where possible. */
-  private static String wrap(String cell, int width, String lineEnd) {
+  public static String wrap(String cell, int width, String lineEnd) {
     StringBuilder text = new StringBuilder();
     String rest = cell;
     while (length(rest) > width) {
@@ -161,6 +161,7 @@ public final class Table {
           "joining",
           "leaving",
           "draining",
+          "drained",
           "blocked",
           "full",
           "in-use",

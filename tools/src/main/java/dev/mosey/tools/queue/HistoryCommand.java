@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Implements {@code mosq history}, which lists finished jobs. */
 final class HistoryCommand {
@@ -58,6 +59,12 @@ final class HistoryCommand {
 
   static int run(CommandContext context) {
     checkOptionConflicts(context);
+    String states = context.arguments().text(ListCommands.STATE);
+    if (states != null
+        && !Stream.of(ListCommands.parseStates(states).split(","))
+            .allMatch(JobText::isTerminalState)) {
+      context.printNote("the history has only finished jobs; run 'mosq ls' for the other states");
+    }
     if (context.arguments().has(SUM)) {
       printTotals(context, parseGroupKeys(context.arguments().text(SUM)));
       return 0;

@@ -1,5 +1,7 @@
 package dev.mosey.tools.queue;
 
+import static dev.mosey.tools.job.JobNames.UNFINISHED_QUERY;
+
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.client.Request;
@@ -13,23 +15,12 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 
-/**
- * Implements the {@code mosq} subcommands that change jobs, such as cancel, hold, retry and signal.
- */
+/** Implements the {@code mosq} subcommands that change jobs, such as cancel, hold and signal. */
 final class JobControlCommands {
   static final Option YES = Option.flag("-y, --yes", "Do not ask for confirmation.");
-  static final Option FAILED =
-      Option.flag("--failed", "Retry only the array tasks that failed or were lost.");
 
-  static final Option RUNNING = Option.flag("--running", "Also kill and restart running tasks.");
-
-  static final Option FOLLOWERS =
-      Option.flag(
-          "--followers, --dependents",
-          "Also retry jobs that were cancelled because they depended on these.");
-
-  private static final String UNFINISHED_QUERY = "scope=cluster";
   private static final int PRIORITY_MAX = 1_000_000;
 
   /** An operation that is posted to {@code /jobs/ID/ROUTE} for each job. */
@@ -41,6 +32,7 @@ final class JobControlCommands {
     MOVE_TO_TOP("advance", UNFINISHED_QUERY + "&state=waiting"),
     MOVE_TO_BOTTOM("retard", UNFINISHED_QUERY + "&state=waiting"),
     CHANGE_PRIORITY("priority", UNFINISHED_QUERY),
+    UPDATE("update", UNFINISHED_QUERY),
     SIGNAL("signal", UNFINISHED_QUERY + "&state=running");
 
     private final String route;
@@ -54,7 +46,7 @@ final class JobControlCommands {
     }
 
     boolean acceptsTaskRanges() {
-      return this == CANCEL;
+      return this == CANCEL || this == HOLD || this == RELEASE || this == SIGNAL;
     }
   }
 
@@ -90,31 +82,6 @@ final class JobControlCommands {
     return applyToOperands(context, Action.MOVE_TO_BOTTOM);
   }
 
-  static int retry(CommandContext context) {
-    JsonValue.Members body =
-        new JsonValue.Members().put("failed_only", context.arguments().has(FAILED));
-    String allQuery = UNFINISHED_QUERY + "&ended=true&state=failed,lost";
-    if (context.arguments().has(RUNNING)) {
-      body.put("running", true); // sent only when set, because older nodes lack this field
-      allQuery += ",running";
-    }
-    List<String> ids =
-        JobIds.resolve(
-            context, context.arguments().operands(), /* keepTaskRanges= */ true, allQuery);
-    if (context.arguments().operands().contains("all")) {
-      confirm(context, "retry all your jobs?");
-    }
-    if (context.arguments().has(FOLLOWERS)) {
-      ids.addAll(CancelledDependents.find(context, ids));
-      return applyToJobs(context, ids, "retry", body);
-    }
-    int status = applyToJobs(context, ids, "retry", body);
-    if (context.format().isHumanReadable()) {
-      CancelledDependents.printHint(context, ids);
-    }
-    return status;
-  }
-
   static int changePriority(CommandContext context) {
     String argument = context.arguments().operand();
     long priority = -1;
@@ -137,6 +104,11 @@ final class JobControlCommands {
         context, Action.CHANGE_PRIORITY, operands.subList(1, operands.size()), body);
   }
 
+  static int update(CommandContext context) {
+    return applyToOperands(
+        context, Action.UPDATE, context.arguments().operands(), UpdateOptions.changes(context));
+  }
+
   static int signal(CommandContext context) {
     JsonValue body =
         new JsonValue.Members()
@@ -156,22 +128,31 @@ final class JobControlCommands {
     }
     List<String> ids =
         JobIds.resolve(context, operands, action.acceptsTaskRanges(), action.allQuery);
-    return applyToJobs(context, ids, action.route, body);
+    return applyToJobs(context, ids, action.route, id -> body);
   }
 
-  private static int applyToJobs(
-      CommandContext context, List<String> ids, String action, JsonValue body) {
+  /** Posts a request to {@code /jobs/ID/ACTION} for each job, and prints the results. */
+  static int applyToJobs(
+      CommandContext context,
+      List<String> ids,
+      String action,
+      Function<String, JsonValue> bodyForId) {
     List<JsonValue> responses = new ArrayList<>();
     List<Failure> failures = new ArrayList<>();
     for (String id : ids) {
       Response response =
-          context.client().execute(Request.json("POST", "/jobs/" + id + "/" + action, body));
+          context
+              .client()
+              .execute(Request.json("POST", "/jobs/" + id + "/" + action, bodyForId.apply(id)));
       if (response.isOk()) {
         responses.add(response.json());
         printResult(context, id, action, response.json());
       } else {
-        failures.add(response.failure());
+        failures.add(JobIds.withNameHint(context, List.of(id), response.failure()));
       }
+    }
+    if (ids.isEmpty() && context.format().isHumanReadable()) {
+      context.printNote("no matching jobs; nothing was changed");
     }
     if (context.format() == OutputFormat.JSON && ids.size() == 1) {
       if (!failures.isEmpty()) {
@@ -188,7 +169,11 @@ final class JobControlCommands {
     switch (context.format()) {
       case JSON -> {}
       case QUIET -> context.out().println(id);
-      case TABLE, WIDE -> context.out().println(describeResult(id, action, response));
+      case TABLE, WIDE ->
+          context.out().println(context.localizeTimes(describeResult(id, action, response)));
+    }
+    if (response.has("warning") && context.format() != OutputFormat.JSON) {
+      context.printNote("warning: " + response.text("warning"));
     }
   }
 

@@ -23,10 +23,12 @@ import java.util.Set;
  * cancels pending tasks.
  */
 public final class Killall {
+  private static final int HUP = 1;
   private static final int TERM = 15;
+  private static final int BAD_REQUEST = 400;
 
   /** HUP, INT, QUIT, ABRT, KILL and TERM, which also cancel pending tasks. */
-  private static final Set<Integer> TERMINATING_SIGNALS = Set.of(1, 2, 3, 6, 9, TERM);
+  private static final Set<Integer> TERMINATING_SIGNALS = Set.of(HUP, 2, 3, 6, 9, TERM);
 
   private static final Option CLASS =
       Option.value(
@@ -41,8 +43,9 @@ public final class Killall {
         .details(
             "Running tasks receive the signal. For HUP, INT, QUIT, ABRT, KILL and TERM, pending"
                 + " tasks are cancelled first; other signals do not affect them.",
-            "A task killed by the signal is retried if it was submitted with --retries. Use 'mosq"
-                + " cancel' to stop it permanently.",
+            "After INT, QUIT, ABRT, KILL or TERM, a task counts as cancelled whatever its exit"
+                + " status, and is killed if it keeps running. To only send the signal, use 'mosq"
+                + " signal'.",
             "In MOSIX, a process's class decided whether it could run in other clusters. Mosey"
                 + " configures that per cluster with setcl, so -G exists only for compatibility.")
         .operands(
@@ -147,7 +150,7 @@ public final class Killall {
     }
 
     private void sendSignal(JobText job) {
-      Response response = post(job, "signal", new JsonValue.Members().put("signal", signal));
+      Response response = postSignal(job);
       if (response.isOk()) {
         reportSuccess(job, response.json(), SignalNames.signalName(signal));
         return;
@@ -164,6 +167,25 @@ public final class Killall {
         }
         default -> failures.add(response.failure());
       }
+    }
+
+    /**
+     * Also cancels the tasks, or a program that exits with 0 on the signal would have succeeded.
+     */
+    private Response postSignal(JobText job) {
+      if (signal == TERM) {
+        return post(job, "cancel", /* body= */ null);
+      }
+      // Many programs take HUP as a request to reload their configuration.
+      if (signal != HUP && TERMINATING_SIGNALS.contains(signal)) {
+        Response response =
+            post(job, "signal", new JsonValue.Members().put("signal", signal).put("cancel", true));
+        if (response.status() != BAD_REQUEST) {
+          return response;
+        }
+        context.printNote("only signalling " + job.id() + ": its home is too old to cancel it too");
+      }
+      return post(job, "signal", new JsonValue.Members().put("signal", signal));
     }
 
     private Response post(JobText job, String action, JsonValue body) {

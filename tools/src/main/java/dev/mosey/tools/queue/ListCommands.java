@@ -2,12 +2,16 @@ package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
+import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.client.Pages;
+import dev.mosey.tools.client.Request;
+import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.ArrayTasks;
 import dev.mosey.tools.job.JobFilter;
 import dev.mosey.tools.job.JobIds;
+import dev.mosey.tools.job.JobNames;
 import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
@@ -28,7 +32,7 @@ final class ListCommands {
   static final Option ELEMENTS =
       Option.flag("--elements, --tasks", "Print one row per array task.");
   static final Option ALL = Option.flag("-a, --all", "Include finished jobs.");
-  static final Option USER = Option.value("--user", "USER", "List only this user's jobs.");
+  static final Option USER = Option.value("-u, --user", "USER", "List only this user's jobs.");
   static final Option STATE =
       Option.value(
           "--state",
@@ -82,6 +86,10 @@ final class ListCommands {
     if (!context.arguments().operands().isEmpty()) {
       return context.printPage(fetchByOperands(context), "id", items -> print(context, items));
     }
+    String home = context.arguments().text(HOME);
+    if (localOnly && home != null) {
+      context.printNote("ignoring --home: this subcommand lists only the connected node's jobs");
+    }
     String query = buildQuery(context, states, localOnly);
     boolean hasLimitOrFilter =
         context.arguments().has(LIMIT) || context.arguments().has(JobFilter.JOB);
@@ -94,6 +102,10 @@ final class ListCommands {
       return 0;
     }
     JsonValue page = fetchByQuery(context, query);
+    if (home != null && page.get("items").items().isEmpty()) {
+      Response node = context.client().execute(Request.get("/nodes/" + home));
+      context.printNoteIfAny(node.isOk() ? null : node.failure().getMessage());
+    }
     int status = context.printPage(page, "id", items -> print(context, items));
     if (!hasLimitOrFilter && page.has("next")) {
       context.printNote(
@@ -131,16 +143,22 @@ final class ListCommands {
   private static JsonValue fetchByQuery(CommandContext context, String query) {
     Long limit = context.arguments().number(LIMIT, 1, Long.MAX_VALUE);
     long rowLimit = limit == null ? ROW_LIMIT_DEFAULT : limit;
-    // The limit applies after the -j filter.
-    long fetchLimit = context.arguments().has(JobFilter.JOB) ? Long.MAX_VALUE : rowLimit;
-    return JobFilter.apply(context, Pages.fetchAll(context.client(), query, fetchLimit), rowLimit);
+    return context.arguments().has(JobFilter.JOB)
+        ? JobFilter.fetch(context, query, rowLimit)
+        : Pages.fetchAll(context.client(), query, rowLimit);
   }
 
   private static JsonValue fetchByOperands(CommandContext context) {
     List<String> allIds = new ArrayList<>();
     List<List<String>> idsPerOperand = new ArrayList<>();
     for (String argument : context.arguments().operands()) {
-      idsPerOperand.add(JobIds.resolve(context, List.of(argument)));
+      idsPerOperand.add(
+          JobIds.resolve(
+              context,
+              List.of(argument),
+              /* keepTaskRanges= */ false,
+              (names, name) ->
+                  name == null ? names.list(name, JobNames.UNFINISHED_QUERY) : names.series(name)));
       allIds.addAll(idsPerOperand.getLast());
     }
     JsonValue.Members page = ArrayTasks.fetchByIds(context, allIds);
@@ -162,7 +180,32 @@ final class ListCommands {
             "run 'mosq ls' for current jobs or 'mosq history' for finished ones");
       }
     }
-    return context.arguments().has(ELEMENTS) ? ArrayTasks.expandArrays(context, page) : page;
+    return applyFilters(context, page);
+  }
+
+  /** Applies the options to jobs that were fetched by id, which the node does not filter. */
+  private static JsonValue applyFilters(CommandContext context, JsonValue.Members jobs) {
+    Parsed<CommandContext> arguments = context.arguments();
+    long limit = arguments.number(LIMIT, Long.MAX_VALUE, 1, Long.MAX_VALUE);
+    List<String> states =
+        arguments.has(STATE) ? List.of(parseStates(arguments.text(STATE)).split(",")) : List.of();
+    JsonValue.Members page =
+        arguments.has(ELEMENTS) ? ArrayTasks.expandArrays(context, jobs, states, limit) : jobs;
+    return page.put(
+        "items",
+        JobFilter.apply(context, page, Long.MAX_VALUE).get("items").items().stream()
+            .filter(item -> !arguments.has(USER) || arguments.text(USER).equals(item.text("user")))
+            .filter(item -> !arguments.has(HOME) || arguments.text(HOME).equals(item.text("home")))
+            .filter(
+                item ->
+                    states.isEmpty()
+                        || states.stream()
+                            .anyMatch(
+                                state ->
+                                    state.equals(item.text("state"))
+                                        || new JobText(item).count(state) > 0))
+            .limit(limit)
+            .toList());
   }
 
   /** Converts the value of {@code --state} to the state names of the HTTP API. */

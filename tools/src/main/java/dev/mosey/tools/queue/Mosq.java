@@ -1,6 +1,7 @@
 package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Command;
+import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
@@ -50,7 +51,7 @@ public final class Mosq {
    *     this package
    */
   public static Command<CommandContext> command(ToIntFunction<CommandContext> execAction) {
-    return CommandContext.command("mosq", "Submit, monitor and control jobs")
+    return withHints(CommandContext.command("mosq", "Submit, monitor and control jobs"))
         .details(
             "Without a subcommand, mosq prints the same summary as 'mosq status'. Run 'mosq"
                 + " SUBCOMMAND --help' for the options of a subcommand.",
@@ -59,7 +60,7 @@ public final class Mosq {
                 + " tasks (alpha.18.1-10), 'last' (your newest job) or 'all'.",
             "A name set with --name can replace an ID. 'mosq cancel nightly' applies to all your"
                 + " unfinished jobs named nightly, or to the newest one if all have finished. Use"
-                + " -j for a name that contains a dot: 'mosq -j cancel v1.2'.",
+                + " -j for a name that looks like an ID: 'mosq -j cancel v1.2'.",
             SLURM_HELP)
         .options(JobIds.BY_NAME)
         .verbGroup(
@@ -69,6 +70,7 @@ public final class Mosq {
                 status(),
                 list("listall", "List pending and running jobs")
                     .alias("ls")
+                    .hiddenAlias("queue", "jobs", "ps")
                     .does(ListCommands::listAll),
                 show(),
                 logs(),
@@ -87,6 +89,7 @@ public final class Mosq {
                     .options(JobControlCommands.YES)
                     .examples("mosq release all")
                     .does(JobControlCommands::release),
+                update(),
                 retry(),
                 signal(),
                 exec().does(execAction)))
@@ -153,12 +156,16 @@ public final class Mosq {
     return CommandContext.command(name, summary)
         .details(
             "The PID column is the job ID. PRI is the priority, or RUN for a running job. An array"
-                + " takes one row unless you add --elements.")
-        .operands(Operand.any("ID", Values.ID, "Jobs to list, whatever their state."))
+                + " takes one row unless you add --tasks.")
+        .operands(Operand.any("ID", Values.ID, "Jobs to list, even if they have finished."))
         .options(LIST_OPTIONS)
+        .hint("-t, --states", "use --state STATE")
+        .hint("--name, -n", "use -J NAME")
+        .hint("--me", "use -u $USER, or run 'mosq status'")
+        .hint("-w, --nodelist, --host", "run 'mosps --host NODE'")
         .examples(
             "mosq " + name,
-            "mosq " + name + " --elements alpha.18",
+            "mosq " + name + " --tasks alpha.18",
             "mosq " + name + " -j nightly",
             "mosq " + name + " -o json | jq -r '.items[].id'");
   }
@@ -170,6 +177,9 @@ public final class Mosq {
   private static Command<CommandContext> cancel() {
     return commandWithJobIds("cancel", "Cancel pending or running jobs")
         .alias("kill", "delete")
+        .hint("-s, --signal", "run 'mosq signal SIG ID'")
+        .hint("-u, --user, --state, -t", "use scancel, which has filters")
+        .hint("-a, --all", "run 'mosq cancel all'")
         .takesWithDash(SignalNames::isDashedSignal)
         .details(
             "A running job receives SIGTERM, and SIGKILL when its grace period (--grace at"
@@ -179,25 +189,46 @@ public final class Mosq {
         .does(JobControlCommands::cancel);
   }
 
+  private static Command<CommandContext> update() {
+    return commandWithJobIds("update", "Change the options of pending jobs")
+        .details(
+            "Options that you omit keep their values. --name, --priority and --max-running can be"
+                + " changed until the job finishes. The others apply to pending tasks; running"
+                + " tasks of an array keep their values.",
+            "A list such as --on or --after replaces the previous list.")
+        .options(UpdateOptions.all())
+        .options(JobControlCommands.YES)
+        .examples(
+            "mosq update alpha.17 --time-limit 2h --memory 8G",
+            "mosq update sim --max-running 4",
+            "mosq update last --clear after")
+        .does(JobControlCommands::update);
+  }
+
   private static Command<CommandContext> retry() {
     return commandWithJobIds("retry", "Run finished jobs again under the same ID")
+        .details(
+            "A name selects its failed jobs, as 'mosq wait' counts them, and the failed tasks of"
+                + " its running arrays. A job is skipped while one that was submitted after its"
+                + " failure is unfinished. If nothing failed, the newest job runs again.")
         .options(
-            JobControlCommands.FAILED,
-            JobControlCommands.RUNNING,
-            JobControlCommands.FOLLOWERS,
+            RetryCommand.FAILED,
+            RetryCommand.RUNNING,
+            RetryCommand.DEPENDENTS,
             JobControlCommands.YES)
         .examples(
-            "mosq retry alpha.17", "mosq retry alpha.18 --failed", "mosq retry sim --followers")
-        .does(JobControlCommands::retry);
+            "mosq retry alpha.17", "mosq retry alpha.18 --failed", "mosq retry sim --dependents")
+        .does(RetryCommand::run);
   }
 
   private static Command<CommandContext> show() {
     return commandWithJobIds("show", "Show the details of jobs")
+        .hiddenAlias("info")
         .details(
             "The details include the state, home node, host, lease, times, migrations and exit"
                 + " status.")
         .examples("mosq show last", "mosq show alpha.17 -o json")
-        .does(ShowCommand::show);
+        .does(withNameHint(ShowCommand::show));
   }
 
   private static Command<CommandContext> history() {
@@ -232,6 +263,7 @@ public final class Mosq {
 
   private static Command<CommandContext> logs() {
     return CommandContext.command("logs", "Print a job's output")
+        .hiddenAlias("log")
         .details(
             "The output is complete and in order, even if the job migrated. The job's stderr is"
                 + " printed to stderr after its stdout, or interleaved with it when you use -f.")
@@ -244,15 +276,20 @@ public final class Mosq {
             LogsCommand.ATTEMPT,
             LogsCommand.TO)
         .examples("mosq logs last", "mosq logs -f alpha.17", "mosq logs alpha.18 --to results")
-        .does(LogsCommand::run);
+        .does(withNameHint(LogsCommand::run));
   }
 
   private static Command<CommandContext> waitCommand() {
     return commandWithJobIds("wait", "Wait for jobs to finish")
-        .options(WaitCommand.TIMEOUT)
+        .details(
+            "A name or 'all' includes jobs that have already finished, back to the last 30-minute"
+                + " pause in which none of them was queued or running. It leaves out a job that was"
+                + " cancelled before the last submission, or whose command you resubmitted more"
+                + " than 5 seconds after it finished. --since replaces these rules.")
+        .options(WaitCommand.TIMEOUT, WaitCommand.SINCE)
         .exits(WAIT_EXIT_STATUSES)
         .examples("mosq wait last", "mosq wait alpha.17-20 --timeout 1h")
-        .does(WaitCommand::run);
+        .does(withNameHint(WaitCommand::run));
   }
 
   private static Command<CommandContext> exec() {
@@ -296,13 +333,40 @@ public final class Mosq {
   private static Command<CommandContext> whyCommand() {
     return CommandContext.command("why", "Explain why a job is pending, migrated or failed")
         .details(
-            "The answer includes the figures behind the decision. Without an ID, mosq explains why"
+            "-o wide adds the figures behind the decision. Without an ID, mosq explains why"
                 + " pending jobs are not starting.")
         .operands(
             Operand.maybe("ID", Values.ID, "A job or array task."),
             Operand.maybe("NODE", Values.NODE, "A node, to see why the job is not running there."))
         .options(JobIds.BY_NAME)
         .examples("mosq why", "mosq why alpha.17", "mosq why alpha.17 beta")
-        .does(ShowCommand::explain);
+        .does(withNameHint(ShowCommand::explain));
+  }
+
+  /** Adds advice for the subcommands of other schedulers. */
+  private static Command<CommandContext> withHints(Command<CommandContext> mosq) {
+    return mosq.hint("rm, del, stop, scancel", "run 'mosq cancel ID'")
+        .hint(
+            "sub, add, batch, sbatch",
+            "run 'mosq submit -- COMMAND' or 'mosq submit --script FILE'")
+        .hint("squeue, -u, --user", "run 'mosq ls', with -u USER for one user's jobs")
+        .hint("requeue, rerun, restart, resubmit", "run 'mosq retry ID'")
+        .hint("alter, modify, edit, set", "run 'mosq update ID OPTION...'")
+        .hint(
+            "suspend, pause, resume",
+            "run 'migrate ID freeze' or 'migrate ID continue'; for pending jobs, 'mosq hold' or"
+                + " 'mosq release'")
+        .hint("nodes, sinfo", "run 'mosctl status'")
+        .hint("tail, output", "run 'mosq logs ID'");
+  }
+
+  private static ToIntFunction<CommandContext> withNameHint(ToIntFunction<CommandContext> action) {
+    return context -> {
+      try {
+        return action.applyAsInt(context);
+      } catch (Failure failure) {
+        throw JobIds.withNameHint(context, context.arguments().operands(), failure);
+      }
+    };
   }
 }

@@ -6,6 +6,7 @@ import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
 import java.time.Instant;
@@ -17,6 +18,7 @@ import java.util.Objects;
 /** Implements {@code mosq show} and {@code mosq why}. */
 final class ShowCommand {
   private static final int LABEL_WIDTH = 12;
+  private static final int SUMMARY_WIDTH_MAX = 100;
 
   private ShowCommand() {}
 
@@ -81,7 +83,7 @@ final class ShowCommand {
                 + Units.formatSize(expectedMemoryMb)
                 + " per task, based on the array's earlier tasks");
     printField(context, "time limit", formatDuration(json.number("time_limit_seconds")));
-    printField(context, "where", String.join(", ", json.texts("where")));
+    printConstraints(context, json);
     printField(context, "array", json.text("array"));
     printField(context, "home", json.text("home"));
     printField(context, "host", json.text("host"));
@@ -104,6 +106,17 @@ final class ShowCommand {
     printField(context, "checkpoint", context.localizeTimes(json.get("checkpoint").text("taken")));
     printAttempts(context, json.get("attempts").items());
     printMigrations(context, json.get("moves").items());
+  }
+
+  private static void printConstraints(CommandContext context, JsonValue json) {
+    for (String field : List.of("where", "on", "not")) {
+      printField(context, field, String.join(", ", json.texts(field)));
+    }
+    printField(context, "exclusive", json.isTrue("exclusive") ? "yes" : null);
+    printField(context, "gpu type", json.text("gpu_type"));
+    printField(context, "begin", context.localizeTimes(json.text("begin")));
+    printField(context, "stdout", json.text("stdout_file"));
+    printField(context, "stderr", json.text("stderr_file"));
   }
 
   private static void printField(CommandContext context, String label, String value) {
@@ -211,9 +224,8 @@ final class ShowCommand {
     List<JsonValue> homes = explanation.get("homes").items();
     for (JsonValue homeExplanation : homes.isEmpty() ? List.of(explanation) : homes) {
       String reason = homeExplanation.text("reason", "no information available");
-      context
-          .out()
-          .println(Table.printable(context.localizeTimes(homeExplanation.text("summary", reason))));
+      printSummary(
+          context, Table.printable(context.localizeTimes(homeExplanation.text("summary", reason))));
     }
     for (String unreachableHome : explanation.texts("incomplete")) {
       context.out().println(Table.printable(unreachableHome) + " is unreachable");
@@ -237,9 +249,23 @@ final class ShowCommand {
           value == Math.rint(value) ? Long.toString((long) value) : Units.formatHundredths(value);
       statistics.add(statistic.getKey() + " " + number);
     }
-    if (!statistics.isEmpty()) {
+    if (!statistics.isEmpty() && context.format() == OutputFormat.WIDE) {
       context.out().println("figures: " + String.join(", ", statistics));
     }
     printMigrations(context, explanation.get("moves").items());
+  }
+
+  /** Prints a long summary with one clause per line. Clauses are wrapped only on a terminal. */
+  private static void printSummary(CommandContext context, String summary) {
+    int width = context.caller().lineWidth();
+    if (summary.length() <= Math.min(width, SUMMARY_WIDTH_MAX)) {
+      context.out().println(summary);
+      return;
+    }
+    String indent = "";
+    for (String clause : summary.split("; (?![^(]*\\))")) {
+      context.out().println(indent + Table.wrap(clause, Math.max(1, width - 4), "\n    "));
+      indent = "  ";
+    }
   }
 }

@@ -1,9 +1,11 @@
 package dev.mosey.tools.queue;
 
+import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.job.ArrayTasks;
 import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
@@ -12,10 +14,10 @@ import dev.mosey.tools.output.Units;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Implements {@code mosq status} and plain {@code mosq}: a summary of the caller's running, pending
@@ -67,8 +69,8 @@ final class StatusCommand {
   }
 
   private List<JobText> failedJobs() {
-    return recentJobs.stream()
-        .filter(job -> job.state().equals("failed") || job.state().equals("lost"))
+    return Stream.concat(activeJobs.stream(), recentJobs.stream())
+        .filter(job -> job.failedTaskCount() > 0)
         .limit(FAILURES_SHOWN_MAX)
         .toList();
   }
@@ -111,7 +113,7 @@ final class StatusCommand {
   }
 
   private void print(boolean isTruncated) {
-    long runningCount = countTasks("running") + countTasks("starting") + countTasks("moving");
+    long runningCount = countTasks("running") + countTasks("moving");
     TreeSet<String> hosts = new TreeSet<>();
     activeJobs.stream()
         .filter(job -> job.isOnHost() && !isFrozen(job) && job.json().has("host"))
@@ -123,7 +125,7 @@ final class StatusCommand {
       line.append(" on ").append(String.join(", ", hosts));
     }
     line.append(", ").append(countTasks("waiting")).append(" waiting");
-    for (String state : List.of("held", "frozen", "unknown")) {
+    for (String state : List.of("starting", "held", "frozen", "unknown", "failed", "lost")) {
       if (countTasks(state) > 0) {
         line.append(", ").append(countTasks(state)).append(' ').append(state);
       }
@@ -152,7 +154,9 @@ final class StatusCommand {
         table.row(
             List.of(
                 job.id(),
-                job.isOnHost() && !isFrozen(job) ? "running" : job.state(),
+                job.isOnHost() && !isFrozen(job) && !job.state().equals("starting")
+                    ? "running"
+                    : job.state(),
                 job.json().text("host", "-"),
                 Units.formatDuration(job.runSeconds(now)),
                 job.isArray()
@@ -187,8 +191,13 @@ final class StatusCommand {
       String error = firstStderrLine(failedTaskId);
       String detail = job.describeExit() == null ? "" : ", " + job.describeExit();
       if (job.isArray()) {
-        String reason = job.json().text("reason");
-        detail = ", " + (job.count("failed") + job.count("lost")) + " of " + job.taskCount();
+        String reason = job.isFinished() ? job.json().text("reason") : null;
+        detail =
+            ", "
+                + job.failedTaskCount()
+                + " of "
+                + job.taskCount()
+                + (job.isFinished() ? "" : " failed");
         detail += reason == null ? "" : " (" + reason + ")";
       }
       String text =
@@ -235,18 +244,12 @@ final class StatusCommand {
     if (!job.isArray()) {
       return job.id();
     }
-    StringBuilder query = new StringBuilder("/history?elements=true&");
-    Pages.addParameter(query, "state", "failed,lost");
-    Pages.addParameter(query, "home", job.json().text("home"));
-    Pages.addParameter(query, "since", job.json().text("submitted"));
-    Instant endTime = Units.parseInstant(job.json().text("ended"));
-    Pages.addParameter(query, "until", endTime == null ? null : endTime.plusMillis(1).toString());
-    JsonValue page =
-        context.client().execute(Request.get(query.append("limit=100").toString())).json();
-    return page.get("items").items().stream()
-        .filter(task -> job.id().equals(task.text("job")))
-        .min(Comparator.comparingDouble(task -> task.number("task")))
-        .map(task -> task.text("id"))
-        .orElse(null);
+    try {
+      return ArrayTasks.taskIdsInStates(context, job.id(), List.of("failed", "lost"), 1).stream()
+          .findFirst()
+          .orElse(null);
+    } catch (Failure e) {
+      return null; // the summary is useful without the task's error
+    }
   }
 }

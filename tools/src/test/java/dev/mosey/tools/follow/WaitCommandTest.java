@@ -82,4 +82,14 @@ class WaitCommandTest extends ToolTestBase {
     assertThat(cli.run("mosq wait alpha.2"))
         .isEqualTo(new CliResult(125, "alpha.2 failed: exit 125 (it left no r*)\n", ""));
   }
+
+  @Test
+  void takesStatusFromArrayWithoutReadingItsTasks() {
+    node.on(
+        "GET /jobs/beta.1/wait*",
+        "{\"id\":\"beta.1\",\"state\":\"failed\",\"array\":\"1-99999\","
+            + "\"tasks\":{\"failed\":99999},\"exit\":{\"code\":3}}");
+    assertThat(cli.run("mosq wait beta.1").status()).isEqualTo(3);
+    assertThat(node.requestLines()).hasSize(1);
+  }
 }

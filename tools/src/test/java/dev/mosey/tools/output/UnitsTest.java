@@ -26,7 +26,12 @@ class UnitsTest {
     "1d,86400",
     "1h30m,5400",
     "500ms,0.5",
-    "1.5h,5400"
+    "1.5h,5400",
+    "01:30:00,5400",
+    "1:30,90",
+    "1-12,129600",
+    "1-0:1:2,86462",
+    "10min,600"
   })
   void parsesDurations(String text, double seconds) {
     assertThat(Units.parseSeconds("x", text)).isEqualTo(seconds);
@@ -39,7 +44,17 @@ class UnitsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"200,200", "200M,200", "2G,2048", "2g,2048", "1.5G,1536", "512K,0.5", "1T,1048576"})
+  @CsvSource({
+    "200,200",
+    "200M,200",
+    "2G,2048",
+    "2g,2048",
+    "2GB,2048",
+    "2GiB,2048",
+    "1.5G,1536",
+    "512K,0.5",
+    "1T,1048576"
+  })
   void parsesSizes(String text, double megabytes) {
     assertThat(Units.parseMegabytes("x", text)).isEqualTo(megabytes);
   }
@@ -76,5 +91,21 @@ class UnitsTest {
   @CsvSource({"200,200M", "1536,1.5G", "2097152,2.0T", "NaN,-"})
   void formatsSizes(double megabytes, String text) {
     assertThat(Units.formatSize(megabytes)).isEqualTo(text);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "30,true",
+    "+30,true",
+    "1h30,true",
+    "1:30,true",
+    "0,false",
+    "30s,false",
+    "1m30,false",
+    "1:30:00,false",
+    "1-12,false"
+  })
+  void warnsAboutAmbiguousDuration(String text, boolean isAmbiguous) {
+    assertThat(Units.ambiguousDurationWarning("-t", text) != null).isEqualTo(isAmbiguous);
   }
 }

@@ -35,10 +35,12 @@ class KillallTest extends ToolTestBase {
             "POST /jobs/alpha.1/cancel",
             "POST /jobs/alpha.2/cancel",
             "POST /jobs/beta.3/cancel",
-            "POST /jobs/alpha.1/signal",
-            "POST /jobs/beta.3/signal");
+            "POST /jobs/alpha.1/cancel",
+            "POST /jobs/beta.3/cancel");
     assertThat(node.requests().get(1).body()).isEqualTo(CANCEL_BODY);
-    assertThat(node.requests().getLast().body()).isEqualTo("{\"signal\":15}");
+    assertThat(node.requests().getLast().body()).doesNotContain("waiting_only");
+    cli.run("moskillall -INT");
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"signal\":2,\"cancel\":true}");
   }
 
   @Test
@@ -76,7 +78,7 @@ class KillallTest extends ToolTestBase {
     node.on("POST /jobs/alpha.9/signal", 409, "{\"title\":\"x\",\"code\":\"not_running\"}");
     node.on(LIST_REQUEST, "{\"items\":[{\"id\":\"alpha.9\",\"state\":\"running\"}]}");
     cli.run("mosq list all");
-    assertThat(cli.run("moskillall")).isEqualTo(new CliResult(0, "alpha.9 cancelled\n", ""));
+    assertThat(cli.run("moskillall -9")).isEqualTo(new CliResult(0, "alpha.9 cancelled\n", ""));
   }
 
   @Test

@@ -20,10 +20,11 @@ class ListCommandsTest extends ToolTestBase {
             new CliResult(
                 0,
                 """
-                PID       USER   MEM   TASKS  PRI  FROM   STATE                 COMMAND
-                alpha.18  ann      -  36/100  RUN  alpha  waiting:60,running:4  sim
-                alpha.17  ann   2.0G       1   50  alpha  waiting               gzip -9 big.tar
-                """,
+                PID       USER   MEM   TASKS  PRI  FROM   STATE                          COMMAND
+                alpha.18  ann      -  36/100  RUN  alpha  waiting:60,running:4,failed:1  sim
+                alpha.17  ann   2.0G       1   50  alpha  waiting                        %s
+                """
+                    .formatted("gzip -9 big.tar"),
                 ""));
     assertThat(node.requests().getFirst().headers())
         .containsEntry("Authorization", "Bearer secret");
@@ -93,7 +94,7 @@ class ListCommandsTest extends ToolTestBase {
     String nightly = PENDING_JOB.replace("{\"id\"", "{\"name\":\"nightly\",\"id\"");
     String secondNightly = nightly.replace("alpha.17", "alpha.19");
     node.on(
-        "GET /jobs?scope=cluster&limit=500",
+        "GET /jobs?scope=cluster&name=nightly&limit=500",
         "{\"items\":[" + RUNNING_ARRAY + "," + nightly + "," + secondNightly + "]}");
     assertThat(cli.run("mosq listall -j nightly -o quiet").out()).isEqualTo("alpha.17\nalpha.19\n");
     assertThat(cli.run("mosq listall -j nightly --limit 1 -o quiet").out()).isEqualTo("alpha.17\n");
@@ -129,5 +130,18 @@ class ListCommandsTest extends ToolTestBase {
     assertThat(cli.run("mosq listall").out()).doesNotContain("\033[");
     assertThat(cli.onTerminal().run("mosq listall").out()).contains("\033[32mRUN\033[0m");
     assertThat(cli.withEnv("NO_COLOR", "1").run("mosq listall").out()).doesNotContain("\033[");
+  }
+
+  @Test
+  void filtersApplyToListedIds() {
+    node.on("GET /jobs?ids=beta.1&*", "{\"items\":[{\"id\":\"beta.1\",\"array\":\"1-99999\"}]}");
+    node.on(
+        "GET /jobs/beta.1/elements",
+        "{\"items\":[{\"tasks\":\"1-6\",\"state\":\"done\"},{\"tasks\":\"7-9\","
+            + "\"state\":\"failed\"}]}");
+    node.on("GET /jobs?ids=beta.1.7&*", "{\"items\":[{\"id\":\"beta.1.7\",\"state\":\"failed\"}]}");
+    assertThat(cli.run("mosq ls beta.1 --tasks --state failed --limit 1 -o quiet").out())
+        .isEqualTo("beta.1.7\n");
+    assertThat(cli.run("mosq ls beta.1 -u bob -o quiet")).isEqualTo(new CliResult(0, "", ""));
   }
 }

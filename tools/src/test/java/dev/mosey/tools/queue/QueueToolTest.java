@@ -76,22 +76,23 @@ class QueueToolTest extends ToolTestBase {
     assertThat(result).isEqualTo(new CliResult(0, "alpha.19\n", ""));
     assertThat(node.requests().getFirst().headers().get("Idempotency-key")).matches("[0-9a-f]{32}");
     String body = node.requests().getFirst().body();
-    assertThat(body)
+    assertThat(JsonText.parse(body))
         .isEqualTo(
-            "{\"command\":[\"sh\",\"-c\",\"echo -x --json\"],\"kind\":\"command\",\"name\":\"a b\","
-                + "\"priority\":10,\"resources\":{\"cores\":1.5,\"memory_mb\":2048},"
-                + "\"array\":\"1-9%2\",\"env\":{\"K\":\"V=W\"},\"cwd\":\""
-                + directory
-                + "\",\"cwd_id\":\""
-                + DirectoryId.of(directory)
-                + "\",\"stdout_file\":\""
-                + directory.resolve("out.txt")
-                + "\",\"time_limit_seconds\":5400,\"lease_seconds\":5,\"retries\":3,"
-                + "\"move\":\"restart\",\"node_loss\":\"fail\",\"lock\":true,"
-                + "\"on\":[\"alpha\",\"beta\"],\"not\":[\"gamma\"],"
-                + "\"after\":[\"alpha.3\",\"alpha.4\"],\"after_any\":[\"alpha.5\"],"
-                + "\"after_each\":\"alpha.6\","
-                + "\"begin\":\"+5400.0\",\"hold\":true}");
+            JsonText.parse(
+                "{\"command\":[\"sh\",\"-c\",\"echo -x --json\"],\"kind\":\"command\",\"name\":\"a"
+                    + " b\",\"priority\":10,\"resources\":{\"cores\":1.5,\"memory_mb\":2048},"
+                    + "\"array\":\"1-9%2\",\"env\":{\"K\":\"V=W\"},\"cwd\":\""
+                    + directory
+                    + "\",\"cwd_id\":\""
+                    + DirectoryId.of(directory)
+                    + "\",\"stdout_file\":\""
+                    + directory.resolve("out.txt")
+                    + "\",\"time_limit_seconds\":5400,\"lease_seconds\":5,\"retries\":3,"
+                    + "\"move\":\"restart\",\"node_loss\":\"fail\",\"lock\":true,"
+                    + "\"on\":[\"alpha\",\"beta\"],\"not\":[\"gamma\"],"
+                    + "\"after\":[\"alpha.3\",\"alpha.4\"],\"after_any\":[\"alpha.5\"],"
+                    + "\"after_each\":\"alpha.6\","
+                    + "\"begin\":\"+5400.0\",\"hold\":true}"));
   }
 
   @Test
@@ -429,7 +430,7 @@ class QueueToolTest extends ToolTestBase {
         "{\"id\":\"alpha.17\",\"state\":\"waiting\",\"summary\":\"no node has 2 GiB free\","
             + "\"reason\":\"memory\",\"nodes\":[{\"node\":\"beta\",\"could\":false,"
             + "\"why\":\"1.5 GiB free\"}],\"figures\":{\"load\":1.5}}");
-    assertThat(cli.run("mosq why alpha.17 beta"))
+    assertThat(cli.run("mosq why alpha.17 beta -o wide"))
         .isEqualTo(
             new CliResult(
                 0,
@@ -458,9 +459,10 @@ class QueueToolTest extends ToolTestBase {
             new CliResult(
                 0,
                 """
-                4 running, 61 waiting; the last finished job failed
+                4 running, 61 waiting, 1 failed; the last finished job failed
                 PID       STATE    HOST  TIME    DONE  LEFT  WHAT
                 alpha.18  running  -        -  36/100     -  sim
+                alpha.18 running, 1 of 100 failed (sim)
                 alpha.3 failed, exit 7 (false): no such thing
                 """,
                 ""));

@@ -39,9 +39,9 @@ class SelectorsTest extends ToolTestBase {
 
   @Test
   void mosixJOptionSelectsByName() {
-    node.on("GET /history?mine=true&limit=500", "{\"items\":[]}");
+    node.on("GET /history?mine=true&name=*", "{\"items\":[]}");
     node.on(
-        "GET /jobs?mine=true&scope=cluster&limit=500",
+        "GET /jobs?mine=true&scope=cluster&name=*",
         "{\"items\":[{\"id\":\"alpha.1\",\"name\":\"nightly\"},"
             + "{\"id\":\"alpha.2\",\"name\":\"sim\"},"
             + "{\"id\":\"beta.1\",\"name\":\"nightly\"}]}");
@@ -56,10 +56,10 @@ class SelectorsTest extends ToolTestBase {
 
   @Test
   void namedJobInWrongStateIsNotReportedAsMissing() {
-    node.on("GET /history?mine=true&limit=500", "{\"items\":[]}");
-    node.on("GET /jobs?mine=true&scope=cluster&state=waiting&limit=500", "{\"items\":[]}");
+    node.on("GET /history?mine=true&name=*", "{\"items\":[]}");
+    node.on("GET /jobs?mine=true&scope=cluster&state=waiting&name=*", "{\"items\":[]}");
     node.on(
-        "GET /jobs?mine=true&scope=cluster&limit=500",
+        "GET /jobs?mine=true&scope=cluster&name=*",
         "{\"items\":[{\"id\":\"alpha.1\",\"name\":\"sim\",\"state\":\"running\"}]}");
     assertThat(cli.run("mosq hold sim").err()).contains("'hold'", "alpha.1", "running");
     assertThat(cli.run("mosq hold other").err()).contains("'other' is not a job ID");
@@ -69,12 +69,13 @@ class SelectorsTest extends ToolTestBase {
   @Test
   void nameOfRunningJobDoesNotFallBackToOlderFinishedJob() {
     node.on(
-        "GET /history?mine=true&limit=500", "{\"items\":[{\"id\":\"alpha.1\",\"name\":\"sim\"}]}");
+        "GET /history?mine=true&name=*",
+        "{\"items\":[{\"id\":\"alpha.1\",\"name\":\"sim\",\"state\":\"done\"}]}");
     node.on(
-        "GET /jobs?mine=true&scope=cluster&limit=500",
+        "GET /jobs?mine=true&scope=cluster&name=*",
         "{\"items\":[{\"id\":\"alpha.2\",\"name\":\"sim\",\"state\":\"running\"}]}");
-    for (String filter : List.of("state=waiting", "state=held", "ended=true&state=failed,lost")) {
-      node.on("GET /jobs?mine=true&scope=cluster&" + filter + "&limit=500", "{\"items\":[]}");
+    for (String filter : List.of("state=waiting", "state=held")) {
+      node.on("GET /jobs?mine=true&scope=cluster&" + filter + "&name=*", "{\"items\":[]}");
     }
     for (String subcommand : List.of("retry", "hold", "release", "top", "bottom")) {
       CliResult result = cli.run("mosq " + subcommand + " sim");
@@ -101,24 +102,21 @@ class SelectorsTest extends ToolTestBase {
   @Test
   void treatsArgumentWithoutDotAsJobName() {
     node.on(
-        "GET /jobs?mine=true&scope=cluster&limit=500",
-        "{\"items\":[{\"id\":\"alpha.1\",\"name\":\"sim\"},"
+        "GET /jobs?mine=true&scope=cluster&name=*",
+        "{\"items\":[{\"id\":\"alpha.1\",\"name\":\"sim\",\"submitted\":\"2001-01-01T00:00:00Z\"},"
             + "{\"id\":\"beta.2\",\"name\":\"sim\"}]}");
     node.on(
-        "GET /history?mine=true&limit=500",
+        "GET /history?mine=true&name=*",
         "{\"items\":[{\"id\":\"alpha.9\",\"name\":\"old\"},{\"id\":\"alpha.3\",\"name\":\"old\"},"
             + "{\"id\":\"alpha.4\",\"name\":\"v1.2\"}]}");
-    node.on(
-        "GET /jobs?ids=alpha.1%2Cbeta.2&limit=500",
-        "{\"items\":[{\"id\":\"alpha.1\",\"submitted\":\"2\"},"
-            + "{\"id\":\"beta.2\",\"submitted\":\"1\"}]}");
     assertSendsRequests("mosq cancel sim", "POST /jobs/alpha.1/cancel", "POST /jobs/beta.2/cancel");
     assertSendsRequests("mosq show old", "GET /jobs/alpha.9");
     assertSendsRequests("mosq wait old", "GET /jobs/alpha.9/wait?timeout=30");
     assertSendsRequests("mosq show -j v1.2", "GET /jobs/alpha.4");
     assertSendsRequests("mosq why old", "GET /jobs/alpha.9/why");
     assertThat(cli.run("mosq logs sim").err())
-        .startsWith("mosq: 2 jobs are named sim; using the newest, alpha.1\n");
+        .startsWith(
+            "mosq: several jobs are named sim; using alpha.1 (unknown), not beta.2 (unknown)\n");
     assertThat(cli.run("mosq show older").err())
         .startsWith("mosq: 'older' is not a job ID or the name of a matching job of yours");
     node.on(

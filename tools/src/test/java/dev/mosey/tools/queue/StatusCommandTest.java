@@ -21,7 +21,7 @@ class StatusCommandTest extends ToolTestBase {
             + ","
             + beta
             + "],\"incomplete\":[\"gamma\"],\"figures\":{\"waiting\":3}}");
-    assertThat(cli.run("mosq why").out())
+    assertThat(cli.run("mosq why -o wide").out())
         .isEqualTo(
             """
             2 tasks wait at alpha: alpha.7 is next
@@ -41,11 +41,9 @@ class StatusCommandTest extends ToolTestBase {
             + "\"submitted\":\"2030-01-01T00:00:00Z\",\"ended\":\"2030-01-01T01:00:00Z\"},"
             + "{\"id\":\"alpha.17\",\"state\":\"done\",\"command\":[\"true\"]}]}");
     node.on(
-        "GET /history?elements=true&state=failed%2Clost&home=alpha"
-            + "&since=2030-01-01T00%3A00%3A00Z&until=2030-01-01T01%3A00%3A00.001Z&limit=100",
-        "{\"items\":[{\"id\":\"alpha.19.1\",\"job\":\"alpha.19\",\"task\":1},"
-            + "{\"id\":\"alpha.18.12\",\"job\":\"alpha.18\",\"task\":12},"
-            + "{\"id\":\"alpha.18.7\",\"job\":\"alpha.18\",\"task\":7}]}");
+        "GET /jobs/alpha.18/elements",
+        "{\"items\":[{\"tasks\":\"1-6\",\"state\":\"done\"},{\"tasks\":\"7-9\","
+            + "\"state\":\"failed\"}]}");
     node.on(
         "GET /jobs/alpha.18.7/output?stream=stderr&offset=0&limit=400",
         200,
@@ -144,5 +142,31 @@ class StatusCommandTest extends ToolTestBase {
         "{\"items\":[" + pendingJobs + "],\"next\":\"a.500\"}");
     assertThat(cli.run("mosq").out())
         .isEqualTo("0 running, 500 waiting (counting the first 500 jobs; 'mosq ls' lists more)\n");
+  }
+
+  @Test
+  void showsFailuresOfRunningArrayAndCountsStartingTasksSeparately() {
+    node.on("GET /history?*", "{\"items\":[]}");
+    node.on(
+        "GET /jobs?*",
+        """
+        {"items":[{"id":"a.1","state":"running","command":["sh","-c","echo fine"],
+        "run_seconds":15,"started":"2001-01-01T00:00:00Z",
+        "tasks":{"failed":10,"running":9,"starting":64}}]}
+        """);
+    assertThat(cli.run("mosq").out())
+        .startsWith("9 running, 0 waiting, 64 starting, 10 failed\n")
+        .contains(" 15s ", "a.1 running, 10 of 83 failed (sh -c 'echo fine')");
+    assertThat(cli.run("mosq ls").out()).contains("running:9,starting:64,failed:10");
+  }
+
+  @Test
+  void whyPrintsLongSummaryClauseByClause() {
+    String clause = "x".repeat(60);
+    node.on(
+        "GET /why",
+        "{\"summary\":\"%1$s; %1$s (a; b)\",\"figures\":{\"ahead\":0}}".formatted(clause));
+    assertThat(cli.run("mosq why").out().lines())
+        .containsExactly(clause, "  " + clause + " (a; b)");
   }
 }

@@ -46,9 +46,16 @@ public final class Bestnode {
   }
 
   private static int run(CommandContext context) {
+    if (context.arguments().has(GRID)) {
+      context.printNote("ignoring -G: use setcl to choose the clusters where jobs may run");
+    }
+    if (context.arguments().has(AS_NUMBER)) {
+      context.printNote("ignoring -n and -u: nodes are always shown by name");
+    }
     StringBuilder query = new StringBuilder("/nodes/best?");
     if (context.arguments().has(MEMORY)) {
       double megabytes = Units.parseMegabytes("-m", context.arguments().text(MEMORY));
+      context.printNoteIfAny(Units.smallSizeWarning("-m", context.arguments().text(MEMORY)));
       query.append("memory_mb=").append(Math.round(Math.ceil(megabytes))).append('&');
     }
     Long cores = context.arguments().number(CORES, 0, 1_000_000);

@@ -8,7 +8,6 @@ import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.conf.Setcl;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
-import dev.mosey.tools.output.Units;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,6 +63,9 @@ final class HomeSubcommands {
                         .withExtraTimeout(MIGRATION_TIMEOUT));
         if (response.isOk() && response.json().isTrue("moved")) {
           migratedCount++;
+          if ("restart".equals(task.text("move"))) {
+            context.printNoteIfAny(response.json().text("message"));
+          }
         } else {
           remoteTaskIds.add(id);
           if (context.format().isHumanReadable()) {
@@ -96,9 +98,7 @@ final class HomeSubcommands {
   static int retire(CommandContext context) {
     String deadlineText = context.arguments().text(Mosctl.DEADLINE);
     double seconds =
-        deadlineText == null
-            ? DEFAULT_DEADLINE_SECONDS
-            : Units.parseSeconds("--deadline", deadlineText);
+        deadlineText == null ? DEFAULT_DEADLINE_SECONDS : context.seconds(Mosctl.DEADLINE);
     long deadlineNanos = System.nanoTime() + (long) (seconds * 1e9);
     List<JsonValue> results = new ArrayList<>();
     for (String node : NodeSubcommands.targetNodeNames(context)) {
@@ -106,8 +106,9 @@ final class HomeSubcommands {
       Duration timeout = Duration.ofMillis((long) (seconds * 1000));
       Request drain =
           Request.json("POST", "/nodes/" + node + "/drain", body).withExtraTimeout(timeout);
-      List<String> unfinishedIds =
-          new ArrayList<>(context.client().execute(drain).json().texts("left"));
+      JsonValue drainResult = context.client().execute(drain).json();
+      context.printNoteIfAny(drainResult.has("restarted") ? drainResult.text("message") : null);
+      List<String> unfinishedIds = new ArrayList<>(drainResult.texts("left"));
       for (String id : activeJobIds(context, node)) {
         if (!awaitJob(context, id, deadlineNanos) && !unfinishedIds.contains(id)) {
           unfinishedIds.add(id);
@@ -180,21 +181,23 @@ final class HomeSubcommands {
     List<String> requestedNames =
         context.arguments().operands().stream().map(Setcl::validateName).toList();
     JsonValue partners = context.client().execute(Request.get("/partners")).json();
-    int updatedCount = 0;
-    for (JsonValue partner : partners.get("items").items()) {
-      String name = partner.text("name");
-      if (!partner.isTrue("own") && (requestedNames.isEmpty() || requestedNames.contains(name))) {
-        JsonValue body = new JsonValue.Members().put("may_come", isAllowed);
-        partners = context.client().execute(Request.json("PUT", "/partners/" + name, body)).json();
-        updatedCount++;
-      }
-    }
-    if (updatedCount == 0) {
+    List<String> partnerNames =
+        partners.get("items").items().stream()
+            .filter(partner -> !partner.isTrue("own"))
+            .map(partner -> partner.text("name"))
+            .toList();
+    List<String> unknownNames =
+        requestedNames.stream().filter(name -> !partnerNames.contains(name)).toList();
+    if (partnerNames.isEmpty() || !unknownNames.isEmpty()) {
       throw Failure.refused(
-          requestedNames.isEmpty()
+          unknownNames.isEmpty()
               ? "no partner clusters are configured"
-              : "no such partner cluster: " + String.join(", ", requestedNames),
+              : "no such partner cluster: " + String.join(", ", unknownNames),
           "run 'setcl' to list clusters");
+    }
+    for (String name : requestedNames.isEmpty() ? partnerNames : requestedNames) {
+      JsonValue body = new JsonValue.Members().put("may_come", isAllowed);
+      partners = context.client().execute(Request.json("PUT", "/partners/" + name, body)).json();
     }
     Setcl.print(context, partners);
     return 0;

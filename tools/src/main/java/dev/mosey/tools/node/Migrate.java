@@ -85,6 +85,31 @@ public final class Migrate {
   }
 
   private static int run(CommandContext context) {
+    try {
+      return migrate(context);
+    } catch (Failure failure) {
+      String first = context.arguments().operand();
+      String second = context.arguments().operands().get(1);
+      if (failure.exit() == Failure.USAGE && areSwapped(context, first, second)) {
+        throw Failure.usage(
+            failure.getMessage(), "put the job first: migrate " + second + " " + first);
+      }
+      throw JobIds.withNameHint(context, List.of(first), failure);
+    }
+  }
+
+  private static boolean areSwapped(CommandContext context, String first, String second) {
+    if (!first.matches("[a-z][a-z\\d_-]*")
+        || first.matches("last|all")
+        || TARGET_KEYWORDS.contains(second)) {
+      return false;
+    }
+    return TARGET_KEYWORDS.contains(first)
+        || second.matches("last|[a-z].*\\.\\d+")
+        || context.client().execute(Request.get("/nodes/" + first)).isOk();
+  }
+
+  private static int migrate(CommandContext context) {
     String target = parseTarget(context.arguments().operands().get(1));
     if (!context.arguments().has(JobIds.BY_NAME)) {
       return migrateTask(

@@ -9,6 +9,7 @@ import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.NodeText;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
@@ -39,7 +40,9 @@ final class NodeSubcommands {
         "name",
         nodes -> {
           print(context, nodes);
-          printLiveMigrationHint(context, nodes);
+          if (context.format() == OutputFormat.WIDE) {
+            printLiveMigrationHint(context, nodes);
+          }
         });
   }
 
@@ -55,10 +58,6 @@ final class NodeSubcommands {
     return new JsonValue.Members().put("items", nodes);
   }
 
-  /**
-   * Reports whether live migration is available, because new users tend to try migrating an
-   * unmodified program first.
-   */
   private static void printLiveMigrationHint(CommandContext context, List<JsonValue> nodes) {
     List<JsonValue> hosts =
         nodes.stream()
@@ -110,7 +109,7 @@ final class NodeSubcommands {
       List<String> cells = new ArrayList<>();
       cells.add(node.text("name"));
       cells.add(node.text("state"));
-      cells.add(node.text("mode"));
+      cells.add(NodeText.mode(node));
       cells.add(Units.formatHundredths(node.number("load")));
       cells.add(Units.formatHundredths(node.number("speed")));
       cells.add(node.text("cores"));
@@ -211,9 +210,7 @@ final class NodeSubcommands {
   static int runNodeAction(CommandContext context) {
     String deadlineText = context.arguments().text(Mosctl.DEADLINE);
     double deadlineSeconds =
-        deadlineText == null
-            ? DEFAULT_DEADLINE_SECONDS
-            : Units.parseSeconds("--deadline", deadlineText);
+        deadlineText == null ? DEFAULT_DEADLINE_SECONDS : context.seconds(Mosctl.DEADLINE);
     JsonValue.Members body = new JsonValue.Members();
     if (deadlineText != null) {
       body.put("deadline_seconds", deadlineSeconds);

@@ -123,7 +123,7 @@ class NodeToolsTest extends ToolTestBase {
   @Test
   void migrateJobReportsEachTaskWithHintOnRefusal() {
     node.on(
-        "GET /jobs?mine=true&scope=cluster&limit=500",
+        "GET /jobs?mine=true&scope=cluster&name=sim&limit=500",
         "{\"items\":[{\"id\":\"alpha.3\",\"name\":\"sim\"}]}");
     node.on(
         "GET /processes?mine=true&limit=500",
@@ -193,8 +193,8 @@ class NodeToolsTest extends ToolTestBase {
                 beta   away   -        -      -      -    -     -     -     -     -  %s
                 """
                     .formatted("unreachable since 2030-01-01T00:00:00"),
-                "mosctl: live migration is available; submit jobs with 'mosq submit --move live' to"
-                    + " use it\n"));
+                ""));
+    assertThat(cli.run("mosctl status -o wide").err()).contains("live migration is available");
     assertThat(cli.onTerminal().withEnv("COLUMNS", "80").run("mosctl status").err())
         .as("notes that do not fit in the table")
         .startsWith("mosctl: beta: unreachable since 2030-01-01T00:00:00\n");
@@ -463,5 +463,21 @@ class NodeToolsTest extends ToolTestBase {
     assertThat(cli.run("moskey invite").err())
         .startsWith("moskey: all nodes listen on loopback only");
     assertThat(cli.run("moskey invite --seed 10.1.1.1:17355").status()).isZero();
+  }
+
+  @Test
+  void closegridChangesNothingIfOneNameIsUnknown() {
+    node.on("GET /partners", "{\"items\":[{\"name\":\"bio\"}]}");
+    assertThat(cli.run("mosctl closegrid bio chme").err())
+        .contains("no such partner cluster: chme");
+    assertThat(node.requestLines()).containsExactly("GET /partners");
+  }
+
+  @Test
+  void statusShowsEmptyDrainingNodeAsDrained() {
+    node.on("GET /nodes/pc1", "{\"state\":\"up\",\"mode\":\"draining\",\"running\":0,\"slots\":2}");
+    CliResult result = cli.run("mosctl status pc1");
+    assertThat(result.out()).contains("drained");
+    assertThat(result.err()).isEmpty();
   }
 }

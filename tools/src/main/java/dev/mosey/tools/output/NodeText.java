@@ -1,0 +1,14 @@
+package dev.mosey.tools.output;
+
+import dev.mosey.tools.json.JsonValue;
+
+/** Formats the fields of a node for {@code mosctl} and {@code mon}. */
+public final class NodeText {
+  private NodeText() {}
+
+  /** Returns the mode, or null if unknown. The API reports a drained node as {@code draining}. */
+  public static String mode(JsonValue node) {
+    String mode = node.text("mode");
+    return "draining".equals(mode) && node.number("running") == 0 ? "drained" : mode;
+  }
+}

@@ -15,6 +15,9 @@ final class ActionRunner {
   private ActionRunner() {}
 
   static Request toRequest(Action action) {
+    if (action.operation().equals("cancel")) {
+      return Request.post("/jobs/" + action.subject() + "/cancel");
+    }
     if (action.target() == null) {
       return Request.json(
               "POST",

@@ -2,6 +2,7 @@ package dev.mosey.tools.mon;
 
 import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.NodeText;
 import dev.mosey.tools.output.Units;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -57,7 +58,7 @@ final class DetailRenderer {
       return List.of(fieldLine("node", name + " is no longer in the cluster"));
     }
     List<Screen.Line> lines = new ArrayList<>();
-    String state = node.text("state", "-") + ", " + node.text("mode", "-");
+    String state = node.text("state", "-") + ", " + (node.has("mode") ? NodeText.mode(node) : "-");
     String unreachableSince = node.text("away");
     lines.add(
         fieldLine(

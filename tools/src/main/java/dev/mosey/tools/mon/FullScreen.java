@@ -8,12 +8,14 @@ import dev.mosey.tools.client.Client;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.mon.ViewState.Action;
+import dev.mosey.tools.mon.ViewState.Page;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.time.Instant;
 import java.time.zone.ZoneRules;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -79,6 +81,7 @@ final class FullScreen {
   private ViewState view;
   private Size size;
   private Screen lastScreen;
+  private boolean isFetchingLog;
 
   private FullScreen(
       CommandContext context, Terminal terminal, ViewState initialView, double intervalSeconds) {
@@ -302,11 +305,37 @@ final class FullScreen {
       return;
     }
     MonitorKeys.KeyResult result = MonitorKeys.press(view, key, cluster, rows());
+    Page previousPage = view.currentFrame().page();
     view = result.view();
+    if (view.currentFrame().page() != previousPage) {
+      refreshLog();
+    }
     isStopped |= result.shouldQuit();
     if (result.action() != null) {
       startDaemonThread("mon-acts", () -> executeAction(result.action()));
     }
+  }
+
+  /** Fetches the output for an open log page in the background, one request at a time. */
+  private void refreshLog() {
+    ViewState.Frame frame = view.currentFrame();
+    // Text that the user has scrolled back to must not move.
+    if (!frame.page().isLog() || frame.index() != ViewState.Frame.FOLLOW || isFetchingLog) {
+      return;
+    }
+    isFetchingLog = true;
+    int width = columns();
+    String stream = frame.page() == Page.STDOUT ? "stdout" : "stderr";
+    startDaemonThread(
+        "mon-log",
+        () -> {
+          try (Client client = newPollingClient(currentEndpoint)) {
+            List<String> lines = LogTail.fetch(client, frame.subject(), stream, width);
+            events.add(() -> view = view.withLog(frame, lines));
+          } finally {
+            events.add(() -> isFetchingLog = false);
+          }
+        });
   }
 
   private Client newClient() {
@@ -414,6 +443,7 @@ final class FullScreen {
   private void onPollResult(ClusterSnapshot snapshot, String failure, String failoverMessage) {
     cluster = snapshot == null ? cluster : snapshot;
     pollError = failure;
+    refreshLog();
     if (failoverMessage != null && view.prompt() == null) {
       view = view.withMessage(failoverMessage);
     }

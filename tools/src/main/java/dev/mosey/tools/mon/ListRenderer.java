@@ -11,8 +11,11 @@ import java.util.function.Function;
 /** Renders the lists of tasks, pending jobs, migrations and finished jobs. */
 final class ListRenderer {
   private static final int ID_WIDTH_MIN = 8;
-  private static final int ID_WIDTH_MAX = 20;
-  private static final int NODE_WIDTH = 10;
+  private static final int NODE_WIDTH_MIN = 5;
+  private static final int NAME_WIDTH_MAX = 40;
+
+  /** The first three columns and the last are never dropped. */
+  private static final int COLUMNS_MIN = 4;
 
   private final Instant now;
   private final int width;
@@ -31,7 +34,7 @@ final class ListRenderer {
         List.of(
             idColumn("PROCESS", items),
             new Column("STATE", 8, Align.LEFT, row -> row.text("state")),
-            new Column("HOST", NODE_WIDTH, Align.LEFT, row -> row.text("host")),
+            fittedColumn("HOST", "host", NODE_WIDTH_MIN, items),
             new Column("CPU", 5, Align.RIGHT, this::formatCpuPercent),
             new Column(
                 "MEM", 6, Align.RIGHT, row -> Units.formatSize(row.number("rss_bytes") / 1048576)),
@@ -50,9 +53,14 @@ final class ListRenderer {
     List<Column> columns = new ArrayList<>();
     columns.add(idColumn("WAITING", items));
     columns.add(new Column("STATE", 8, Align.LEFT, row -> row.text("state")));
-    columns.add(new Column("HOME", NODE_WIDTH, Align.LEFT, row -> row.text("home")));
+    columns.add(fittedColumn("HOME", "home", NODE_WIDTH_MIN, items));
     columns.add(new Column("PRI", 5, Align.RIGHT, row -> row.text("priority")));
     columns.add(new Column("TASKS", 9, Align.RIGHT, row -> new JobText(row).taskProgress()));
+    if (items.stream().anyMatch(row -> new JobText(row).failedTaskCount() > 0)) {
+      columns.add(
+          new Column(
+              "FAILED", 6, Align.RIGHT, row -> Long.toString(new JobText(row).failedTaskCount())));
+    }
     columns.add(new Column("SINCE", 7, Align.RIGHT, row -> formatAge(row.text("submitted"))));
     if (items.stream().anyMatch(row -> row.has("starts"))) {
       columns.add(new Column("STARTS", 9, Align.RIGHT, this::formatStartEstimate));
@@ -66,8 +74,8 @@ final class ListRenderer {
         List.of(
             idColumn("MOVED", items),
             new Column("AGO", 7, Align.RIGHT, row -> formatAge(row.text("at"))),
-            new Column("FROM", NODE_WIDTH, Align.LEFT, row -> row.text("from")),
-            new Column("TO", NODE_WIDTH, Align.LEFT, row -> row.text("to")),
+            fittedColumn("FROM", "from", NODE_WIDTH_MIN, items),
+            fittedColumn("TO", "to", NODE_WIDTH_MIN, items),
             new Column("PAUSE", 8, Align.RIGHT, ListRenderer::formatDowntime),
             new Column("WHY", 8, Align.LEFT, JobText::migrationReason),
             new Column("OUTCOME", 0, Align.LEFT, row -> row.text("outcome"))),
@@ -82,7 +90,7 @@ final class ListRenderer {
             idColumn("ENDED", items),
             new Column("STATE", 9, Align.LEFT, row -> row.text("state")),
             new Column("AGO", 7, Align.RIGHT, row -> formatAge(row.text("ended"))),
-            new Column("HOST", NODE_WIDTH, Align.LEFT, row -> row.text("host")),
+            fittedColumn("HOST", "host", NODE_WIDTH_MIN, items),
             new Column(
                 "RAN",
                 7,
@@ -101,12 +109,29 @@ final class ListRenderer {
     return delay == null ? "-" : "in " + delay;
   }
 
-  private static Column idColumn(String header, List<JsonValue> items) {
-    int maxLength = ID_WIDTH_MIN;
-    for (JsonValue item : items) {
-      maxLength = Math.max(maxLength, item.text("id", "").length());
+  private Column idColumn(String header, List<JsonValue> items) {
+    return fittedColumn(header, "id", ID_WIDTH_MIN, items);
+  }
+
+  private Column fittedColumn(String header, String field, int minWidth, List<JsonValue> items) {
+    int columnWidth = Math.max(minWidth, Math.min(longest(field, items), width / 3));
+    return new Column(header, columnWidth, Align.LEFT, row -> row.text(field));
+  }
+
+  private static int longest(String field, List<JsonValue> items) {
+    return items.stream().mapToInt(item -> item.text(field, "").length()).max().orElse(0);
+  }
+
+  /** Drops statistics from the right until the job names fit into the last column. */
+  private List<Column> fitToWidth(List<Column> allColumns, List<JsonValue> items) {
+    List<Column> columns = new ArrayList<>(allColumns);
+    int nameWidth =
+        Math.clamp(longest("name", items) + 1L, columns.getLast().header.length(), NAME_WIDTH_MAX);
+    while (columns.size() > COLUMNS_MIN
+        && 2 + columns.stream().mapToInt(column -> column.width + 1).sum() + nameWidth > width) {
+      columns.remove(columns.size() - 2);
     }
-    return new Column(header, Math.min(maxLength, ID_WIDTH_MAX), Align.LEFT, row -> row.text("id"));
+    return columns;
   }
 
   private String formatCpuPercent(JsonValue task) {
@@ -121,6 +146,9 @@ final class ListRenderer {
   private static String commandWithProgress(JsonValue json) {
     String progress = new JobText(json).progress();
     String command = new JobText(json).nameAndCommand();
+    if (progress != null && json.has("name")) {
+      return json.text("name") + ": " + progress + " " + new JobText(json).command();
+    }
     return progress == null ? command : progress + " " + command;
   }
 
@@ -136,7 +164,8 @@ final class ListRenderer {
   }
 
   private List<Screen.Line> draw(
-      List<Column> columns, List<JsonValue> items, int selectedIndex, int height) {
+      List<Column> allColumns, List<JsonValue> items, int selectedIndex, int height) {
+    List<Column> columns = fitToWidth(allColumns, items);
     List<Screen.Line> lines = new ArrayList<>();
     if (height <= 0) {
       return lines;

@@ -66,6 +66,7 @@ public final class Mon {
             "Migrations and job starts and exits appear as they happen; other figures refresh every"
                 + " 2s by default. Bars use block characters in a UTF-8 locale, and # and ~"
                 + " otherwise. NO_COLOR is respected, and no information is shown by colour alone.",
+            "On a job, X cancels it and L follows its stdout; press L again for stderr.",
             "On a process, M migrates it, F freezes it and C resumes it. On a node, E migrates its"
                 + " processes away (expel), B blocks new work and N unblocks it. Each action asks"
                 + " for confirmation.",
@@ -88,6 +89,13 @@ public final class Mon {
   private static int run(CommandContext context) {
     double intervalSeconds = parseInterval(context);
     BarMetric metric = initialMetric(context);
+    boolean printsOnce =
+        context.arguments().has(WEB)
+            || context.arguments().has(ONCE)
+            || !context.format().isHumanReadable();
+    if (printsOnce && context.arguments().has(EVERY)) {
+      context.printNote("ignoring --every: only the full-screen view refreshes");
+    }
     if (context.arguments().has(WEB)) {
       if (context.arguments().has(ONCE)) {
         throw Failure.usage(

@@ -1,5 +1,7 @@
 package dev.mosey.tools.mon;
 
+import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.mon.ViewState.Action;
 import dev.mosey.tools.mon.ViewState.Frame;
 import dev.mosey.tools.mon.ViewState.Page;
@@ -63,6 +65,7 @@ final class MonitorKeys {
                   : clearedView.push(Frame.of(Page.HELP)));
       case "M", "F", "C", "E", "B", "N" ->
           withoutAction(promptForAction(clearedView, key, cluster));
+      case "L", "X" -> withoutAction(onJobKey(clearedView, key, cluster));
       case "/", "g", "o", "O", "d", "z", "e" ->
           withoutAction(onListOptionKey(clearedView, key, height));
       default -> withoutAction(onMetricOrScrollKey(clearedView, key, cluster, height));
@@ -126,8 +129,9 @@ final class MonitorKeys {
           Math.max(
               0, ScreenRenderer.textLineCount(cluster, view) - ScreenRenderer.bodyHeight(height));
       int index = Math.min(frame.index(), lastIndex);
-      return view.with(
-          frame.scrollTo(Math.clamp(indexAfterKey(key, index, pageSize, lastIndex), 0, lastIndex)));
+      int newIndex = Math.clamp(indexAfterKey(key, index, pageSize, lastIndex), 0, lastIndex);
+      boolean follows = frame.page().isLog() && newIndex == lastIndex;
+      return view.with(frame.scrollTo(follows ? Frame.FOLLOW : newIndex));
     }
     List<String> rows = view.rowIds(cluster);
     int index = frame.selectedIndex(rows);
@@ -168,7 +172,7 @@ final class MonitorKeys {
                 .text("id");
         yield id == null ? view : view.push(Frame.of(Page.TASK, id));
       }
-      case TASK, HELP -> view;
+      case TASK, STDOUT, STDERR, HELP -> view;
     };
   }
 
@@ -191,18 +195,44 @@ final class MonitorKeys {
     };
   }
 
+  /** Handles the keys that also apply to pending and finished jobs: cancel and show the log. */
+  private static ViewState onJobKey(ViewState view, String key, ClusterSnapshot cluster) {
+    Page page = view.currentFrame().page();
+    String id =
+        page == Page.QUEUE || page == Page.FINISHED
+            ? selectedId(view, cluster)
+            : selectedTask(view, cluster);
+    if (id == null) {
+      return view.withMessage(
+          "select a job first: press 2 for running, 3 for pending or 5 for finished jobs");
+    }
+    JsonValue job = cluster.findTaskOrJob(id);
+    if (key.equals("X")) {
+      return job != null && new JobText(job).isFinished()
+          ? view.withMessage(id + " has already finished")
+          : view.with(Prompt.confirmation(Action.cancel(id)));
+    }
+    if (job != null && new JobText(job).isArray()) {
+      return view.withMessage(
+          id + " is an array: press 2 to select a running task, or run 'mosq logs " + id + "'");
+    }
+    Frame log =
+        Frame.of(page == Page.STDOUT ? Page.STDERR : Page.STDOUT, id).scrollTo(Frame.FOLLOW);
+    return page.isLog() ? view.with(log) : view.push(log);
+  }
+
   private static String selectedNode(ViewState view, ClusterSnapshot cluster) {
     return switch (view.currentFrame().page()) {
       case NODES -> selectedId(view, cluster);
       case NODE -> view.currentFrame().subject();
-      case TASKS, QUEUE, MIGRATIONS, FINISHED, TASK, HELP -> null;
+      case TASKS, QUEUE, MIGRATIONS, FINISHED, TASK, STDOUT, STDERR, HELP -> null;
     };
   }
 
   private static String selectedTask(ViewState view, ClusterSnapshot cluster) {
     return switch (view.currentFrame().page()) {
       case TASKS, NODE -> selectedId(view, cluster);
-      case TASK -> view.currentFrame().subject();
+      case TASK, STDOUT, STDERR -> view.currentFrame().subject();
       case NODES, QUEUE, MIGRATIONS, FINISHED, HELP -> null;
     };
   }

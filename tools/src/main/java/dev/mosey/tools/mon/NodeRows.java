@@ -1,6 +1,7 @@
 package dev.mosey.tools.mon;
 
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.NodeText;
 import dev.mosey.tools.output.Units;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -8,7 +9,7 @@ import java.util.List;
 
 /** Renders one panel of the node list, with its bars. */
 final class NodeRows {
-  private static final int NAME_WIDTH_MAX = 16;
+
   private static final int STATE_WIDTH = 8;
 
   /** The width of the SPEED, RUN, WAIT and AGE columns, including separators. */
@@ -32,7 +33,7 @@ final class NodeRows {
     for (JsonValue node : cluster.nodes()) {
       maxLength = Math.max(maxLength, node.text("name", "").length());
     }
-    this.nameWidth = Math.min(maxLength, NAME_WIDTH_MAX);
+    this.nameWidth = Math.min(maxLength, Math.max(4, width / 3));
     this.scale = Bars.scale(metric, cluster, cluster.nodes());
   }
 
@@ -97,7 +98,7 @@ final class NodeRows {
         new Screen.LineBuilder(width).put(isSelected ? "> " : "  ", Style.BOLD);
     boolean isUp = "up".equals(node.text("state"));
     line.putCell(node.text("name"), nameWidth, Align.LEFT, isSelected ? Style.BOLD : Style.PLAIN);
-    String mode = node.text("mode", "up");
+    String mode = node.has("mode") ? NodeText.mode(node) : "up";
     String state = !isUp ? node.text("state") : mode.equals("open") ? "up" : mode;
     line.putCell(
         state,

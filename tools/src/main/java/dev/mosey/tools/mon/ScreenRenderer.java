@@ -38,7 +38,7 @@ final class ScreenRenderer {
           "z  add a panel of bars (l m u s a change the last panel)    e  close it",
           "d  hide or show unreachable nodes",
           "",
-          "On a process:  M  migrate   F  freeze (suspend)   C  continue (resume)",
+          "On a process:  M  migrate   F  freeze   C  continue   X  cancel   L  log",
           "On a node:     E  expel its processes   B  block new work   N  unblock",
           "Each action asks for confirmation; press y to proceed.",
           "",
@@ -138,6 +138,7 @@ final class ScreenRenderer {
   static int textLineCount(ClusterSnapshot cluster, ViewState view) {
     return switch (view.currentFrame().page()) {
       case HELP -> HELP.size();
+      case STDOUT, STDERR -> view.currentFrame().logLines().size();
       case TASK ->
           new DetailRenderer(cluster, Instant.EPOCH, 1)
               .renderTask(view.currentFrame().subject())
@@ -167,7 +168,8 @@ final class ScreenRenderer {
     Screen.Line titleLine =
         new Screen.LineBuilder(width)
             .put(title.toString())
-            .putRightAligned(sourceText, Style.PLAIN)
+            .putRightAligned(
+                title.length() + 2 + sourceText.length() <= width ? sourceText : "", Style.PLAIN)
             .buildFullWidth(Style.TITLE);
     String viewSummary = describeView();
     int legendWidth = viewSummary.isEmpty() ? width : Math.max(0, width - viewSummary.length() - 2);
@@ -195,11 +197,10 @@ final class ScreenRenderer {
     Frame frame = view.currentFrame();
     if (frame.page().isText()) {
       int lineCount = textLineCount(cluster, view);
-      int visibleLines = Math.min(lineCount - frame.index(), bodyHeight);
+      int firstLine = Math.min(frame.index(), lineCount - bodyHeight);
       return lineCount <= bodyHeight
           ? ""
-          : "lines %d-%d of %d "
-              .formatted(frame.index() + 1, frame.index() + visibleLines, lineCount);
+          : "lines %d-%d of %d ".formatted(firstLine + 1, firstLine + bodyHeight, lineCount);
     }
     StringBuilder text = new StringBuilder();
     if (!frame.filter().isEmpty()) {
@@ -232,6 +233,8 @@ final class ScreenRenderer {
       case FINISHED -> "finished jobs, newest first";
       case MIGRATIONS -> "migrations, newest first";
       case NODE, TASK -> view.currentFrame().subject();
+      case STDOUT -> "stdout of " + view.currentFrame().subject();
+      case STDERR -> "stderr of " + view.currentFrame().subject();
       case HELP -> "keys";
     };
   }
@@ -246,9 +249,13 @@ final class ScreenRenderer {
     String keys =
         switch (view.currentFrame().page()) {
           case NODES -> "Enter open  l m u s bars  / filter  E expel  B block  Tab next";
-          case TASKS, NODE -> "Enter open  M migrate  F freeze  C continue  / filter  o sort";
-          case TASK -> "M migrate  F freeze  C continue  Esc back";
-          case QUEUE, MIGRATIONS, FINISHED -> "Enter open  Tab next list";
+          case TASKS, NODE -> "Enter open  L log  X cancel  M migrate  F freeze  C continue";
+          case TASK -> "L log  X cancel  M migrate  F freeze  C continue  Esc back";
+          case QUEUE -> "Enter open  X cancel  Tab next list";
+          case FINISHED -> "Enter open  L log  Tab next list";
+          case MIGRATIONS -> "Enter open  Tab next list";
+          case STDOUT -> "L stderr  End follow  X cancel  Esc back";
+          case STDERR -> "L stdout  End follow  X cancel  Esc back";
           case HELP -> "Esc back";
         };
     return List.of(new Screen.LineBuilder(width).put(" " + keys + "  h help  q quit").build());
@@ -285,6 +292,12 @@ final class ScreenRenderer {
       case FINISHED -> listRenderer.renderFinishedJobs(items, selectedIndex, bodyHeight);
       case NODE -> detailRenderer.renderNode(frame.subject(), items, selectedIndex, bodyHeight);
       case TASK -> scrollTo(frame.index(), detailRenderer.renderTask(frame.subject()));
+      case STDOUT, STDERR ->
+          scrollTo(
+              frame.index(),
+              frame.logLines().stream()
+                  .map(line -> new Screen.LineBuilder(width).put(line).build())
+                  .toList());
       case HELP ->
           scrollTo(
               frame.index(),

@@ -44,7 +44,7 @@ enum SortOrder {
     return switch (page) {
       case NODES -> NODE_ORDERS;
       case TASKS, NODE -> TASK_ORDERS;
-      case QUEUE, MIGRATIONS, FINISHED, TASK, HELP -> List.of();
+      case QUEUE, MIGRATIONS, FINISHED, TASK, STDOUT, STDERR, HELP -> List.of();
     };
   }
 

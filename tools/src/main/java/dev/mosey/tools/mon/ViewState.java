@@ -30,6 +30,8 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
     FINISHED,
     NODE,
     TASK,
+    STDOUT,
+    STDERR,
     HELP;
 
     /** Returns the page that Tab switches to. */
@@ -39,13 +41,17 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
         case TASKS -> QUEUE;
         case QUEUE -> MIGRATIONS;
         case MIGRATIONS -> FINISHED;
-        case FINISHED, NODE, TASK, HELP -> NODES;
+        case FINISHED, NODE, TASK, STDOUT, STDERR, HELP -> NODES;
       };
     }
 
     /** True for a page of scrollable text, as opposed to a list with a selected row. */
     boolean isText() {
-      return this == TASK || this == HELP;
+      return this == TASK || this == HELP || isLog();
+    }
+
+    boolean isLog() {
+      return this == STDOUT || this == STDERR;
     }
   }
 
@@ -57,10 +63,20 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
    * @param index the last position of the selected row, used if that row disappears; on a text
    *     page, the first visible line
    * @param filter the text that rows must contain; empty to show all
+   * @param logLines the output shown on a log page
    */
-  record Frame(Page page, String subject, String selectedId, int index, String filter) {
+  record Frame(
+      Page page,
+      String subject,
+      String selectedId,
+      int index,
+      String filter,
+      List<String> logLines) {
+    /** The index of a log page that stays at the end as the output grows. */
+    static final int FOLLOW = Integer.MAX_VALUE;
+
     Frame(Page page, String subject, String selectedId, int index) {
-      this(page, subject, selectedId, index, "");
+      this(page, subject, selectedId, index, "", List.of());
     }
 
     /** Opens a page at its first row. */
@@ -82,19 +98,23 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
     /** Returns a copy with the given row selected. The index is clamped to the list. */
     Frame select(List<String> rowIds, int requestedIndex) {
       if (rowIds.isEmpty()) {
-        return new Frame(page, subject, /* selectedId= */ null, 0, filter);
+        return new Frame(page, subject, /* selectedId= */ null, 0, filter, logLines);
       }
       int index = Math.clamp(requestedIndex, 0, rowIds.size() - 1);
-      return new Frame(page, subject, rowIds.get(index), index, filter);
+      return new Frame(page, subject, rowIds.get(index), index, filter, logLines);
     }
 
     /** Returns a copy of a text page that is scrolled to the given line. */
     Frame scrollTo(int line) {
-      return new Frame(page, subject, /* selectedId= */ null, line, filter);
+      return new Frame(page, subject, /* selectedId= */ null, line, filter, logLines);
     }
 
     Frame withFilter(String text) {
-      return new Frame(page, subject, selectedId, index, text);
+      return new Frame(page, subject, selectedId, index, text, logLines);
+    }
+
+    Frame withLogLines(List<String> lines) {
+      return new Frame(page, subject, selectedId, index, filter, lines);
     }
   }
 
@@ -103,11 +123,16 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
    *
    * @param operation the operation's display name; for a node also its name in the API
    * @param subject the node name or task id
-   * @param target the migration target, {@code freeze} or {@code continue}; null for a node
+   * @param target the migration target, {@code freeze} or {@code continue}; null for other
+   *     operations
    */
   record Action(String operation, String subject, String target) {
     static Action onNode(String operation, String node) {
       return new Action(operation, node, /* target= */ null);
+    }
+
+    static Action cancel(String id) {
+      return new Action("cancel", id, /* target= */ null);
     }
 
     String confirmationText() {
@@ -120,6 +145,7 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
                     + (target.equals("out") ? "the best other node" : target);
             case "continue" -> "resume " + subject;
             case "expel" -> "migrate all processes off " + subject;
+            case "cancel" -> "cancel " + subject + " and kill its running processes";
             case "noblock" -> "unblock " + subject;
             default -> operation + " " + subject;
           };
@@ -173,6 +199,13 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
     return new ViewState(frames, options, newPrompt, /* message= */ null);
   }
 
+  /** Shows the output that was fetched for a log page, unless the user has left that page. */
+  ViewState withLog(Frame logFrame, List<String> lines) {
+    Frame frame = currentFrame();
+    boolean isOpen = frame.page() == logFrame.page() && logFrame.subject().equals(frame.subject());
+    return isOpen ? with(frame.withLogLines(lines)) : this;
+  }
+
   ViewState withMessage(String newMessage) {
     return new ViewState(frames, options, prompt, newMessage);
   }
@@ -190,7 +223,7 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
       case MIGRATIONS -> cluster.migrations();
       case FINISHED -> cluster.finishedJobs();
       case NODE -> cluster.tasksOn(frame.subject());
-      case TASK, HELP -> List.of();
+      case TASK, STDOUT, STDERR, HELP -> List.of();
     };
   }
 
@@ -213,7 +246,7 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
       // A task can migrate several times, so the row id includes the time.
       case MIGRATIONS ->
           items.stream().map(item -> item.text("id", "-") + "@" + item.text("at")).toList();
-      case TASKS, QUEUE, FINISHED, NODE, TASK, HELP ->
+      case TASKS, QUEUE, FINISHED, NODE, TASK, STDOUT, STDERR, HELP ->
           items.stream().map(item -> item.text("id", "-")).toList();
     };
   }

@@ -290,4 +290,28 @@ class MonitorKeysTest {
     assertThat(decodeKeys(27, '[', '1', ';', '5', 'C', 'x')).containsExactly("none", "x");
     assertThat(decodeKeys(27, '[')).containsExactly("none");
   }
+
+  @Test
+  void cancelsRunningOrPendingJobAfterConfirmation() {
+    assertThat(press(cluster, "2,X,n").action()).isNull();
+    assertThat(press(cluster, "2,X,y").action()).isEqualTo(Action.cancel("alpha.1"));
+    assertThat(ActionRunner.toRequest(press(cluster, "3,X,y").action()).target())
+        .isEqualTo("/mosey/v1/jobs/alpha.4/cancel");
+  }
+
+  @Test
+  void logPageFollowsTheEndUntilScrolled() {
+    ViewState empty = viewAfter("2,L");
+    List<String> lines = LogTail.toLines("first\n" + "x\n".repeat(50) + "1%\r\033[1m99%\n", 80);
+    ViewState log = empty.withLog(empty.currentFrame(), lines);
+    assertThat(render(log)).contains("stdout of alpha.1", "\n99%\n").doesNotContain("first");
+    assertThat(render(MonitorKeys.press(log, "home", cluster, 24).view())).contains("first");
+    assertThat(render(viewAfter("2,L,L").withLog(empty.currentFrame(), lines)))
+        .contains("stderr of alpha.1")
+        .doesNotContain("99%");
+  }
+
+  private String render(ViewState view) {
+    return ScreenRenderer.render(cluster, view, null, MonSamples.NOW, 80, 24).text();
+  }
 }

@@ -313,4 +313,19 @@ class ScreenTest {
     assertThat(draw(cluster, INITIAL_VIEW.push(Frame.of(Page.TASK, "alpha.9")), 80, 24).text())
         .contains("failed", "ran for");
   }
+
+  @Test
+  void narrowScreenKeepsNamesWholeAndTitleReadable() {
+    String task = "{'id':'a.1','host':'workstation-12','name':'protein-folding-replica-17'}";
+    assertThat(
+            new ListRenderer(MonSamples.NOW, 80)
+                .renderTasks(MonSamples.list(task), -1, 2)
+                .getLast()
+                .text())
+        .contains("workstation-12", "protein-folding-replica-17");
+    Screen screen =
+        ScreenRenderer.renderOnce(
+            MonSamples.threeNodes(), ViewState.initial(BarMetric.ALL), MonSamples.NOW, 60, 24);
+    assertThat(screen.lines().getFirst().text()).endsWith("3 waiting");
+  }
 }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.SlurmSpec;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -31,10 +32,10 @@ import java.util.Map;
  * @param submitted when the job was accepted
  * @param started when the latest attempt was placed
  * @param ended when the job or task finished
- * @param exit how it exited
+ * @param exit how it exited; for an array, the highest status of its tasks
  * @param restarts the number of restarts after a failure or the loss of a host
  * @param cpuSeconds the CPU time used
- * @param rssBytes the current resident memory
+ * @param rssBytes the current resident memory, or its peak once finished
  * @param move the migration mode: "never", "restart", "checkpoint" or "live"
  * @param moves all migrations so far
  * @param array the array indices as submitted
@@ -67,6 +68,20 @@ import java.util.Map;
  * @param attempts the most recent attempts that ended with a requeue
  * @param exports the home's directories that are mounted on hosts that do not share them
  * @param cause the code for {@code reason}
+ * @param number the numeric ID; absent if an older version wrote the view
+ * @param jobNumber the numeric ID of the whole job
+ * @param runSeconds the elapsed time of the latest attempt, or of a finished array
+ * @param slurm the settings of a job submitted with a Slurm command
+ * @param stdoutFile the file for stdout. Placeholders are expanded only for a task of a Slurm job
+ * @param stderrFile the file for stderr, in the same form
+ * @param begin the earliest start time
+ * @param dependencies the dependencies with their kinds
+ * @param singleton true if the job waits for earlier jobs with the same name and user
+ * @param exclusive true if each task takes all cores of its host
+ * @param gpuType the requested GPU type
+ * @param on the only nodes that may run the job
+ * @param not the nodes that must not run the job
+ * @param nodeLoss the action if the host is lost: restart or fail
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record JobView(
@@ -116,7 +131,21 @@ public record JobView(
     String partition,
     List<Attempt> attempts,
     List<String> exports,
-    Cause cause) {
+    Cause cause,
+    Long number,
+    Long jobNumber,
+    Double runSeconds,
+    SlurmSpec slurm,
+    String stdoutFile,
+    String stderrFile,
+    Instant begin,
+    List<Dependency> dependencies,
+    Boolean singleton,
+    Boolean exclusive,
+    String gpuType,
+    List<String> on,
+    List<String> not,
+    String nodeLoss) {
   /** The value of {@code cantMove} for a task whose streams are, or were, attached to a client. */
   public static final String ATTACHED = "attached";
 
@@ -128,7 +157,7 @@ public record JobView(
     cause = Cause.resolve(cause, reason);
   }
 
-  /** Creates the view of a job without exports. */
+  /** Creates a view without {@code exports} and the components after it. */
   public JobView(
       String id,
       String job,
@@ -222,8 +251,31 @@ public record JobView(
         partition,
         attempts,
         /* exports= */ null,
-        /* cause= */ null);
+        /* cause= */ null,
+        /* number= */ null,
+        /* jobNumber= */ null,
+        /* runSeconds= */ null,
+        /* slurm= */ null,
+        /* stdoutFile= */ null,
+        /* stderrFile= */ null,
+        /* begin= */ null,
+        /* dependencies= */ null,
+        /* singleton= */ null,
+        /* exclusive= */ null,
+        /* gpuType= */ null,
+        /* on= */ null,
+        /* not= */ null,
+        /* nodeLoss= */ null);
   }
+
+  /**
+   * A dependency on another job.
+   *
+   * @param kind {@code ok}, {@code any}, {@code each}, {@code not_ok} or {@code start}
+   * @param id the job or array task to wait for
+   * @param met true once the dependency is satisfied for all tasks
+   */
+  public record Dependency(String kind, String id, boolean met) {}
 
   /**
    * A stored checkpoint.
@@ -290,17 +342,36 @@ public record JobView(
    * Returns a copy with a finished job's note, undelivered result files and unsent notification.
    */
   public JobView left(String newNote, Blob resultFiles, String pendingNotice) {
-    return with(newNote, cantMove, resultFiles, pendingNotice, starts);
+    Copy copy = new Copy();
+    copy.newNote = newNote;
+    copy.newFiles = resultFiles;
+    copy.newNotice = pendingNotice;
+    return copy.build();
   }
 
   /** Returns a copy with the given reason why the task cannot migrate. */
   public JobView fixed(String cantMoveReason) {
-    return with(note, cantMoveReason, files, notice, starts);
+    Copy copy = new Copy();
+    copy.newCantMove = cantMoveReason;
+    return copy.build();
   }
 
   /** Returns a copy with the given estimated start time. */
   public JobView starting(Instant estimatedStart) {
-    return with(note, cantMove, files, notice, estimatedStart);
+    Copy copy = new Copy();
+    copy.newStarts = estimatedStart;
+    return copy.build();
+  }
+
+  /** Returns a copy of an array's view with the totals of its tasks. */
+  public JobView withUsage(
+      Instant firstStart, Double elapsedSeconds, Double totalCpuSeconds, Long peakRssBytes) {
+    Copy copy = new Copy();
+    copy.newStarted = firstStart;
+    copy.newRunSeconds = elapsedSeconds;
+    copy.newCpuSeconds = totalCpuSeconds;
+    copy.newRssBytes = peakRssBytes;
+    return copy.build();
   }
 
   /**
@@ -314,7 +385,7 @@ public record JobView(
         task,
         name,
         /* kind= */ null,
-        name == null ? command : null,
+        name == null || name.isEmpty() ? command : null,
         state,
         reason,
         user,
@@ -355,59 +426,99 @@ public record JobView(
         /* partition= */ null,
         /* attempts= */ null,
         /* exports= */ null,
-        cause);
+        cause,
+        number,
+        jobNumber,
+        runSeconds,
+        /* slurm= */ null,
+        /* stdoutFile= */ null,
+        /* stderrFile= */ null,
+        /* begin= */ null,
+        /* dependencies= */ null,
+        /* singleton= */ null,
+        exclusive,
+        /* gpuType= */ null,
+        on,
+        not,
+        /* nodeLoss= */ null);
   }
 
-  private JobView with(
-      String newNote, String newCantMove, Blob newFiles, String newNotice, Instant newStarts) {
-    return new JobView(
-        id,
-        job,
-        task,
-        name,
-        kind,
-        command,
-        state,
-        reason,
-        user,
-        priority,
-        resources,
-        home,
-        host,
-        incarnation,
-        leaseSeconds,
-        submitted,
-        started,
-        ended,
-        exit,
-        restarts,
-        cpuSeconds,
-        rssBytes,
-        move,
-        moves,
-        array,
-        tasks,
-        progress,
-        cwd,
-        className,
-        newNote,
-        frozen,
-        checkpoint,
-        where,
-        newCantMove,
-        newFiles,
-        newNotice,
-        recoverySeconds,
-        after,
-        newStarts,
-        out,
-        quietSeconds,
-        expectedMemoryMb,
-        timeLimitSeconds,
-        partition,
-        attempts,
-        exports,
-        cause);
+  /** A copy under construction, with the components that can be replaced. */
+  private final class Copy {
+    private String newNote = note;
+    private String newCantMove = cantMove;
+    private Blob newFiles = files;
+    private String newNotice = notice;
+    private Instant newStarts = starts;
+    private Instant newStarted = started;
+    private Double newCpuSeconds = cpuSeconds;
+    private Long newRssBytes = rssBytes;
+    private Double newRunSeconds = runSeconds;
+
+    JobView build() {
+      return new JobView(
+          id,
+          job,
+          task,
+          name,
+          kind,
+          command,
+          state,
+          reason,
+          user,
+          priority,
+          resources,
+          home,
+          host,
+          incarnation,
+          leaseSeconds,
+          submitted,
+          newStarted,
+          ended,
+          exit,
+          restarts,
+          newCpuSeconds,
+          newRssBytes,
+          move,
+          moves,
+          array,
+          tasks,
+          progress,
+          cwd,
+          className,
+          newNote,
+          frozen,
+          checkpoint,
+          where,
+          newCantMove,
+          newFiles,
+          newNotice,
+          recoverySeconds,
+          after,
+          newStarts,
+          out,
+          quietSeconds,
+          expectedMemoryMb,
+          timeLimitSeconds,
+          partition,
+          attempts,
+          exports,
+          cause,
+          number,
+          jobNumber,
+          newRunSeconds,
+          slurm,
+          stdoutFile,
+          stderrFile,
+          begin,
+          dependencies,
+          singleton,
+          exclusive,
+          gpuType,
+          on,
+          not,
+          nodeLoss);
+    }
   }
 
   /** The states of a task. The {@code state} field holds their names in lower case. */

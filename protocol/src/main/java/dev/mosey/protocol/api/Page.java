@@ -10,13 +10,25 @@ import java.util.List;
  * @param next the cursor to pass as {@code after} for the next page; absent on the last page
  * @param incomplete the homes that did not respond, whose items are missing; absent if none
  * @param notes a user-facing line for each of those homes
+ * @param idle those of the homes that had no matching unfinished job when they last reported
  * @param <T> the item type
  */
 public record Page<T>(
     List<T> items,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) String next,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> incomplete,
-    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes) {
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> idle) {
+  /** Creates a page on which no missing home is known to be idle. */
+  public Page(List<T> items, String next, List<String> incomplete, List<String> notes) {
+    this(items, next, incomplete, notes, /* idle= */ null);
+  }
+
+  /** Returns this page with other items. */
+  public Page<T> withItems(List<T> newItems) {
+    return new Page<>(newItems, next, incomplete, notes, idle);
+  }
+
   /** Returns a single page that holds the complete list. */
   public static <T> Page<T> of(List<T> items) {
     return new Page<>(items, /* next= */ null, /* incomplete= */ null, /* notes= */ null);

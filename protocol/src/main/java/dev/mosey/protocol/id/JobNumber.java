@@ -7,12 +7,20 @@ import java.util.List;
 import java.util.zip.CRC32;
 
 /**
- * Maps job ids to the numeric ids that Slurm clients expect: the job's number followed by a
- * nine-digit hash of its home's name. Array tasks take the numbers after their job's. Every node
- * computes the same number without coordination, and reverses it using the homes that it knows.
- * Clients store these numbers, so the mapping must never change.
+ * The numeric ids that Slurm clients expect. Clients store them, so a job's number never changes.
+ *
+ * <p>An <em>assigned</em> number has seven to nine digits and is stored in the job's spec. A
+ * <em>derived</em> number is longer: the job's sequence number followed by a nine-digit hash of its
+ * home's name. It is shown for jobs without an assigned number. In both forms, array tasks take the
+ * numbers after their job's.
  */
 public final class JobNumber {
+  /** The lowest assigned number. Tools read smaller ones as sequence numbers of the local home. */
+  public static final int ASSIGNED_MIN = 1_000_000;
+
+  /** The highest assigned number. */
+  public static final int ASSIGNED_MAX = 999_999_999;
+
   private static final long JOB_MULTIPLIER = 1_000_000_000L;
 
   /** The remaining nine-digit values leave space for the array tasks of the highest hash. */
@@ -26,12 +34,22 @@ public final class JobNumber {
 
   private JobNumber() {}
 
-  /** Returns the numeric id of a job or array task. */
+  /** Returns the derived number of a job or array task. */
   public static long of(ProcessId id) {
     return id.job() * JOB_MULTIPLIER + homeHash(id.home()) + (id.isElement() ? id.task() + 1L : 0);
   }
 
-  /** True if the text has the form of a numeric id. A job name may have that form too. */
+  /** True if the number is in the range of assigned numbers. */
+  public static boolean isAssigned(long number) {
+    return number >= ASSIGNED_MIN && number <= ASSIGNED_MAX;
+  }
+
+  /** True if the text has the form of an assigned or a derived number. */
+  public static boolean isNumber(String text) {
+    return isLike(text) || text.matches("[1-9][0-9]{6,8}");
+  }
+
+  /** True if the text has the form of a derived number. A job name may have that form too. */
   public static boolean isLike(String text) {
     return text.length() >= DIGITS_MIN
         && text.length() <= DIGITS_MAX
@@ -39,8 +57,8 @@ public final class JobNumber {
   }
 
   /**
-   * Returns the ids that the number could denote among these homes, most likely first. There is
-   * usually one.
+   * Returns the ids that a derived number could denote among these homes, most likely first. There
+   * is usually one.
    */
   public static List<ProcessId> meant(long number, Collection<NodeName> homes) {
     return homes.stream()

@@ -19,7 +19,8 @@ import java.util.stream.Stream;
 
 /** Replaces each {@link JobNumber} in a request with the job's ID. */
 public final class JobNumbers {
-  private static final List<String> DEPENDENCY_FIELDS = List.of("after", "after_any", "after_each");
+  private static final List<String> DEPENDENCY_FIELDS =
+      List.of("after", "after_any", "after_each", "after_not_ok", "after_start");
 
   private final NodeName self;
   private final Supplier<List<NodeName>> homes;

@@ -11,6 +11,7 @@ import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.text.TaskPlaceholders;
 import dev.mosey.protocol.wire.Report;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -79,8 +80,12 @@ public final class HistoryRowWriter {
                 id,
                 endedEvent.at(),
                 view,
-                isOutputWritten ? null : job.spec().stdoutFile(),
-                isOutputWritten ? null : job.spec().stderrFile(),
+                isOutputWritten
+                    ? null
+                    : TaskPlaceholders.indexedFile(job.spec(), job.spec().stdoutFile(), id.task()),
+                isOutputWritten
+                    ? null
+                    : TaskPlaceholders.indexedFile(job.spec(), job.spec().stderrFile(), id.task()),
                 isDelivered || endedEvent.files() == null ? null : job.spec().cwd(),
                 needsCopy ? job.spec().env() : null,
                 id.isElement() ? job.spec().user() : null));

@@ -9,6 +9,7 @@ import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
@@ -17,9 +18,13 @@ import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.NodeLoss;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.SlurmSpec;
+import dev.mosey.protocol.job.TaskNumber;
 import dev.mosey.protocol.wire.Report;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -78,12 +83,27 @@ final class JobViewBuilder {
   private List<JobView.Attempt> attempts;
   private List<String> exports;
   private Cause cause;
+  private final Long number;
+  private Long jobNumber;
+  private Double runSeconds;
+  private SlurmSpec slurm;
+  private String stdoutFile;
+  private String stderrFile;
+  private Instant begin;
+  private List<JobView.Dependency> dependencies;
+  private Boolean singleton;
+  private Boolean exclusive;
+  private String gpuType;
+  private List<String> on;
+  private List<String> not;
+  private String nodeLoss;
 
   /** False for a compact task, which also omits a restart count of zero. */
   private boolean hasJobFields;
 
-  private JobViewBuilder(NodeName homeName, long jobNumber, int index, JobSpec spec) {
-    job = homeName + "." + jobNumber;
+  private JobViewBuilder(NodeName homeName, long sequence, int index, JobSpec spec) {
+    job = homeName + "." + sequence;
+    number = TaskNumber.of(new ProcessId(homeName, sequence, index), spec);
     task = index == ProcessId.SINGLE ? null : Integer.valueOf(index);
     id = task == null ? job : job + "." + index;
     cantMove = spec.attached() == null ? null : JobView.ATTACHED;
@@ -130,6 +150,18 @@ final class JobViewBuilder {
         spec.timeLimitMillis() > 0 ? spec.timeLimitMillis() / MILLIS_PER_SECOND : null;
     partition = spec.slurm() == null ? null : spec.slurm().partition();
     exports = spec.exports() == null ? null : spec.exports().directories();
+    jobNumber = TaskNumber.of(new ProcessId(homeName, jobRecord.number(), ProcessId.SINGLE), spec);
+    slurm = spec.slurm();
+    stdoutFile = spec.stdoutFile();
+    stderrFile = spec.stderrFile();
+    begin = instant(spec.beginMillis());
+    dependencies = dependenciesOf(jobRecord);
+    singleton = spec.singleton();
+    exclusive = spec.resources().exclusive() ? Boolean.TRUE : null;
+    gpuType = spec.resources().gpuType();
+    on = spec.on().stream().map(NodeName::value).toList();
+    not = spec.not().stream().map(NodeName::value).toList();
+    nodeLoss = lowerCaseName(spec.restartsWhenLost() ? NodeLoss.RESTART : NodeLoss.FAIL);
     if (task == null) {
       array = spec.array() == null ? null : spec.array().toString();
       notice = spec.notice();
@@ -201,8 +233,8 @@ final class JobViewBuilder {
     return this;
   }
 
-  JobViewBuilder withoutRss() {
-    rssBytes = null;
+  JobViewBuilder runMillis(long millis) {
+    runSeconds = started == null ? null : Math.max(0, millis) / MILLIS_PER_SECOND;
     return this;
   }
 
@@ -290,7 +322,39 @@ final class JobViewBuilder {
         partition,
         attempts,
         exports,
-        cause);
+        cause,
+        number,
+        jobNumber,
+        runSeconds,
+        slurm,
+        fileName(stdoutFile),
+        fileName(stderrFile),
+        begin,
+        dependencies,
+        singleton,
+        exclusive,
+        gpuType,
+        on,
+        not,
+        nodeLoss);
+  }
+
+  private String fileName(String pattern) {
+    return slurm == null || array != null
+        ? pattern
+        : new SlurmFileNames(jobNumber, number, task, user, name, host).expand(pattern);
+  }
+
+  private static List<JobView.Dependency> dependenciesOf(Job job) {
+    List<JobView.Dependency> views = new ArrayList<>();
+    for (After dependency : job.spec().after()) {
+      views.add(
+          new JobView.Dependency(
+              dependency.kind().word(),
+              dependency.target().toString(),
+              job.isDependencyMet(views.size())));
+    }
+    return views;
   }
 
   private static String lowerCaseName(Enum<?> value) {

@@ -11,7 +11,9 @@ import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
+import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
@@ -129,6 +131,7 @@ public final class JobViews {
     if (recordedExit != null) {
       builder.exit(recordedExit.exit(), recordedExit.incarnation());
     } else if (startMillis > 0) {
+      builder.runMillis(now.epochMillis() - startMillis);
       if (isSuspended) {
         builder.frozenBy(FrozenBy.OWNER);
       }
@@ -183,7 +186,7 @@ public final class JobViews {
         .taskState(taskState)
         .host(event.host())
         .guest(guest)
-        .withoutRss()
+        .runMillis(event.at() - event.startedAt())
         .files(event.files())
         .note(
             RecoveryNotes.join(ExitNotes.of(event), RecoveryNotes.of(job.spec(), taskState, guest)))
@@ -273,6 +276,30 @@ public final class JobViews {
         job.partition(),
         task.attempts(),
         job.exports(),
-        task.cause());
+        task.cause(),
+        task.number(),
+        job.jobNumber(),
+        task.runSeconds(),
+        job.slurm(),
+        fileName(job.stdoutFile(), task, job),
+        fileName(job.stderrFile(), task, job),
+        job.begin(),
+        job.dependencies(),
+        job.singleton(),
+        job.exclusive(),
+        job.gpuType(),
+        job.on(),
+        job.not(),
+        job.nodeLoss());
+  }
+
+  private static String fileName(String pattern, JobView task, JobView job) {
+    if (job.slurm() == null) {
+      return pattern;
+    }
+    long number = task.number() == null ? JobNumber.of(ProcessId.parse(task.id())) : task.number();
+    return new SlurmFileNames(
+            job.jobNumber(), number, task.task(), job.user(), job.name(), task.host())
+        .expand(pattern);
   }
 }

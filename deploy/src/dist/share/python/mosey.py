@@ -11,6 +11,7 @@ One file without dependencies, for Python 3.9 and later. docs/python.md has the 
 from __future__ import annotations
 
 import importlib
+import importlib.machinery
 import importlib.util
 import io
 import marshal
@@ -27,8 +28,14 @@ if TYPE_CHECKING:
 __all__ = ["Broken", "Ended", "Error", "Executor"]
 
 # What stands in front of each part of a file of results.
-_GOOD, _BAD, _END = 1, 2, 3
+_GOOD, _BAD, _END, _READY, _BROKEN, _NOT_RESTORED = range(1, 7)
 _MAINS = ("__main__", "__mp_main__")
+
+# The directory, within a job's own, with copies of the modules that the job cannot see.
+_COPIES = ".mosey-modules"
+# An interpreter may work for this multiple of the time that its imports and initializer took.
+_STARTUP_FACTOR = 5
+_cloud_picklers: dict[Any, Any] = {}
 
 # Where a function runs: what reads the script that it comes from, until that was needed.
 _unread: list[Callable[[], None]] = []
@@ -39,33 +46,46 @@ class Error(Exception):
     """What went wrong between this program and its function: one line, and what helps."""
 
 
-class Ended(Error):
-    """The interpreter ended while the function ran: it was killed, crashed or called os._exit."""
-
-
 def _main() -> types.ModuleType:
     return sys.modules["__main__"]
 
 
 class _Pickler(pickle.Pickler):
-    """Sends functions that can't be imported elsewhere by their code and what they use."""
+    """Extends pickle to lambdas, closures and modules. Global variables are sent separately."""
+
+    def __init__(self, file: Any) -> None:
+        super().__init__(file, 5)
+
+    def is_named(self, thing: Any) -> bool:
+        """Whether the receiver can look this function or class up by its name."""
+        return _is_importable(thing)
 
     def reducer_override(self, thing: Any) -> Any:
         if isinstance(thing, types.FunctionType):
-            return NotImplemented if _is_importable(thing) else _parts(thing)
+            return NotImplemented if self.is_named(thing) else _parts(thing)
         if isinstance(thing, types.CellType):
             try:
-                return _cell, (), thing.cell_contents, None, None, _fill
+                return _cell, (), (thing.cell_contents,), None, None, _fill
             except ValueError:
                 return _cell, ()
         if isinstance(thing, types.ModuleType):
-            return importlib.import_module, (thing.__name__,)
-        if isinstance(thing, type) and thing.__module__ == "__main__" and not _script():
-            raise pickle.PicklingError(
-                f"cannot pickle class {thing.__qualname__}, which was defined interactively: "
-                "define it in a file"
-            )
-        return NotImplemented
+            name = "__main__" if thing is _main() else thing.__name__
+            return importlib.import_module, (name,)
+        if isinstance(thing, type) and self.is_named(thing):
+            return NotImplemented
+        cloudpickle_reducer = getattr(super(), "reducer_override", None)
+        return cloudpickle_reducer(thing) if cloudpickle_reducer else NotImplemented
+
+
+def _with_cloudpickle(pickler: Any) -> Any:
+    """Returns a subclass that can also send classes by value, or None without cloudpickle."""
+    if pickler not in _cloud_picklers:
+        try:
+            base = importlib.import_module("cloudpickle").CloudPickler
+            _cloud_picklers[pickler] = type(pickler.__name__, (pickler, base), {})
+        except ImportError:
+            _cloud_picklers[pickler] = None
+    return _cloud_picklers[pickler]
 
 
 class _Unpickler(pickle.Unpickler):
@@ -76,95 +96,105 @@ class _Unpickler(pickle.Unpickler):
             return super().find_class(module, name)
         if name.split(".")[0] not in vars(_main()) and _unread:
             _unread[0]()
+        if name.split(".")[0] not in vars(_main()):
+            raise Error(
+                f"cannot find {name} in the script: define it at the top level of a file, outside "
+                "if __name__ == '__main__', or install cloudpickle"
+            )
         found: Any = _main()
         for part in name.split("."):
             found = getattr(found, part)
         return found
 
 
-def _dumps(thing: Any) -> bytes:
-    buffer = io.BytesIO()
-    try:
-        _Pickler(buffer, pickle.DEFAULT_PROTOCOL).dump(thing)
-    except (TypeError, AttributeError, pickle.PicklingError) as error:
-        raise pickle.PicklingError(
-            f"cannot send this object to another process: {error}. "
-            "Open files, locks, connections and generators cannot be pickled"
-        ) from error
-    return buffer.getvalue()
+def _dump(thing: Any, pickler: Any, new_file: Callable[[], Any]) -> tuple[Any, Any]:
+    """Returns the pickler and its file. Tries cloudpickle last, because it is slow to import."""
+    while True:
+        file = new_file()
+        try:
+            instance = pickler(file)
+            instance.dump(thing)
+            return instance, file
+        except (TypeError, AttributeError, pickle.PicklingError) as error:
+            if pickler in _cloud_picklers.values() or not (pickler := _with_cloudpickle(pickler)):
+                raise pickle.PicklingError(
+                    f"cannot send this object to another process: {error}. "
+                    "Open files, locks, connections and generators cannot be pickled"
+                    + ("" if pickler else ", and local classes need cloudpickle")
+                ) from error
+
+
+def _dumps(thing: Any, pickler: Any = _Pickler) -> bytes:
+    return _dump(thing, pickler, io.BytesIO)[1].getvalue()
 
 
 def _loads(data: bytes) -> Any:
     return _Unpickler(io.BytesIO(data)).load()
 
 
-def _script() -> str | None:
-    """The file that this program was started from, if it is one."""
-    name = getattr(_main(), "__file__", None)
-    return name if name and os.path.isfile(name) else None
-
-
-def _is_importable(function: types.FunctionType) -> bool:
-    if function.__module__ in _MAINS:
-        return False
-    found: Any = sys.modules.get(function.__module__)
-    for part in function.__qualname__.split("."):
+def _is_importable(thing: Any) -> bool:
+    found: Any = sys.modules.get(getattr(thing, "__module__", None))
+    for part in getattr(thing, "__qualname__", "").split("."):
         found = getattr(found, part, None)
-    return found is function
+    return found is thing
 
 
 def _parts(function: types.FunctionType) -> Any:
-    home = function.__globals__.get("__name__")
+    code, namespace = function.__code__, function.__globals__
+    home = namespace.get("__name__")
     used = {}
     if home in _MAINS:
-        names = _global_names(function.__code__)
-        used = {name: function.__globals__[name] for name in names if name in function.__globals__}
+        home = None
+    elif getattr(sys.modules.get(home), "__dict__", None) is not namespace:
+        home = ""  # Generated code, such as a named tuple's, has globals of its own.
+        names = [name for each in _nested_code(code) for name in each.co_names]
+        used = {name: namespace[name] for name in names if name in namespace}
     made_of = (
         importlib.util.MAGIC_NUMBER,
-        marshal.dumps(function.__code__),
-        None if home in _MAINS else home,
+        marshal.dumps(code, 2),  # Later formats vary with reference counts.
+        home,
         function.__name__,
         function.__closure__,
+        _position(code),
     )
-    rest = (
-        used,
-        {
-            "__defaults__": function.__defaults__,
-            "__kwdefaults__": function.__kwdefaults__,
-            "__module__": function.__module__,
-            "__qualname__": function.__qualname__,
-        },
-        function.__dict__,
-    )
+    attributes = ("__defaults__", "__kwdefaults__", "__module__", "__qualname__", "__doc__")
+    rest = used, {name: getattr(function, name) for name in attributes}, function.__dict__
     return _function, made_of, rest, None, None, _complete
 
 
-def _global_names(code: types.CodeType) -> set[str]:
-    import dis
-
-    names = {
-        each.argval
-        for each in dis.get_instructions(code)
-        if "GLOBAL" in each.opname or each.opname == "LOAD_NAME"
-    }
+def _nested_code(code: types.CodeType) -> Iterator[types.CodeType]:
+    yield code
     for constant in code.co_consts:
         if isinstance(constant, types.CodeType):
-            names |= _global_names(constant)
-    return names
+            yield from _nested_code(constant)
+
+
+def _position(code: types.CodeType) -> tuple[Any, ...]:
+    return code.co_filename, code.co_firstlineno, code.co_name, code.co_freevars
 
 
 def _function(
-    magic: bytes, code: bytes, home: str | None, name: str, cells: tuple[types.CellType, ...] | None
+    magic: bytes,
+    code: bytes,
+    home: str | None,
+    name: str,
+    cells: tuple[types.CellType, ...] | None,
+    position: tuple[Any, ...] = ("",),
 ) -> types.FunctionType:
-    if magic != importlib.util.MAGIC_NUMBER:
+    if magic == importlib.util.MAGIC_NUMBER:
+        matches = [marshal.loads(code)]
+    else:
+        module = compile(_scripts.get(position[0], ""), position[0], "exec", dont_inherit=True)
+        matches = [each for each in _nested_code(module) if _position(each) == position]
+    if len(matches) != 1:
         raise Error(
             f"{name} was compiled by a different Python version; "
             f"{os.environ.get('MOSEY_HOST', 'this machine')} has {sys.version.split()[0]}. Move "
             "the function to a module, or use the same Python everywhere: Executor(python=...)"
         )
-    known = vars(importlib.import_module(home) if home else _main())
+    known = {} if home == "" else vars(importlib.import_module(home) if home else _main())
     known.setdefault("__builtins__", __builtins__)  # Python 3.9 adds them only for exec
-    return types.FunctionType(marshal.loads(code), known, name, None, cells)
+    return types.FunctionType(matches[0], known, name, None, cells)
 
 
 def _complete(function: types.FunctionType, rest: tuple[Any, Any, Any]) -> None:
@@ -179,13 +209,92 @@ def _cell() -> types.CellType:
     return types.CellType()
 
 
-def _fill(cell: types.CellType, content: Any) -> None:
-    cell.cell_contents = content
+def _fill(cell: types.CellType, content: tuple[Any]) -> None:
+    cell.cell_contents = content[0]
+
+
+def _member(owner: type, name: str) -> Any:
+    return vars(owner)[name]
+
+
+def _closure_cell(function: types.FunctionType, name: str) -> types.CellType:
+    return dict(zip(function.__code__.co_freevars, function.__closure__ or ()))[name]
+
+
+def _cached(function: Callable[..., Any], parameters: dict[str, Any]) -> Any:
+    import functools
+
+    return functools.lru_cache(**parameters)(function)
+
+
+class _ModuleLoader(importlib.machinery.SourceFileLoader):
+    """Runs the code that the submitter imported, even if the file has been edited since."""
+
+    def __init__(self, name: str, path: str, original: str, code: bytes | None) -> None:
+        super().__init__(name, path)
+        self._original, self._code = original, code
+
+    def get_code(self, fullname: str) -> types.CodeType:
+        if self._code:
+            return marshal.loads(self._code)
+        return compile(_scripts[self._original], self._original, "exec", dont_inherit=True)
+
+
+class _ModuleFinder:
+    """Imports the submitter's modules from their own paths if visible, otherwise from copies."""
+
+    def __init__(self, modules: dict[str, Any], is_same_python: bool) -> None:
+        self._modules, self._is_same_python = modules, is_same_python
+        self._directory = os.getcwd()
+        _scripts.update((original, text) for _, original, text, _ in modules.values())
+
+    def find_spec(self, name: str, *_: Any) -> importlib.machinery.ModuleSpec | None:
+        if name not in self._modules:
+            return None
+        path, original, _, code = self._modules[name]
+        path = os.path.join(self._directory, path)
+        loader = _ModuleLoader(name, path, original, code if self._is_same_python else None)
+        package = [os.path.dirname(path)] if path.endswith("/__init__.py") else None
+        return importlib.util.spec_from_file_location(
+            name, path, loader=loader, submodule_search_locations=package
+        )
+
+
+def _restore(state: bytes) -> None:
+    """Rebuilds the submitter's program from a _Snapshot, and runs the initializer."""
+    definitions, needs_script, variables, initializer = pickle.loads(state)
+    try:
+        vars(_main()).update(_loads(definitions[0]))
+    except Exception:
+        if len(definitions) == 1 or not _unread:
+            raise
+        vars(_main()).update(_loads(definitions[1]))
+    if needs_script and _unread:
+        _unread[0]()
+    try:
+        for owner, name, value in _loads(variables)[0]:
+            setattr(owner, name, value)
+    except Exception as error:
+        raise Error(
+            f"cannot restore the program's global variables: {error!r}. To start from freshly "
+            "imported modules, pass mp_context=multiprocessing.get_context('spawn')"
+        ) from error
+    function, arguments = _loads(initializer)
+    if function:
+        try:
+            function(*arguments)
+        except BaseException as error:
+            raise _InitializerFailed(f"the initializer failed: {error!r}") from error
+
+
+class _InitializerFailed(Error):
+    pass
 
 
 def _work() -> None:
     """Makes the calls that standard input has, on the machine that Mosey has chosen."""
-    results_name, folder, seconds, functions, calls = pickle.load(sys.stdin.buffer)
+    started = time.perf_counter()
+    results_name, folder, seconds, state, pickles, calls = pickle.load(sys.stdin.buffer)
     results = open(results_name, "wb")
 
     def say(kind: int, data: bytes) -> None:
@@ -195,28 +304,43 @@ def _work() -> None:
 
     archive = sys.path[0]
     loader = _main().__loader__
-    script, files = pickle.loads(loader.get_data(os.path.join(archive, "context")))  # type: ignore
-    _lay(files, lambda name: loader.get_data(os.path.join(archive, name)))  # type: ignore
-    _become(script)
+
+    def read(name: str) -> bytes:
+        return loader.get_data(os.path.join(archive, name))  # type: ignore
+
+    context = pickle.loads(read("context"))
+    _lay(context["files"], read)
+    sys.argv[:] = context["argv"]
+    sys.path[1:1] = [os.path.abspath(_COPIES), *context["path_before"]]
+    sys.path += context["path_after"]
+    is_same_python = context["magic"] == importlib.util.MAGIC_NUMBER
+    sys.meta_path.insert(0, _ModuleFinder(context["modules"], is_same_python))
+    _become(context["script"])
+    _main().__package__ = context["package"]
     if folder:
         os.chdir(folder)
-    there = set(os.listdir())
+    there = set() if folder else set(os.listdir())
+    try:
+        _restore(state or read("state"))
+    except BaseException as error:
+        say(_BROKEN if isinstance(error, _InitializerFailed) else _NOT_RESTORED, _failure(error))
+        calls = []
+    else:
+        say(_READY, b"")
     begun = time.perf_counter()
-    loaded: dict[int, Any] = {}
-    for which, arguments in calls:
-        if time.perf_counter() - begun > seconds:
+    seconds = max(seconds, _STARTUP_FACTOR * (begun - started))
+    for at, (function, arguments) in enumerate(calls):
+        if at and time.perf_counter() - begun > seconds:
             break  # the rest goes to whoever has time
         try:
-            if which not in loaded:
-                loaded[which] = _loads(functions[which])
-            args, named = _loads(arguments)
-            kind, data = _GOOD, _dumps(loaded[which](*args, **named))
+            args, named = _loads(pickles[arguments])
+            kind, data = _GOOD, _dumps(_loads(pickles[function])(*args, **named))
         except BaseException as error:
             kind, data = _BAD, _failure(error)
         say(kind, data)
     took = time.perf_counter() - begun
     left = [] if folder else sorted(set(os.listdir()) - there)
-    say(_END, pickle.dumps((took, left)))
+    say(_END, pickle.dumps((took, seconds, left)))
     results.close()
     sys.stdout.flush()
     sys.stderr.flush()
@@ -234,7 +358,7 @@ def _lay(files: dict[str, int], read: Callable[[str], bytes]) -> None:
 
 def _become(script: tuple[str, str] | None) -> None:
     """From now on __main__ is what it is for who has submitted this; read only when needed."""
-    main = types.ModuleType("__mp_main__")
+    main = types.ModuleType("__main__")
     sys.modules["__main__"] = sys.modules["__mp_main__"] = main
     globals()["__getattr__"] = _not_here
     if script is None:
@@ -245,11 +369,18 @@ def _become(script: tuple[str, str] | None) -> None:
 
     def read_script() -> None:
         _unread.clear()
+        restored = dict(vars(main))
+        main.__name__ = "__mp_main__"
         try:
-            exec(compile(text, path, "exec"), vars(main))
+            exec(compile(text, path, "exec", dont_inherit=True), vars(main))
         except BaseException:
             _unread.append(read_script)
             raise
+        finally:
+            vars(main).update(restored)
+        for value in vars(main).values():
+            if isinstance(value, type) and value.__module__ == "__mp_main__":
+                value.__module__ = "__main__"
 
     _unread.append(read_script)
 
@@ -262,7 +393,7 @@ def _not_here(name: str) -> Any:
         raise RuntimeError(
             f"cannot use mosey.{name} inside a remote function. If your script was imported on the "
             "remote node to load one of its classes, put its top-level code under "
-            "if __name__ == '__main__':"
+            "if __name__ == '__main__', or install cloudpickle"
         )
 
     return refuse
@@ -290,8 +421,12 @@ def _failure(error: BaseException) -> bytes:
 
 # ---- Only this much goes along with a function.
 
+import abc  # noqa: E402
 import base64  # noqa: E402
 import concurrent.futures  # noqa: E402
+import contextlib  # noqa: E402
+import dis  # noqa: E402
+import enum  # noqa: E402
 import getpass  # noqa: E402
 import hashlib  # noqa: E402
 import http.client  # noqa: E402
@@ -308,7 +443,8 @@ import warnings  # noqa: E402
 import weakref  # noqa: E402
 import zipfile  # noqa: E402
 from collections import deque  # noqa: E402
-from functools import partial  # noqa: E402
+from concurrent.futures.process import BrokenProcessPool  # noqa: E402
+from functools import cached_property, lru_cache, partial, partialmethod  # noqa: E402
 from itertools import chain, islice  # noqa: E402
 from typing import NamedTuple  # noqa: E402
 
@@ -319,6 +455,7 @@ _PAUSE = 0.3
 _MOMENT = 0.003
 _WAIT = 2
 _QUIET = 3
+_BLOB_SECONDS = 50  # The node deletes unused blobs, so older ones are uploaded again.
 _ENDS = ("done", "failed", "cancelled", "lost")
 
 # Small calls go together until they take about so long, or are so large.
@@ -326,9 +463,26 @@ _SECONDS_TOGETHER = 2.0
 _SECONDS_LEAST = 0.5
 _BYTES_TOGETHER = 32 << 20
 
+# Values up to this size are cheap enough to copy at every submit.
+_SMALL_BYTES = 16 << 10
+# Variables above this size are sent once per host, instead of with every batch.
+_LARGE_BYTES = 1 << 20
+_PACKAGE_DATA_MAX = 16 << 20
 
-class Broken(Ended, concurrent.futures.BrokenExecutor):
-    """No function can run: Python did not start on the other machine."""
+_STDLIB = os.path.dirname(os.__file__)
+_INSTALLED = tuple(
+    os.path.join(os.path.realpath(sysconfig.get_path(kind)), "")
+    for kind in ("stdlib", "platstdlib", "purelib", "platlib")
+)
+_sources: dict[str, tuple[Any, tuple[str, str, bytes]]] = {}
+
+
+class Ended(Error, BrokenProcessPool):
+    """The interpreter ended while the function ran: it was killed, crashed or called os._exit."""
+
+
+class Broken(Ended):
+    """No function can run: Python did not start on the other machine, or the initializer failed."""
 
 
 class _Trace(Exception):
@@ -336,11 +490,463 @@ class _Trace(Exception):
         return f'\n"""\n{self.args[0]}"""'
 
 
+_CACHED_FUNCTION = type(lru_cache(len))
+_DEFINITIONS = (types.FunctionType, type, _CACHED_FUNCTION)
+_SCALARS = (type(None), bool, int, float, complex, str)
+_PLAIN_DATA = (*_SCALARS, list, dict, set, tuple)
+_ABSENT = object()
+_INITIALIZER_HINT = "Create it in Executor(initializer=...)"
+
+# The attributes through which standard decorators hold their functions.
+_WRAPPED = {
+    staticmethod: ["__func__"],
+    classmethod: ["__func__"],
+    property: ["fget", "fset", "fdel"],
+    cached_property: ["func"],
+    partialmethod: ["func"],
+    _CACHED_FUNCTION: ["__wrapped__"],
+}
+
+# Each process has its own instance of these objects.
+_PER_PROCESS = [
+    ("sys", "stdout"),
+    ("sys", "stderr"),
+    ("os", "environ"),
+    ("random", "_inst"),
+    ("numpy.random.mtrand", "_rand"),
+]
+_SYNCHRONIZERS = {
+    type(threading.Lock()): threading.Lock,
+    type(threading.RLock()): threading.RLock,
+}
+
+
+class _Remote:
+    """Stands for the result of a call that the worker makes while unpickling."""
+
+    def __init__(self, function: Callable[..., Any], *args: Any) -> None:
+        self._reduced = function, args
+
+    def __reduce__(self) -> Any:
+        return self._reduced
+
+
+class _SmallFile:
+    """Keeps a pickle only if it is small."""
+
+    def __init__(self) -> None:
+        self.data: bytes | None = b""
+
+    def write(self, data: Any) -> None:
+        if self.data is not None:
+            is_small = len(self.data) + memoryview(data).nbytes <= _SMALL_BYTES
+            self.data = self.data + pickle.PickleBuffer(data).raw() if is_small else None
+
+
+class _Scanner(_Pickler):
+    """Also collects the functions, classes and modules that a value refers to: its roots."""
+
+    def __init__(self, file: Any) -> None:
+        super().__init__(file)
+        self.roots: dict[Any, Any] = {}
+
+    def reducer_override(self, thing: Any) -> Any:
+        if isinstance(thing, types.FunctionType) and not _is_importable(thing):
+            self.roots[thing.__code__, id(thing.__globals__)] = thing
+        elif isinstance(thing, (_DEFINITIONS, types.ModuleType)):
+            self.roots[id(thing)] = thing
+        return super().reducer_override(thing)
+
+
+class _VariablePickler(_Scanner):
+    """Pickles global variables, which may hold objects that must not be copied."""
+
+    def reducer_override(self, thing: Any) -> Any:
+        if type(thing) in _SYNCHRONIZERS:
+            return _SYNCHRONIZERS[type(thing)], ()
+        if not isinstance(thing, (_DEFINITIONS, types.ModuleType, _Remote)):
+            for module, name in _PER_PROCESS:
+                if getattr(sys.modules.get(module), name, None) is thing:
+                    return getattr, (sys.modules[module], name)
+            if _is_sentinel(thing) and (location := _installed_sentinel(thing)):
+                return getattr, location
+        return super().reducer_override(thing)
+
+
+class _DefinitionPickler(_VariablePickler):
+    """Sends the script's functions by value, and with cloudpickle also its classes."""
+
+    def is_named(self, thing: Any) -> bool:
+        return thing.__module__ not in _MAINS and _is_importable(thing)
+
+    def reducer_override(self, thing: Any) -> Any:
+        if isinstance(thing, _CACHED_FUNCTION) and not self.is_named(thing):
+            return _cached, (thing.__wrapped__, thing.cache_parameters())
+        return super().reducer_override(thing)
+
+
+def _is_sentinel(thing: Any) -> bool:
+    kind = type(thing)
+    if kind is object or kind.__module__ == "dataclasses":
+        return True
+    return kind.__hash__ is object.__hash__ and getattr(thing, "__dict__", None) == {}
+
+
+def _installed_sentinel(thing: Any) -> tuple[Any, str] | None:
+    """Finds the library variable that holds a marker such as dataclasses.MISSING."""
+    if type(thing) is object:
+        return _installed_object(thing)
+    return _installed_variable(thing, [type(thing).__module__])
+
+
+@lru_cache(1024)
+def _installed_object(thing: object) -> tuple[Any, str] | None:
+    return _installed_variable(thing, list(sys.modules))
+
+
+def _installed_variable(thing: Any, modules: list[str]) -> tuple[Any, str] | None:
+    for module in modules:
+        if not _is_own_module(module):
+            for name, value in list(_namespace(sys.modules.get(module)).items()):
+                if value is thing:
+                    return sys.modules[module], name
+    return None
+
+
+class _Payload:
+    """A call's function or arguments. To save memory, a large one is pickled again when sent."""
+
+    __slots__ = "thing", "data", "roots"
+
+    def __init__(self, thing: Any) -> None:
+        scanner, file = _dump(thing, _Scanner, _SmallFile)
+        self.thing, self.data, self.roots = thing, file.data, scanner.roots
+
+
+class _Names(NamedTuple):
+    variables: frozenset[str]
+    imports: frozenset[str]
+    words: frozenset[str]  # Anything that may be the name of a module's attribute.
+
+
+@lru_cache(1 << 14)
+def _names_in(outer: types.CodeType) -> _Names:
+    variables, imports, words = set(), set(), set()
+    for code in _nested_code(outer):
+        strings = [each for each in code.co_consts if isinstance(each, str) and len(each) < 100]
+        words.update(code.co_names, strings)
+        if {"import_module", "__import__", "modules"}.intersection(code.co_names):
+            imports.update(strings)
+        for each in dis.get_instructions(code):
+            if "GLOBAL" in each.opname or each.opname == "LOAD_NAME":
+                variables.add(each.argval)
+            elif each.opname == "IMPORT_NAME":
+                imports.add(each.argval)
+    return _Names(frozenset(variables), frozenset(imports), frozenset(words))
+
+
+def _is_special(name: str) -> bool:
+    return name.startswith("__") and name.endswith("__")
+
+
+class _Reachable:
+    """Finds the parts of the user's program that some functions, classes and modules can reach.
+
+    Only those are sent, because a script's other variables may be large or impossible to pickle.
+    """
+
+    def __init__(self, roots: dict[Any, Any]) -> None:
+        self.definitions: dict[str, Any] = {}  # The script's functions and classes.
+        self.variables: list[tuple[Any, str, Any]] = []  # Owner, attribute and value.
+        self.small_values: list[Any] = []  # Mutable values that are cheap to check for changes.
+        self.submodules: list[types.ModuleType] = []
+        self.imports: set[str] = set()
+        self.unsent: dict[str, Exception] = {}  # The script's variables that cannot be pickled.
+        self.bindings: list[tuple[Callable[[], Any], Any]] = []  # A getter and its current result.
+        self._pending = dict(roots)
+        self._seen: dict[Any, Any] = {}
+        self._words: set[str] = set()
+        self._modules: list[types.ModuleType] = []
+        while self._pending:
+            while self._pending:
+                key, thing = self._pending.popitem()
+                if self._is_new(key, thing):
+                    self._visit(thing)
+            for module in self._modules:
+                self._visit_attributes(module)
+
+    def _is_new(self, key: Any, thing: Any) -> bool:
+        is_new = key not in self._seen
+        self._seen[key] = thing  # The reference keeps an id in the key from being reused.
+        return is_new
+
+    def _reach(self, *things: Any) -> None:
+        self._pending.update((id(thing), thing) for thing in things if thing is not None)
+
+    def _scan(self, thing: Any) -> Exception | None:
+        """Follows the references of a value. Returns the error if it cannot be pickled."""
+        try:
+            pickler, file = _dump(thing, _VariablePickler, _SmallFile)
+        except Exception as error:
+            return error
+        self._pending.update(pickler.roots)
+        if file.data and not isinstance(thing, (_DEFINITIONS, types.ModuleType)):
+            self.small_values.append(thing)
+        return None
+
+    def _visit(self, thing: Any) -> None:
+        if isinstance(thing, types.ModuleType):
+            self._modules.append(thing)
+            return
+        module = getattr(thing, "__module__", None)
+        is_named = _is_importable(thing)
+        if is_named and module in _MAINS:
+            name = thing.__qualname__.split(".")[0]
+            self.definitions[name] = getattr(_main(), name)
+            self._reach(self.definitions[name])
+        if is_named and not _is_own_module(module):
+            return
+        if isinstance(thing, type):
+            self._reach(type(thing), *thing.__bases__)
+            if is_named:
+                self._visit_class(thing)
+        else:
+            self._visit_callable(thing, thing if is_named else None)
+
+    def _visit_class(self, owner: type) -> None:
+        if owner.__module__ in _MAINS:
+            # Some versions of cloudpickle lose these attributes.
+            self.variables.append((owner, "__module__", "__main__"))
+            self.variables.append((owner, "__qualname__", owner.__qualname__))
+            for member in owner if isinstance(owner, enum.EnumMeta) else ():
+                for name in vars(member):
+                    if not name.endswith("_"):
+                        self._add(member, name, partial(vars(member).get, name), owner.__name__)
+        # A metaclass, as of an enum or a database model, manages its own attributes.
+        is_plain = type(owner) in (type, abc.ABCMeta)
+        for name, value in list(vars(owner).items()):
+            is_replaced_method = isinstance(value, types.FunctionType) and (
+                value.__qualname__ != f"{owner.__qualname__}.{name}"
+                and _is_own_module(value.__globals__.get("__name__"))
+                and value.__code__.co_filename != "<string>"
+            )
+            if hasattr(type(value), "__get__") and not is_replaced_method:
+                self._visit_callable(value, _Remote(_member, owner, name))
+            elif is_replaced_method or (
+                not _is_special(name)
+                and not name.startswith("_abc_")
+                and (is_plain or (name[0] != "_" and type(value) in _PLAIN_DATA))
+            ):
+                self._add(owner, name, partial(vars(owner).get, name), owner.__qualname__)
+            elif name == "__annotations__":
+                self._scan(value)
+
+    def _visit_callable(self, thing: Any, remote: Any) -> None:
+        """remote: how the worker finds its own copy, or None if the callable is sent by value."""
+        if not self._is_new((id(thing), remote is None), thing):
+            return
+        if type(thing) in _WRAPPED:
+            for name in _WRAPPED[type(thing)]:
+                self._visit_callable(getattr(thing, name), remote and _Remote(getattr, remote, name))
+        elif isinstance(thing, types.FunctionType):
+            self._visit_function(thing, remote)
+        else:
+            self._reach(type(thing))
+            for value in list(getattr(thing, "__dict__", {}).values()):
+                self._scan(value)
+
+    def _visit_function(self, function: types.FunctionType, remote: Any) -> None:
+        code, label = function.__code__, function.__qualname__
+        is_own = _is_own_module(function.__globals__.get("__name__"))
+        if is_own:
+            self._visit_code(code, function.__globals__)
+        is_generated = code.co_filename == "<string>"
+        for name, cell in zip(code.co_freevars, function.__closure__ or ()):
+            getter = partial(_cell_value, cell)
+            if remote and is_own and not is_generated:
+                self._add(_Remote(_closure_cell, remote, name), "cell_contents", getter, label)
+            elif remote:
+                self._scan(getter())
+        for name in ("__defaults__", "__kwdefaults__", *vars(function)):
+            value = getattr(function, name)
+            if remote and is_own and (value is not None or name in vars(function)):
+                self._add(remote, name, partial(getattr, function, name, None), label)
+            elif name == "__wrapped__":
+                self._visit_callable(value, remote and _Remote(getattr, remote, name))
+            elif isinstance(value, types.MappingProxyType):  # The registry of singledispatch.
+                self._scan(dict(value))
+
+    def _visit_code(self, code: types.CodeType, namespace: dict[str, Any]) -> None:
+        names = _names_in(code)
+        self._words |= names.words
+        self.imports |= names.imports
+        package = (namespace.get("__package__") or "").split(".")
+        for imported in names.imports:
+            # The import may be relative to any enclosing package.
+            for depth in range(len(package) + 1):
+                name = ".".join(filter(None, [*package[:depth], imported]))
+                for candidate in (name, name.split(".")[0]):
+                    if _is_own_module(candidate):
+                        self._reach(sys.modules.get(candidate))
+        is_dynamic = names.variables & {"globals", "eval", "exec"}
+        for name in list(namespace) if is_dynamic else sorted(names.variables):
+            self._add_global(namespace, name)
+
+    def _visit_attributes(self, module: types.ModuleType) -> None:
+        namespace = _namespace(module)
+        is_own = _is_own_module(namespace.get("__name__"))
+        is_dynamic = self._words & {"getattr", "vars", "__dict__"}
+        for name, value in list(namespace.items()):
+            is_used = name in self._words
+            if is_own and (is_used or is_dynamic or type(value) in _SCALARS):
+                self._add_global(namespace, name)
+            elif is_used and value is sys.modules.get(f"{module.__name__}.{name}", _ABSENT):
+                if isinstance(value, types.ModuleType) and id(value) not in self._seen:
+                    self.submodules.append(value)
+                    self._reach(value)
+
+    def _add_global(self, namespace: dict[str, Any], name: str) -> None:
+        is_python_own = name in (
+            "__builtins__", "__cached__", "__file__", "__loader__", "__name__", "__package__",
+            "__path__", "__spec__", "__annotations__", "__warningregistry__",
+        )
+        if not is_python_own and self._is_new((id(namespace), name), namespace):
+            module = "__main__" if namespace["__name__"] in _MAINS else namespace["__name__"]
+            self._add(sys.modules[module], name, partial(namespace.get, name, _ABSENT), module)
+
+    def _add(self, owner: Any, name: str, getter: Callable[[], Any], label: str) -> None:
+        value = getter()
+        self.bindings.append((getter, value))
+        if value is _ABSENT:
+            return
+        error = None if type(value) in _SCALARS else self._scan(value)
+        if error is None:
+            self.variables.append((owner, name, value))
+            if _is_random_generator(value):
+                warnings.warn(
+                    f"every batch of calls gets a copy of the random generator {label}.{name}, so "
+                    "its numbers repeat: pass a seed to each call"
+                )
+        elif owner is _main():
+            self.unsent[name] = error
+        else:
+            warnings.warn(
+                f"cannot send {label}.{name} ({error.__cause__ or error}), so calls see its value "
+                f"after import. {_INITIALIZER_HINT}"
+            )
+
+
+def _cell_value(cell: types.CellType) -> Any:
+    try:
+        return cell.cell_contents
+    except ValueError:
+        return _ABSENT
+
+
+def _is_random_generator(value: Any) -> bool:
+    kind = type(value)
+    return kind.__name__ in ("Random", "RandomState", "Generator") and "random" in kind.__module__
+
+
+def _settings() -> list[_Remote]:
+    """Returns calls that restore the interpreter-wide settings that affect calculations."""
+    settings = [_Remote(sys.setrecursionlimit, sys.getrecursionlimit())]
+    if decimal := sys.modules.get("decimal"):
+        context = decimal.getcontext().copy()
+        context.clear_flags()
+        settings.append(_Remote(decimal.setcontext, context))
+    if seterr := getattr(sys.modules.get("numpy"), "seterr", None):
+        modes = sys.modules["numpy"].geterr()
+        if "raise" in modes.values():
+            settings.append(_Remote(partial(seterr, **modes)))
+    return settings
+
+
+class _Snapshot:
+    """The state that a forked worker would inherit, which _restore rebuilds on another machine."""
+
+    def __init__(self, roots: dict[Any, Any], initializer: _Payload, is_fork: bool) -> None:
+        self.roots = roots
+        self.argv = list(sys.argv)
+        self.path = [os.path.abspath(entry) for entry in sys.path]
+        self.environment = {k: v for k, v in os.environ.items() if _is_text(k + v)}
+        self._context = self._current_context()
+        reached = _Reachable(roots)
+        self.imports, self.unsent = reached.imports, reached.unsent
+        self._bindings = reached.bindings
+        values = (reached.variables, reached.submodules, _settings()) if is_fork else ([],)
+        variables = _dumps(values, _VariablePickler)
+        self._mutable = reached.small_values
+        self._fingerprint = self._pickle_mutable()
+        definitions = self._definitions(reached.definitions if is_fork else {})
+        start = initializer.data or _dumps(initializer.thing)
+        self.data = pickle.dumps((definitions, not is_fork, variables, start))
+        self.is_in_archive = len(self.data) > _LARGE_BYTES
+        _with_cloudpickle(_Pickler)  # Hosts may lack cloudpickle, so it is loaded and sent along.
+        self.sources = {
+            name: source
+            for name in list(sys.modules)
+            if name.split(".")[0] == "cloudpickle" or _is_own_module(name)
+            if name != "__mp_main__" and (source := _read_source(name))
+        }
+
+    def _definitions(self, definitions: dict[str, Any]) -> list[bytes]:
+        """Returns the pickles to try in turn. A worker runs the script for whatever one lacks."""
+        functions = {}
+        for name, thing in definitions.items():
+            if not isinstance(thing, type):
+                with contextlib.suppress(Exception):
+                    _DefinitionPickler(_SmallFile()).dump(thing)
+                    functions[name] = thing
+        candidates = [_dumps(functions, _DefinitionPickler)]
+        if len(functions) == len(definitions):
+            return candidates
+        script = _read_source("__main__")
+        has_main_guard = script and "__main__" in script[1]
+        if self.unsent and has_main_guard:
+            warnings.warn(
+                f"cannot send the global variables {', '.join(self.unsent)}, so calls see the "
+                "values that the script's top-level code gives them"
+            )
+        elif has_main_guard and any(vars(each).get("__slots__") for each in definitions.values()):
+            pass  # cloudpickle would drop the slots.
+        elif by_value := _with_cloudpickle(_DefinitionPickler):
+            try:
+                candidates.insert(0, _dumps(definitions, by_value))
+            except Exception:
+                if not script:
+                    raise
+        elif not script:
+            raise pickle.PicklingError(
+                f"cannot pickle {min(definitions.keys() - functions.keys())}, which was defined "
+                "interactively: define it in a file, or install cloudpickle"
+            )
+        return candidates
+
+    @staticmethod
+    def _current_context() -> Any:
+        return list(sys.argv), list(sys.path), dict(getattr(os.environ, "_data", os.environ))
+
+    def is_current(self) -> bool:
+        """Whether no variable has been assigned and no small value has been modified."""
+        if self._context != self._current_context():
+            return False
+        if any(getter() is not value for getter, value in self._bindings):
+            return False
+        try:
+            return self._fingerprint == self._pickle_mutable()
+        except Exception:
+            return False
+
+    def _pickle_mutable(self) -> bytes | None:
+        return _dumps(self._mutable, _VariablePickler) if self._mutable else None
+
+
 class _Call(NamedTuple):
     future: concurrent.futures.Future[Any]
-    function: Callable[..., Any]
-    args: tuple[Any, ...]
-    named: dict[str, Any]
+    function: _Payload
+    arguments: _Payload
+    snapshot: _Snapshot
 
 
 def _exports_directory(directory: str = ".") -> bool:
@@ -355,6 +961,7 @@ class Executor(concurrent.futures.Executor):
     """Runs calls on the cluster; a drop-in for concurrent.futures.ProcessPoolExecutor.
 
     max_workers: how many interpreters run at a time; as many as the cluster has room for
+    mp_context, initializer, initargs, max_tasks_per_child: as for ProcessPoolExecutor
     cores, memory: what each of them needs; memory in MB, or like "2G"
     files: files and folders to send along; a function then runs in a folder of its own that has them
     cwd: where functions run; without files, the current directory if that is in your home directory
@@ -366,7 +973,11 @@ class Executor(concurrent.futures.Executor):
     def __init__(
         self,
         max_workers: int | None = None,
+        mp_context: Any = None,
+        initializer: Callable[..., Any] | None = None,
+        initargs: Iterable[Any] = (),
         *,
+        max_tasks_per_child: int | None = None,
         cores: float = 1,
         memory: int | str | None = None,
         files: Iterable[str] = (),
@@ -377,12 +988,20 @@ class Executor(concurrent.futures.Executor):
     ) -> None:
         if max_workers is not None and max_workers <= 0:
             raise ValueError("max_workers must be greater than 0")
+        if initializer is not None and not callable(initializer):
+            raise TypeError("initializer must be a callable")
+        if max_tasks_per_child is not None and not isinstance(max_tasks_per_child, int):
+            raise TypeError("max_tasks_per_child must be an integer")
+        if max_tasks_per_child is not None and max_tasks_per_child <= 0:
+            raise ValueError("max_tasks_per_child must be >= 1")
+        self._batch_max = max_tasks_per_child or sys.maxsize
+        self._is_fork = mp_context is None or mp_context.get_start_method() == "fork"
+        self._initializer = _Payload((initializer, tuple(initargs)))
         needs = {"cores": cores, **submit.pop("resources", {})}
         if memory is not None:
             needs["memory_mb"] = _megabytes(memory)
-        environment = {name: value for name, value in os.environ.items() if _is_text(name + value)}
-        self._fields = {"env": environment, "resources": needs, **submit}
-        files = list(files)
+        self._fields = {"resources": needs, **submit}
+        files = [files] if isinstance(files, (str, os.PathLike)) else list(files)
         if cwd is None and not files and node is None and _exports_directory():
             cwd = "."
         self._cwd = cwd and os.path.abspath(cwd)
@@ -390,7 +1009,10 @@ class Executor(concurrent.futures.Executor):
             self._fields["uses_directory"] = self._cwd
             if not os.path.isabs(cwd) and self._cwd not in ("/", "/tmp", "/var/tmp"):
                 self._fields["files"] = "export" if _exports_directory(self._cwd) else "shared"
-        self._archive = _Archive(python, files)
+        visible = self._cwd if "files" in self._fields else None
+        if self._fields.get("files") == "export":
+            visible = os.path.expanduser("~")
+        self._archive = _Archive(python, files, visible)
         self._stop = threading.Event()
         self._node = _Node(node, self._stop)
         slots = sum(each.get("slots", 0) for each in self._node.json("GET", "nodes?limit=500")["items"])
@@ -403,23 +1025,56 @@ class Executor(concurrent.futures.Executor):
         self._running: set[str] = set()
         self._threads = 0
         self._seconds: float | None = None  # that a call takes
+        self._batch_seconds = _SECONDS_TOGETHER
+        self._submit_lock = threading.RLock()
+        self._previous: _Call | None = None
         self._closed = False
         self._broken: Broken | None = None
 
     def submit(
         self, fn: Callable[..., Any], /, *args: Any, **kwargs: Any
     ) -> concurrent.futures.Future[Any]:
+        future: concurrent.futures.Future[Any] = concurrent.futures.Future()
+        with self._submit_lock:
+            self._check_open()
+            try:
+                call = self._capture(future, fn, (args, kwargs))
+            except Exception as error:
+                future.set_exception(error)
+                return future
         with self._lock:
-            if self._broken:
-                raise self._broken
-            if self._closed:
-                raise RuntimeError("cannot schedule new futures after shutdown")
-            call = _Call(concurrent.futures.Future(), fn, args, kwargs)
+            self._check_open()
             self._waiting.append(call)
             if self._threads < self._most:
                 threading.Thread(target=self._serve, name="mosey").start()
                 self._threads += 1
-        return call.future
+        return future
+
+    def _check_open(self) -> None:
+        if self._broken:
+            raise self._broken
+        if self._closed:
+            raise RuntimeError("cannot schedule new futures after shutdown")
+
+    def _capture(
+        self, future: concurrent.futures.Future[Any], fn: Callable[..., Any], arguments: Any
+    ) -> _Call:
+        """Records a call with the variables that it uses, sharing the last snapshot if possible."""
+        previous = self._previous
+        is_busy = previous is not None and not previous.future.done()
+        if is_busy and previous.function.thing is fn and previous.function.data is None:
+            function = previous.function
+        else:
+            function = _Payload(fn)
+        payload = _Payload(arguments)
+        roots = {**self._initializer.roots, **function.roots, **payload.roots}
+        snapshot = previous.snapshot if is_busy and previous.snapshot.is_current() else None
+        if snapshot is None or not roots.keys() <= snapshot.roots.keys():
+            # Including the earlier roots lets alternating functions share one batch.
+            roots.update(snapshot.roots if snapshot else {})
+            snapshot = _Snapshot(roots, self._initializer, self._is_fork)
+        self._previous = _Call(future, function, payload, snapshot)
+        return self._previous
 
     def map(
         self,
@@ -440,6 +1095,7 @@ class Executor(concurrent.futures.Executor):
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         with self._lock:
             self._closed = True
+            self._previous = None
             if cancel_futures:
                 while self._waiting:
                     future = self._waiting.pop().future
@@ -500,9 +1156,11 @@ class Executor(concurrent.futures.Executor):
         size = -(-len(self._waiting) // (2 * self._most))
         if self._seconds is not None:
             size = max(size, int(_SECONDS_LEAST / self._seconds))
-            size = max(1, min(size, int(_SECONDS_TOGETHER / self._seconds)))
+            size = max(1, min(size, int(self._batch_seconds / self._seconds)))
         calls: list[_Call] = []
-        while self._waiting and len(calls) < size:
+        while self._waiting and len(calls) < min(size, self._batch_max):
+            if calls and self._waiting[0].snapshot is not calls[0].snapshot:
+                break
             call = self._waiting.popleft()
             if call.future.running() or call.future.set_running_or_notify_cancel():
                 calls.append(call)
@@ -517,12 +1175,14 @@ class Executor(concurrent.futures.Executor):
             self._waiting.extendleft(reversed(calls))
 
     def _run(self, key: str, calls: list[_Call], packed: bytes) -> None:
-        name = getattr(calls[0].function, "__name__", type(calls[0].function).__name__)
+        function, snapshot = calls[0].function.thing, calls[0].snapshot
+        name = getattr(function, "__name__", type(function).__name__)
         fields = {
             "name": name[:200],
+            "env": snapshot.environment,
             **self._fields,
             "command": ["python"],
-            "script": self._node.keep(self._archive.content()),
+            "script": self._node.keep(self._archive.content(snapshot)),
             "stdin": self._node.keep(packed),
             "out": [key],
             "cwd": self._folder,
@@ -542,27 +1202,31 @@ class Executor(concurrent.futures.Executor):
                 self._running.discard(job)
 
     def _pack(self, key: str, calls: list[_Call]) -> tuple[list[_Call], bytes]:
-        functions: dict[int, int] = {}
-        packed: list[bytes] = []
+        indexes: dict[bytes, int] = {}  # Equal pickles are sent once.
         sent: list[_Call] = []
-        arguments: list[tuple[int, bytes]] = []
+        pairs: list[tuple[int, int]] = []
         size = 0
+
+        @lru_cache(None)
+        def index(payload: _Payload) -> int:
+            nonlocal size
+            data = payload.data or _dumps(payload.thing)
+            size += 0 if data in indexes else len(data)
+            return indexes.setdefault(data, len(indexes))
+
         for at, call in enumerate(calls):
             if size > _BYTES_TOGETHER:
                 self._give_back(calls[at:])
                 break
             try:
-                which = functions.get(id(call.function))
-                if which is None:
-                    packed.append(_dumps(call.function))
-                    which = functions[id(call.function)] = len(packed) - 1
-                arguments.append((which, _dumps((call.args, call.named))))
+                pairs.append((index(call.function), index(call.arguments)))
             except Exception as error:
                 call.future.set_exception(error)
                 continue
             sent.append(call)
-            size += len(arguments[-1][1])
-        return sent, pickle.dumps((key, self._cwd, _SECONDS_TOGETHER, packed, arguments))
+        snapshot = calls[0].snapshot
+        state = None if snapshot.is_in_archive else snapshot.data
+        return sent, pickle.dumps((key, self._cwd, _SECONDS_TOGETHER, state, list(indexes), pairs))
 
     def _await(self, job: str) -> dict[str, Any]:
         while True:
@@ -596,11 +1260,20 @@ class Executor(concurrent.futures.Executor):
         self._show(view["id"], sys.stdout, "stdout")
         last = self._show(view["id"], sys.stderr, "stderr")
         parts = list(_split(data or b""))
+        startup, failure = parts.pop(0) if parts else (None, None)
+        if startup == _BROKEN:
+            error, trace = _loads(failure)
+            self._break(calls, f"{error} ({place})", _Trace(trace))
+            return
+        if startup == _NOT_RESTORED:
+            for call in calls:
+                _answer(call, _BAD, failure, place, self._cwd is None)
+            return
         answers = [part for part in parts if part[0] != _END]
         for call, (kind, content) in zip(calls, answers):
             _answer(call, kind, content, place, self._cwd is None)
         if len(parts) > len(answers):
-            took, left = pickle.loads(parts[-1][1])
+            took, self._batch_seconds, left = pickle.loads(parts[-1][1])
             self._seconds = took / len(answers) + 1e-7
             if left:
                 warnings.warn(
@@ -620,13 +1293,16 @@ class Executor(concurrent.futures.Executor):
                 _fail(call, Ended(f"{view['id']} was {view['state']}"))
         elif data is None:
             self._break(rest, f"Python failed to start in {place}: {why}{last}")
+        elif startup is None and self._initializer.thing[0]:
+            self._break(rest, f"Python exited during initialization in {place}: {why}{last}")
         elif rest:
             _fail(rest[0], Ended(f"the Python interpreter exited in {place}: {why}{last}"))
             self._give_back(rest[1:])
 
-    def _break(self, calls: list[_Call], why: str) -> None:
+    def _break(self, calls: list[_Call], why: str, trace: _Trace | None = None) -> None:
         with self._lock:
             self._broken = Broken(why)
+            self._broken.__cause__ = trace
             calls += self._waiting
             self._waiting.clear()
         for call in calls:
@@ -681,6 +1357,9 @@ def _answer(call: _Call, kind: int, content: memoryview, place: str, alone: bool
     raised, trace = result
     if alone and isinstance(raised, FileNotFoundError):
         trace += "The call ran in a temporary directory: list its inputs in Executor(files=[...]).\n"
+    for name, problem in call.snapshot.unsent.items():
+        if isinstance(raised, NameError) and f"'{name}'" in str(raised):
+            raised = pickle.PicklingError(f"global variable {name}: {problem}. {_INITIALIZER_HINT}")
     raised.__cause__ = _Trace(f"{place}:\n{trace}")
     call.future.set_exception(raised)
 
@@ -692,7 +1371,7 @@ def _ending(ended: dict[str, Any]) -> str:
 
 
 def _megabytes(memory: int | str) -> float:
-    text = str(memory).upper().rstrip("B")
+    text = str(memory).upper().removesuffix("IB").rstrip("B")
     factor = {"K": 1 / 1024, "M": 1, "G": 1024, "T": 1 << 20}.get(text[-1:], None)
     try:
         return float(text) if factor is None else float(text[:-1]) * factor
@@ -707,29 +1386,83 @@ def _is_text(value: str) -> bool:
 class _Archive:
     """What goes to each machine once: this module, your own modules, your script and files."""
 
-    def __init__(self, python: str, files: Iterable[str]) -> None:
+    def __init__(self, python: str, files: Iterable[str], visible: str | None) -> None:
+        """visible: the directory below which jobs see this machine's files, if there is one."""
         self._python = python
         self._files = dict(_named(files))
+        self._visible = visible and os.path.join(os.path.realpath(visible), "")
         self._lock = threading.Lock()
-        self._seen = 0
+        self._key: Any = None
         self._content = b""
 
-    def content(self) -> bytes:
+    def content(self, snapshot: _Snapshot) -> bytes:
         with self._lock:
-            if self._seen != len(sys.modules):
-                self._seen = len(sys.modules)
-                self._content = self._make()
+            state = snapshot.data if snapshot.is_in_archive else b""
+            key = snapshot.sources, snapshot.imports, snapshot.argv, snapshot.path, state
+            if self._key != key:
+                self._content, self._key = self._make(snapshot, state), key
             return self._content
 
-    def _make(self) -> bytes:
-        script = _script()
-        context = None
-        if script:
-            with open(script, encoding="utf-8") as file:
-                context = script, file.read()
+    def _is_visible(self, path: str) -> bool:
+        return bool(self._visible) and all(
+            os.path.join(each, "").startswith(self._visible)
+            for each in (os.path.abspath(path), os.path.realpath(path))
+        )
+
+    def _search_path(self, entries: list[str]) -> list[str]:
+        return [
+            entry
+            for entry in entries
+            if self._is_visible(entry) and (self._python == sys.executable or _is_own_path(entry))
+        ]
+
+    def _copies(self, snapshot: _Snapshot) -> dict[str, str]:
+        """Finds the files of the user's modules that jobs cannot see, by their names in the job."""
+        copies: dict[str, str] = {}
+        pending, seen = [*snapshot.sources, *snapshot.imports], {"", "mosey", *_MAINS}
+        while pending:
+            top = pending.pop().split(".")[0]
+            if top in seen:
+                continue
+            seen.add(top)
+            try:
+                spec = importlib.util.find_spec(top)
+            except (ImportError, ValueError):
+                continue
+            if spec is None or not (spec.has_location or spec.submodule_search_locations):
+                continue
+            for location in spec.submodule_search_locations or [spec.origin]:
+                if not _is_own_path(location) or self._is_visible(location):
+                    continue
+                for name, path in _module_files(top, location):
+                    copies.setdefault(f"{_COPIES}/{name}", path)
+                    if path.endswith(".py"):
+                        pending += _imports_of_file(path)
+        return copies
+
+    def _make(self, snapshot: _Snapshot, state: bytes) -> bytes:
+        copies = self._copies(snapshot)
+        copy_of = {path: name for name, path in copies.items()}
+        modules = {
+            name: (copy_of.get(source[0], source[0]), *source)
+            for name, source in snapshot.sources.items()
+        }
+        script = modules.pop("__main__", None)
+        path = snapshot.path
+        stdlib = next((at for at, entry in enumerate(path) if entry == _STDLIB), len(path))
+        context = {
+            "script": script and script[1:3],
+            "package": getattr(_main(), "__package__", None),
+            "argv": snapshot.argv,
+            "path_before": self._search_path(path[:stdlib]),
+            "path_after": self._search_path(path[stdlib:]),
+            "magic": importlib.util.MAGIC_NUMBER,
+            "modules": modules,
+            "files": {},
+        }
         buffer = io.BytesIO(f"#!{self._python}\n".encode())
         buffer.seek(0, io.SEEK_END)
-        with zipfile.ZipFile(buffer, "w") as archive:
+        with zipfile.ZipFile(buffer, "w", strict_timestamps=False) as archive:
             with open(__file__, encoding="utf-8") as file:
                 _add(archive, "mosey.py", __file__, file.read().split("\n# ---- Only")[0])
             start = (
@@ -738,15 +1471,12 @@ class _Archive:
                 " + sys.version.split()[0])\n"
                 "import mosey\nmosey._work()\n"
             )
-            archive.writestr("__main__.py", start)
-            for name, path in sorted(_own_modules().items()):
-                with open(path, "rb") as source:
-                    _add(archive, name, path, source.read())
-            modes = {}
-            for name, path in self._files.items():
-                archive.write(path, "files/" + name)
-                modes[name] = os.stat(path).st_mode & 0o777
-            archive.writestr("context", pickle.dumps((context, modes)))
+            archive.writestr(_entry("__main__.py"), start)
+            for name, file_path in {**copies, **self._files}.items():
+                archive.write(file_path, "files/" + name)
+                context["files"][name] = os.stat(file_path).st_mode & 0o777
+            archive.writestr(_entry("context"), pickle.dumps(context))
+            archive.writestr(_entry("state"), state)
         return buffer.getvalue()
 
 
@@ -766,35 +1496,80 @@ def _entry(name: str) -> zipfile.ZipInfo:
     return zipfile.ZipInfo(name)  # without the time: the same content is the same archive
 
 
-def _own_modules() -> dict[str, str]:
-    """Those that were imported here and are not installed, each with its whole package."""
-    installed = tuple(
-        os.path.join(os.path.realpath(sysconfig.get_path(kind)), "")
-        for kind in ("stdlib", "platstdlib", "purelib", "platlib")
-    )
-    own = {}
-    for name, module in list(sys.modules.items()):
-        path = getattr(module, "__file__", None)
-        if "." in name or name in (*_MAINS, "mosey") or not path or not path.endswith(".py"):
-            continue
-        real = os.path.realpath(path)
-        if real.startswith(installed) or "-packages" + os.sep in real or not os.path.isfile(real):
-            continue
-        if os.path.basename(path) != "__init__.py":
-            own[name + ".py"] = real
-            continue
-        top = os.path.dirname(real)
-        for folder, _, files in os.walk(top):
-            inner = os.path.join(name, os.path.relpath(folder, top))
-            for file in files:
-                if file.endswith(".py"):
-                    own[os.path.normpath(os.path.join(inner, file))] = os.path.join(folder, file)
-    return own
+@lru_cache(None)
+def _is_own_path(path: str) -> bool:
+    """Whether the path is outside the standard library and the installed packages."""
+    real = os.path.join(os.path.realpath(path), "")
+    return not real.startswith(_INSTALLED) and "-packages/" not in real and os.path.exists(path)
+
+
+def _is_own_module(name: Any) -> bool:
+    """Whether this loaded module is the user's script or another of the user's source files."""
+    if name in _MAINS or name == "mosey":
+        return name != "mosey"
+    namespace = _namespace(sys.modules.get(name))
+    path = namespace.get("__file__")
+    if isinstance(path, str):
+        return path.endswith(".py") and _is_own_path(path)
+    return any(_is_own_path(each) for each in namespace.get("__path__") or ())
+
+
+def _namespace(module: Any) -> dict[str, Any]:
+    """Returns a module's variables without triggering a lazy import."""
+    if not issubclass(type(module), types.ModuleType):
+        return {}
+    return types.ModuleType.__getattribute__(module, "__dict__")
+
+
+def _read_source(name: str) -> tuple[str, str, bytes] | None:
+    """Returns a loaded module's path, text and bytecode, which are read again only on reload."""
+    namespace = _namespace(sys.modules.get(name))
+    path, spec = namespace.get("__file__"), namespace.get("__spec__")
+    if path and (path not in _sources or _sources[path][0] is not spec):
+        try:
+            with open(path, "rb") as file:
+                text = importlib.util.decode_source(file.read())
+            code = marshal.dumps(compile(text, path, "exec", dont_inherit=True))
+        except (OSError, SyntaxError, ValueError):
+            return None  # A worker that needs the module fails to import it.
+        _sources[path] = spec, (path, text, code)
+    return _sources[path][1] if path else None
+
+
+def _imports_of_file(path: str) -> frozenset[str]:
+    try:
+        with open(path, "rb") as file:
+            return _names_in(compile(file.read(), path, "exec", dont_inherit=True)).imports
+    except (SyntaxError, ValueError):
+        return frozenset()
+
+
+def _module_files(name: str, location: str) -> Iterator[tuple[str, str]]:
+    """Lists a module, or a package with its data, as pairs of relative name and path."""
+    if os.path.isfile(location):
+        yield os.path.basename(location), location
+    data = []
+    for folder, subfolders, files in os.walk(location):
+        subfolders[:] = sorted(s for s in subfolders if s[0] != "." and s != "__pycache__")
+        for path in (os.path.join(folder, file) for file in sorted(files)):
+            if os.path.isfile(path) and os.access(path, os.R_OK):
+                pair = os.path.join(name, os.path.relpath(path, location)), path
+                if path.endswith((".py", ".so")):
+                    yield pair
+                else:
+                    data.append(pair)
+    if sum(os.path.getsize(path) for _, path in data) <= _PACKAGE_DATA_MAX:
+        yield from data
+    else:
+        warnings.warn(
+            f"not copying the data files in {location}, which exceed {_PACKAGE_DATA_MAX >> 20} MiB:"
+            " work in your home directory, where jobs see your files"
+        )
 
 
 def _named(files: Iterable[str]) -> Iterator[tuple[str, str]]:
     """By their names there: a relative name stays, of an absolute one the last part."""
-    for given in [files] if isinstance(files, str) else files:
+    for given in files:
         path = os.path.normpath(given)
         name = os.path.basename(path) if os.path.isabs(path) else path
         if name.startswith(".."):
@@ -824,7 +1599,7 @@ class _Node:
         if not self._urls:
             raise Error(f"no node address in {urls!r}: expected a URL such as {_USUAL}")
         self._mine = threading.local()
-        self._kept: set[str] = set()
+        self._kept: dict[str, float] = {}
         self._said = False
         self._timeout = float(os.environ.get("MOSEY_TIMEOUT") or 30)
         self._home = self.json("GET", "status", patient=False)["node"]
@@ -982,9 +1757,9 @@ class _Node:
     def keep(self, content: bytes) -> dict[str, Any]:
         """Brings this to the node, unless it is there; what names it in a submit."""
         name = hashlib.sha256(content).hexdigest()
-        if name not in self._kept:
+        if self._kept.get(name, 0) < time.time():
             self.ask("PUT", "blobs", content)
-            self._kept.add(name)
+            self._kept[name] = time.time() + _BLOB_SECONDS
         return {"sha256": name, "bytes": len(content)}
 
     def submit(self, fields: dict[str, Any], key: str) -> str:

@@ -364,6 +364,13 @@ public record JobSpec(
     return toBuilder().origin(newOrigin).build();
   }
 
+  /** Returns the specification as it applies to one node; see {@link Resources#sizedFor}. */
+  public JobSpec sizedFor(Resources nodeTotal) {
+    return resources.exclusive()
+        ? toBuilder().resources(resources.sizedFor(nodeTotal)).build()
+        : this;
+  }
+
   /** Returns a copy with this numeric id. */
   public JobSpec withNumber(Integer newNumber) {
     return toBuilder().number(newNumber).build();

@@ -21,6 +21,7 @@ public final class ExportedEnvironment {
           "MOSEY_ENTRY",
           "MOSEY_HOME",
           "MOSEY_HOST",
+          "MOSEY_CORES",
           "MOSEY_INCARNATION",
           "MOSEY_CHECKPOINT_DIR",
           "_");

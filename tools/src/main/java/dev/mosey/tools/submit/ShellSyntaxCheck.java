@@ -16,6 +16,8 @@ import java.util.regex.Pattern;
 public final class ShellSyntaxCheck {
   private static final Pattern SHELL_METACHARACTERS = Pattern.compile("[|&;<>`\\n]|\\$[({A-Za-z]");
   private static final Pattern ASSIGNMENT = Pattern.compile("[A-Za-z_]\\w*=.*");
+  private static final Pattern ENVIRONMENT_COMMAND =
+      Pattern.compile("(module|ml|(conda|mamba|micromamba) activate)( |$)");
   private static final Set<String> SHELL_BUILTINS =
       Set.of(
           "cd", "source", ".", "export", "alias", "eval", "ulimit", "umask", "for", "while", "if");
@@ -39,6 +41,12 @@ public final class ShellSyntaxCheck {
   }
 
   private void check(String program, String commandLine) {
+    if (ENVIRONMENT_COMMAND.matcher(commandLine).lookingAt()
+        && (!isOnPath(program) || commandLine.startsWith(program + " activate"))) {
+      warn(
+          "'" + commandLine + "' needs a shell, and changes only that shell's environment",
+          "load the environment before you submit: the job inherits your variables");
+    }
     boolean isPath = program.contains("/");
     Path file = resolveOrNull(program);
     if (isPath ? file != null && Files.exists(file) : isOnPath(program)) {

@@ -13,7 +13,6 @@ import dev.mosey.protocol.option.Parsed;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
-import dev.mosey.tools.command.TimeArgument;
 import dev.mosey.tools.follow.WaitCommand;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.json.JsonValue;
@@ -107,11 +106,19 @@ public final class SubmitCommand {
       request =
           request.with("entries", submission.list().file()).withExtraTimeout(LIST_EXTRA_TIMEOUT);
     }
-    return context.client().submit(request);
+    Response response = context.client().submit(request);
+    boolean shouldRetry =
+        response.status() == WorkingDirectory.BAD_REQUEST
+            && new PlaceholderFields(arguments).downgrade(submission.body());
+    return shouldRetry ? send(submission, key) : response;
   }
 
   private int submit(Submission submission) {
     String key = idempotencyKey();
+    if (idPrinter == null) {
+      new PlaceholderFields(arguments).addTo(submission.body());
+      warnOfLiteralSeparator();
+    }
     JsonValue result =
         WorkingDirectory.submit(submission.body(), () -> send(submission, key)).json();
     if (result.has("warning") && context.format() != OutputFormat.JSON) {
@@ -135,6 +142,19 @@ public final class SubmitCommand {
       context.out().flush();
     }
     return WaitCommand.awaitSubmitted(context, id, arguments.has(FOLLOW));
+  }
+
+  private void warnOfLiteralSeparator() {
+    List<String> command = arguments.operands();
+    int index = ArgumentSources.firstSeparatorIndex(command);
+    if (!arguments.has(EACH)
+        && index < command.size()
+        && command.subList(0, index).stream().noneMatch(word -> word.endsWith("parallel"))) {
+      context.printNote(
+          "warning: "
+              + command.get(index)
+              + " is passed to the command unchanged; add --each to run one task per value");
+    }
   }
 
   private void print(JsonValue result, String id) {
@@ -272,7 +292,7 @@ public final class SubmitCommand {
   private JsonValue.Members updatableFields() {
     JsonValue.Members body = new JsonValue.Members();
     body.put("name", arguments.text(NAME));
-    body.put("priority", arguments.number(PRIORITY, 0, PRIORITY_MAX));
+    body.put("priority", priority());
     body.put("resources", resources());
     body.put("exclusive", arguments.has(EXCLUSIVE) ? true : null);
     body.put("gpu_type", arguments.text(GPU_TYPE));
@@ -289,11 +309,7 @@ public final class SubmitCommand {
     body.put(
         "after_each",
         arguments.has(AFTER_EACH) ? JobIds.resolveOne(context, arguments.text(AFTER_EACH)) : null);
-    body.put(
-        "begin",
-        arguments.has(BEGIN)
-            ? TimeArgument.parse(arguments.text(BEGIN), context.caller().zone())
-            : null);
+    body.put("begin", context.beginTime(BEGIN));
     return body;
   }
 
@@ -301,15 +317,15 @@ public final class SubmitCommand {
     JsonValue.Members body = updatableFields();
     body.put("command", tasks.command()).put("kind", arguments.has(JAR) ? "java" : "command");
     body.put("array", tasks.array());
-    body.put("entries", tasks.entries());
+    body.put("values", tasks.values());
     body.put("template", tasks.template()).put("commands", tasks.commands());
     body.put("env", new ExportedEnvironment(context).variables());
     describeDirectory(body);
     body.put("stdout_file", absolutePath(STDOUT));
     body.put("stderr_file", absolutePath(STDERR));
-    body.put("grace_seconds", seconds(GRACE));
+    body.put("grace_seconds", context.seconds(GRACE));
     body.put("lease_seconds", secondsAtLeastOne(LEASE));
-    body.put("checkpoint_seconds", seconds(CHECKPOINT));
+    body.put("checkpoint_seconds", context.seconds(CHECKPOINT));
     body.put("retry_memory", retryMemory());
     body.put(
         "move",
@@ -338,6 +354,19 @@ public final class SubmitCommand {
           body.put("cwd", directory.toString()), context.caller(), filesValues);
     } else {
       WorkingDirectory.describe(body, context.caller(), directory, arguments.has(CWD), filesValues);
+    }
+  }
+
+  private Long priority() {
+    try {
+      return arguments.number(PRIORITY, 0, PRIORITY_MAX);
+    } catch (Failure failure) {
+      if (!arguments.text(PRIORITY).matches("[A-Za-z].*")) {
+        throw failure;
+      }
+      throw Failure.usage(
+          failure.getMessage(),
+          "-p sets the priority; in place of a partition, choose nodes with --where LABEL");
     }
   }
 
@@ -387,6 +416,11 @@ public final class SubmitCommand {
       int equalsIndex = need.indexOf('=');
       String name = equalsIndex < 0 ? need : need.substring(0, equalsIndex);
       double amount = equalsIndex < 0 ? 1 : parseNumber(need.substring(equalsIndex + 1));
+      if (name.startsWith("gpu:")) {
+        throw Failure.usage(
+            "invalid value '" + need + "' for --need: expected NAME or NAME=N",
+            "for example: --need gpu=2 --gpu-type a100");
+      }
       if (name.equals("cores") || name.equals("memory_mb")) {
         throw Failure.usage("--need cannot request " + name, "use --cores or --memory");
       }
@@ -415,12 +449,8 @@ public final class SubmitCommand {
         : null;
   }
 
-  private Double seconds(Option option) {
-    return arguments.has(option) ? Units.parseSeconds(option.name(), arguments.text(option)) : null;
-  }
-
   private Double timeLimit() {
-    Double limit = seconds(TIME_LIMIT);
+    Double limit = context.seconds(TIME_LIMIT);
     if (limit != null && limit == 0) {
       throw Failure.usage(
           "--time-limit must be greater than 0", "omit --time-limit to run without a limit");
@@ -429,7 +459,7 @@ public final class SubmitCommand {
   }
 
   private Double secondsAtLeastOne(Option option) {
-    Double time = seconds(option);
+    Double time = context.seconds(option);
     if (time != null && time < 1) {
       throw Failure.usage(
           "invalid value '"

@@ -11,16 +11,19 @@ public final class SubmitHelp {
 
   /** Returns the subcommand, whose help ends with the given paragraph for Slurm users. */
   public static Command<CommandContext> command(String slurmHelp) {
-    return SubmitOptions.addTo(CommandContext.command("submit", "Submit a job and print its ID"))
+    return withSlurmHints(
+            SubmitOptions.addTo(CommandContext.command("submit", "Submit a job and print its ID")))
         .details(
             "The job runs on the node that is expected to finish it soonest, with your environment"
                 + " and in your current directory (see --files). Options end at the first argument"
                 + " that is not an option; the rest is the command.",
-            "Durations are written as 90, 90s, 5m, 2h or 1d, and sizes as 200M or 2G.",
+            "Durations are written as 90s, 5m, 2h, 1d or 01:30:00, and sizes as 200M or 2G. A bare"
+                + " number means seconds, not minutes as in Slurm.",
+            "In an array, placeholders are also replaced in --stdout, --stderr, --out and --env.",
             "The job inherits your umask and, up to the node's hard limits, your soft limits on CPU"
                 + " time, file size, data size, stack size, core file size, open files and address"
                 + " space. Mosey sets MOSEY_ID, MOSEY_JOB, MOSEY_TASK, MOSEY_ENTRY, MOSEY_HOME,"
-                + " MOSEY_HOST, MOSEY_INCARNATION and MOSEY_CHECKPOINT_DIR.",
+                + " MOSEY_HOST, MOSEY_CORES, MOSEY_INCARNATION and MOSEY_CHECKPOINT_DIR.",
             "--script copies the file at submission, so later edits do not affect the job. The"
                 + " script runs with the interpreter in its #! line, or with sh. Arguments for the"
                 + " script go after --. #SBATCH lines, and lines such as '#MOSEY -c 4 --time-limit"
@@ -67,5 +70,28 @@ public final class SubmitHelp {
             "mosq submit --jar work.jar --class org.example.Work -- 1000",
             "mosq submit --wait --timeout 10m -- ./test && echo passed")
         .does(SubmitCommand::run);
+  }
+
+  private static Command<CommandContext> withSlurmHints(Command<CommandContext> submit) {
+    return submit
+        .hint(
+            "--gres, --gpus, -G, --gpus-per-node, --gpus-per-task",
+            "use --need gpu=N, and --gpu-type TYPE for one model")
+        .hint(
+            "-d, --dependency", "use --after ID, --after-any ID, --after-not-ok ID or --singleton")
+        .hint(
+            "-n, --ntasks, --ntasks-per-node",
+            "use --cores N for one parallel program, or --array 1-N for N separate tasks")
+        .hint("--cpus-per-task", "use --cores N")
+        .hint("-N, --nodes", "a task runs on one node; use --exclusive for all of its cores")
+        .hint(
+            "-o, --output",
+            "use --stdout FILE for the job's output; -o sets the format of mosq's own output")
+        .hint("-e, --error", "use --stderr FILE")
+        .hint("-w, --nodelist", "use --on NODE")
+        .hint("-x, --exclude", "use --not NODE")
+        .hint("-C, --constraint, --partition", "use --where LABEL")
+        .hint("--mem-per-cpu", "use --memory SIZE, which is the total per task")
+        .hint("--wrap", "put the command last: mosq submit -- sh -c 'COMMAND'");
   }
 }

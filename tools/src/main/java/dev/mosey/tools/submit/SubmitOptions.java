@@ -8,13 +8,13 @@ import dev.mosey.tools.follow.WaitCommand;
 
 /** The options of {@code mosq submit}. */
 public final class SubmitOptions {
-  public static final Option NAME = Option.value("-J, --name", "NAME", "Name the job.");
+  public static final Option NAME = Option.value("-J, --job-name, --name", "NAME", "Name the job.");
   public static final Option PRIORITY =
       Option.value("-p, --priority", "N", "Set the priority; lower starts sooner (default: 50).");
   public static final Option CORES =
       Option.value("-c, --cores", "N", "Request N cores per task (default: 1).");
   public static final Option MEMORY =
-      Option.value("-m, --memory", "SIZE", "Request memory per task, e.g. 2G.");
+      Option.value("-m, --mem, --memory", "SIZE", "Request memory per task, e.g. 2G.");
   static final Option ARRAY =
       Option.value(
           "-a, --array",
@@ -80,7 +80,10 @@ public final class SubmitOptions {
           "Do not start before WHEN: +DURATION, HH:MM or YYYY-MM-DD[THH:MM[:SS]]. Append Z for"
               + " UTC.");
   public static final Option TIME_LIMIT =
-      Option.value("-t, --time-limit", "TIME", "Kill and fail a task that runs longer than this.");
+      Option.value(
+          "-t, --time, --time-limit",
+          "TIME",
+          "Kill and fail a task that runs longer than this, e.g. 30m.");
   static final Option IDLE_LIMIT =
       Option.value(
           "--idle-limit",
@@ -100,7 +103,7 @@ public final class SubmitOptions {
           "Choose which of your environment variables the job gets: all (default), none, or a list"
               + " of names.");
   static final Option CWD =
-      Option.value("--cwd", "DIR", "Run in DIR (default: the current directory).")
+      Option.value("--chdir, --cwd", "DIR", "Run in DIR (default: the current directory).")
           .of(Values.DIRECTORY);
   static final Option STDIN =
       Option.value(
@@ -113,7 +116,8 @@ public final class SubmitOptions {
               "--stdout",
               "FILE",
               "Copy the job's stdout to FILE on the home node when the job finishes. %j is the job"
-                  + " ID and %t the array index; without %t, array tasks write to FILE.INDEX.")
+                  + " ID and %t the array index; without %t or {}, array tasks write to"
+                  + " FILE.INDEX.")
           .of(Values.FILE);
   static final Option STDERR =
       Option.value("--stderr", "FILE", "Like --stdout, for stderr.").of(Values.FILE);

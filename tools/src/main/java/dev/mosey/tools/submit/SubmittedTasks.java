@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  *
  * @param command the shared command, or null with per-task commands
  * @param array the array indices, or null
- * @param entries the value of <code>{}</code> for each task, or null
+ * @param values each task's values for the node to substitute, or null
  * @param list the entries stored in a file, or null
  * @param template the command to display with per-task commands; otherwise null
  * @param commands the per-task commands, or null
@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
 record SubmittedTasks(
     List<String> command,
     String array,
-    List<String> entries,
+    List<List<String>> values,
     ListFile list,
     List<String> template,
     List<List<String>> commands) {
@@ -45,8 +45,11 @@ record SubmittedTasks(
     }
     if (arguments.has(ARRAY)) {
       ArraySpec array = parseArray(arguments.text(ARRAY));
-      return sharedCommand(arguments.operands(), array.toString())
-          .withEntries(indices(context, array));
+      return sharedCommand(
+          arguments.operands(),
+          ArraySpec.indexWidth(arguments.text(ARRAY)) > 0
+              ? arguments.text(ARRAY)
+              : array.toString());
     }
     return sharedCommand(arguments.operands(), /* array= */ null);
   }
@@ -55,7 +58,7 @@ record SubmittedTasks(
     return new SubmittedTasks(
         command,
         array,
-        /* entries= */ null,
+        /* values= */ null,
         /* list= */ null,
         /* template= */ null,
         /* commands= */ null);
@@ -64,15 +67,15 @@ record SubmittedTasks(
   private static SubmittedTasks perTaskCommands(
       List<String> template, List<List<String>> commands, String array) {
     return new SubmittedTasks(
-        /* command= */ null, array, /* entries= */ null, /* list= */ null, template, commands);
+        /* command= */ null, array, /* values= */ null, /* list= */ null, template, commands);
   }
 
-  private SubmittedTasks withEntries(List<String> newEntries) {
-    return new SubmittedTasks(command, array, newEntries, list, template, commands);
+  private SubmittedTasks withValues(List<List<String>> newValues) {
+    return new SubmittedTasks(command, array, newValues, list, template, commands);
   }
 
   private SubmittedTasks withList(ListFile newList) {
-    return new SubmittedTasks(command, array, entries, newList, template, commands);
+    return new SubmittedTasks(command, array, values, newList, template, commands);
   }
 
   /** True if {@code --each} reads its values from standard input. */
@@ -124,25 +127,11 @@ record SubmittedTasks(
     return array.toString();
   }
 
-  /**
-   * Returns the array indices to substitute for {}, or null if the command has no {} or interprets
-   * it itself, as find does.
-   */
-  private static List<String> indices(CommandContext context, ArraySpec array) {
-    CommandTemplate command = new CommandTemplate(context.arguments().operands());
-    if (!command.isUsed()) {
-      return null;
-    }
-    if (command.hasOwnUse()) {
-      context.printNote("{} is passed to the command unchanged; use $MOSEY_TASK for the index");
-      return null;
-    }
-    return indexStrings(array);
-  }
-
-  private static List<String> indexStrings(ArraySpec array) {
+  static List<String> indexStrings(String range) {
+    ArraySpec array = parseArray(range);
+    int width = ArraySpec.indexWidth(range);
     return IntStream.range(0, array.size())
-        .mapToObj(position -> Integer.toString(array.indexAt(position)))
+        .mapToObj(position -> ArraySpec.pad(array.indexAt(position), width))
         .toList();
   }
 
@@ -196,6 +185,10 @@ record SubmittedTasks(
       if (arguments.has(CHUNK)) {
         values = chunks(values);
       }
+      if (new PlaceholderFields(arguments).areInOptions()) {
+        return sharedCommand(template, arrayRange(values.size())).withValues(values);
+      }
+      // Nodes of every version accept expanded commands.
       CommandTemplate command = new CommandTemplate(template);
       List<List<String>> commands = new ArrayList<>(values.size());
       for (List<String> taskValues : values) {
@@ -229,7 +222,7 @@ record SubmittedTasks(
         return ArgumentSources.combine(ArgumentSources.read(context, sourceArguments));
       }
       if (array != null) {
-        return indexStrings(array).stream().map(List::of).toList();
+        return indexStrings(arguments.text(ARRAY)).stream().map(List::of).toList();
       }
       boolean wouldReadTerminal = context.caller().terminal().in() && !arguments.has(EACH_LINE);
       if (wouldReadTerminal || !arguments.has(EACH) && !arguments.has(EACH_LINE)) {

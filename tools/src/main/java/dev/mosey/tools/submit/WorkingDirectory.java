@@ -32,7 +32,7 @@ public final class WorkingDirectory {
 
   private static final String FILES_VARIABLE = "MOSEY_FILES";
   private static final String ID_FIELD = "cwd_id";
-  private static final int BAD_REQUEST = 400;
+  static final int BAD_REQUEST = 400;
   private static final int MARKER_NEEDED = 428;
 
   private WorkingDirectory() {}

@@ -113,14 +113,30 @@ class EntryListTest extends ToolTestBase {
   }
 
   @Test
-  void substitutesArrayIndex() {
-    assertThat(cli.run("mosq submit --array 2-6:2 -- echo frame {}").err()).isEmpty();
-    assertThat(sentEntries()).containsExactly("2", "4", "6");
-    assertThat(cli.run("mosq submit --array 1-3 -- find . -exec ls {} +").err())
-        .isEqualTo("mosq: {} is passed to the command unchanged; use $MOSEY_TASK for the index\n");
-    assertThat(sentEntries()).isEmpty();
-    cli.run("mosq submit --array 1-3 -- echo frame");
-    assertThat(sentEntries()).isEmpty();
+  void asksNodeToSubstituteArrayIndex() {
+    assertThat(cli.run("mosq submit --array 08-10 --env N={} -- echo frame {}").err()).isEmpty();
+    assertThat(node.requests().getLast().body())
+        .contains("\"array\":\"08-10\"", "\"placeholders\":true", "\"task_env\":{\"N\":\"{}\"}")
+        .doesNotContain("entries");
+    for (String arguments :
+        List.of("-a 1-3 -- find . -exec ls {} +", "-a 1-3 -- echo", "--env N={} -- echo {}")) {
+      cli.run("mosq submit " + arguments);
+      assertThat(node.requests().getLast().body())
+          .doesNotContain("placeholders", "entries", "task_env");
+    }
+  }
+
+  @Test
+  void listsIndicesIfNodeRejectsPlaceholders() {
+    node.on("POST /jobs", 400, "{\"title\":\"unknown field\"}");
+    cli.run("mosq submit --array 02-06:2 -- echo frame {}");
+    assertThat(sentEntries()).containsExactly("02", "04", "06");
+  }
+
+  @Test
+  void warnsAboutSeparatorWithoutEach() {
+    assertThat(cli.run("mosq submit -- echo {} ::: a").err()).contains("add --each");
+    assertThat(cli.run("mosq submit -- parallel echo ::: a").err()).isEmpty();
   }
 
   @Test

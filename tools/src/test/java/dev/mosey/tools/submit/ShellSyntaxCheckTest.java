@@ -79,4 +79,18 @@ class ShellSyntaxCheckTest {
       assertThat(cli.run("mosq submit " + line)).isEqualTo(new CliResult(0, "alpha.19\n", ""));
     }
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "module load gcc, before you submit",
+    "-t 30 true, 30m",
+    "-p gpu true, --where",
+    "--gres=gpu:1 true, --need",
+    "-d afterok:1 true, --after",
+    "-n 4 true, --cores",
+    "-o out.txt true, --stdout"
+  })
+  void explainsSlurmHabits(String line, String advice) {
+    assertThat(cli.run("mosq submit " + line).err()).contains(advice);
+  }
 }

@@ -63,6 +63,24 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
    */
   public record Stay(
       StayReason reason, NodeName bestTarget, Map<String, Double> factors, String detail) {
+    /** Names the nodes that accept no guests, if the task stays for lack of a target. */
+    Stay withClosedNodes(List<NodeState> peers) {
+      if (reason != StayReason.NO_ROOM && reason != StayReason.NO_FRESH_PEER) {
+        return this;
+      }
+      List<String> names =
+          peers.stream().filter(peer -> !peer.open()).map(peer -> peer.name().value()).toList();
+      if (names.isEmpty()) {
+        return this;
+      }
+      String nodes =
+          names.size() > Candidate.LISTED_NODES_MAX
+              ? names.size() + " nodes"
+              : String.join(", ", names);
+      String text = nodes + (names.size() == 1 ? " is" : " are") + " not accepting guests";
+      return because(reason, names.size() == peers.size() ? text : text + ", and " + message());
+    }
+
     /** Creates a decision that uses the reason's default message. */
     public Stay(StayReason reason, NodeName bestTarget, Map<String, Double> factors) {
       this(reason, bestTarget, factors, null);

@@ -43,6 +43,9 @@ final class BalanceRound {
    */
   private static final double FILE_SERVING_CORES = 0.5;
 
+  /** A task is sleeping if it uses less than this part of what a CPU-bound task would get here. */
+  private static final double SLEEPING_FRACTION = 0.05;
+
   private final Tunes tunes;
   private final GainFunction gainFunction;
   private final BalanceInput input;
@@ -54,6 +57,7 @@ final class BalanceRound {
 
   private NodeState self;
   private double busyCoresMax;
+  private long sleepingCount;
   private final List<NodeState> targets;
   private final List<Candidate> movableTasks = new ArrayList<>();
   private final List<Departure> departures = new ArrayList<>();
@@ -133,12 +137,15 @@ final class BalanceRound {
         String text = "arrived less than " + tunes.text(Tune.RESIDENCY) + " s ago (residency)";
         stays.put(candidate.id(), Stay.because(reason, text));
       } else {
-        stays.put(candidate.id(), Stay.because(reason));
+        stays.put(candidate.id(), Stay.because(reason).withClosedNodes(input.peers()));
       }
     }
     busyCoresMax = movableTasks.stream().mapToDouble(Candidate::busyCores).max().orElse(0);
+    sleepingCount =
+        input.candidates().stream().filter(Candidate::settled).filter(this::isSleeping).count();
     relieveMemory();
     sendFileBoundTasksHome();
+
     balanceLoad();
     for (Candidate candidate : movableTasks) {
       stays.computeIfAbsent(candidate.id(), id -> explainStay(candidate));
@@ -371,7 +378,8 @@ final class BalanceRound {
     for (NodeState target : targetsOf(candidate)) {
       if (requiredTarget != null && !requiredTarget.equals(target.name())
           || batchOnly && !acceptsBatch.get(target.name())
-          || !crossesDifferential(candidate, target)) {
+          || !crossesDifferential(candidate, target)
+          || staysAsleep(candidate, target)) {
         continue;
       }
       MoveOption option = evaluate(candidate, target);
@@ -381,6 +389,22 @@ final class BalanceRound {
       }
     }
     return best;
+  }
+
+  private boolean isSleeping(Candidate candidate) {
+    double runnableShare = 1 / Math.max(1, input.self().load() * input.self().speed());
+    return candidate.busyCores() >= 0 && candidate.busyCores() < SLEEPING_FRACTION * runnableShare;
+  }
+
+  /**
+   * A sleeping task runs no faster elsewhere, but counts as load. It therefore leaves only if
+   * sleeping tasks alone outnumber the cores, and only for a node with fewer tasks per core. These
+   * counts do not fluctuate with the measured load.
+   */
+  private boolean staysAsleep(Candidate candidate, NodeState target) {
+    return isSleeping(candidate)
+        && (double) sleepingCount / self.cores()
+            <= Math.max(1, (target.running() + 1.0) / target.cores());
   }
 
   private static boolean isWorthwhile(MoveOption option, double requiredRatio) {
@@ -418,6 +442,7 @@ final class BalanceRound {
             option.cost(),
             Map.copyOf(factors)));
     movableTasks.remove(candidate);
+    sleepingCount -= isSleeping(candidate) ? 1 : 0;
     self = self.withDeparture(candidate.request());
     targets.replaceAll(
         target ->
@@ -432,7 +457,7 @@ final class BalanceRound {
   private Stay explainStay(Candidate candidate) {
     List<NodeState> eligibleTargets = targetsOf(candidate);
     if (eligibleTargets.isEmpty()) {
-      return candidate.explainNoTarget(targets);
+      return candidate.explainNoTarget(targets).withClosedNodes(input.peers());
     }
     NodeState leastLoaded = eligibleTargets.getFirst();
     MoveOption best = null;
@@ -444,6 +469,9 @@ final class BalanceRound {
     }
     if (best == null) {
       return createStay(StayReason.BELOW_DIFFERENTIAL, candidate, leastLoaded);
+    }
+    if (staysAsleep(candidate, best.target())) {
+      return Stay.because(StayReason.SLEEPING);
     }
     StayReason reason =
         isWorthwhile(best, margin)

@@ -47,7 +47,7 @@ public record Candidate(
   /** The CPU usage of a task that does not report any. */
   public static final double UNKNOWN = -1;
 
-  private static final int LISTED_NODES_MAX = 4;
+  static final int LISTED_NODES_MAX = 4;
 
   /** Copies the lists and caps the dirty size at the image size. */
   public Candidate {

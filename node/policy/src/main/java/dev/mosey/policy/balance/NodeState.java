@@ -157,7 +157,7 @@ public record NodeState(
 
   /** Returns the load after a task with this request arrives. */
   public double loadAfter(Resources request) {
-    return Loads.afterArrival(load, Loads.demand(request), cores, speed);
+    return Loads.afterArrival(load, Loads.demand(sized(request)), cores, speed);
   }
 
   /**
@@ -170,12 +170,32 @@ public record NodeState(
     return Math.min(load, externalLoad + Loads.load(reservedCores, cores, speed));
   }
 
+  /** Returns the resources that a task with this request would take on this node. */
+  public Resources sized(Resources request) {
+    return request.sizedFor(totalResources);
+  }
+
+  /** True if an exclusive task holds the node. */
+  public boolean runsExclusiveTask() {
+    return running > 0 && breaksExclusivity(Resources.NONE, free);
+  }
+
+  /**
+   * True if the task would share the node although it or another task is exclusive. Counting cores
+   * is not enough, because a task may request none.
+   */
+  public boolean breaksExclusivity(Resources request, Resources unreserved) {
+    return request.exclusive()
+        ? running > 0
+        : unreserved.get(Resources.EXCLUSIVE) < totalResources.get(Resources.EXCLUSIVE);
+  }
+
   /** True if the node has a free slot and enough resources for the request. */
   public boolean fits(Resources request) {
-    if (freeSlots() <= 0) {
+    if (freeSlots() <= 0 || breaksExclusivity(request, free)) {
       return false;
     }
-    for (Map.Entry<String, Double> amount : request.amounts().entrySet()) {
+    for (Map.Entry<String, Double> amount : sized(request).amounts().entrySet()) {
       if (amount.getValue() > available(amount.getKey())) {
         return false;
       }
@@ -192,8 +212,8 @@ public record NodeState(
    * Returns the available amount of a resource, given the caller's view of unreserved resources.
    */
   public double availableFrom(String resource, Resources unreserved) {
-    if (Resources.labelIn(resource) != null) {
-      return totalResources.get(resource); // Labels are never consumed or reserved.
+    if (!Resources.isConsumable(resource)) {
+      return totalResources.supplyOf(resource); // Labels are never consumed or reserved.
     }
     double amount = unreserved.get(resource);
     boolean isMeasuredMemory = resource.equals(Resources.MEMORY_MB) && memoryTotalMb > 0;
@@ -225,8 +245,8 @@ public record NodeState(
 
   /** Returns the state after {@code count} tasks with this request arrive. */
   public NodeState withArrivals(Resources request, int count) {
-    Resources total = request.times(count);
-    double addedLoad = Loads.load(count * Loads.demand(request), cores, speed);
+    Resources total = sized(request).times(count);
+    double addedLoad = Loads.load(count * Loads.demand(sized(request)), cores, speed);
     return copyWith(
         load + addedLoad,
         running + count,

@@ -18,6 +18,7 @@ public enum StayReason {
   /** The task migrated to its home because remote file access dominated its run time. */
   NEAR_FILES("the task returned to its home node because it mostly waited for remote files"),
   RESIDENT_TOO_SHORT("the task arrived only recently (residency)"),
+  SLEEPING("the task uses almost no CPU time, so it would not run faster elsewhere"),
   BACKING_OFF("the last migration failed; waiting before the next try"),
   TOO_BIG("the checkpoint is too large to migrate automatically (cost.image-max)"),
   NO_FRESH_PEER("no other open node has reported its load recently (report-age-max)"),

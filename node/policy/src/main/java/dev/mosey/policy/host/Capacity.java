@@ -9,7 +9,8 @@ import java.util.Map;
  *
  * @param resources the resources available to all guests together
  * @param slots the maximum number of guests
- * @param devices the IDs of individually assigned devices, such as GPUs, by resource name
+ * @param devices the IDs of individually assigned devices, such as GPUs, by resource name; each GPU
+ *     is also listed under {@link Resources#gpuResource} for its types
  */
 public record Capacity(Resources resources, int slots, Map<String, List<String>> devices) {
   /** Creates a capacity without devices. */

@@ -4,8 +4,10 @@ import dev.mosey.protocol.job.Resources;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -24,21 +26,31 @@ final class DeviceAllocator {
    *
    * @param devices the machine's device IDs, by resource
    * @param guests all guests on this machine
+   * @param awaitedRequests requests that need devices soon; their GPU types are assigned last
    */
   static Map<String, List<String>> allocate(
-      Map<String, List<String>> devices, Resources request, Collection<Guest> guests) {
+      Map<String, List<String>> devices,
+      Resources request,
+      Collection<Guest> guests,
+      List<Resources> awaitedRequests) {
+    Set<String> awaitedGpus = new HashSet<>();
+    awaitedRequests.forEach(awaited -> awaitedGpus.addAll(gpusOfType(devices, awaited)));
     Map<String, List<String>> allocation = new TreeMap<>();
     for (Map.Entry<String, List<String>> entry : devices.entrySet()) {
       double amount = request.get(entry.getKey());
-      if (amount > 0) {
+      if (amount > 0 && Resources.gpuTypeIn(entry.getKey()) == null) {
+        boolean isTyped = entry.getKey().equals(Resources.GPU) && request.gpuType() != null;
         Map<String, Double> usageByDevice = usageByDevice(entry.getKey(), guests);
         double usageMax = 1 - Math.min(1, amount) + EPSILON;
         List<String> freeDevices =
-            entry.getValue().stream()
-                .filter(id -> usageByDevice.getOrDefault(id, 0.0) <= usageMax)
-                .sorted(Comparator.comparing((String id) -> -usageByDevice.getOrDefault(id, 0.0)))
-                .limit((long) Math.ceil(amount))
-                .toList();
+            (isTyped ? gpusOfType(devices, request) : entry.getValue())
+                .stream()
+                    .filter(id -> usageByDevice.getOrDefault(id, 0.0) <= usageMax)
+                    .sorted(
+                        Comparator.<String, Boolean>comparing(awaitedGpus::contains)
+                            .thenComparing(id -> -usageByDevice.getOrDefault(id, 0.0)))
+                    .limit((long) Math.ceil(amount))
+                    .toList();
         if (freeDevices.size() < amount) {
           return null;
         }
@@ -46,6 +58,33 @@ final class DeviceAllocator {
       }
     }
     return allocation;
+  }
+
+  private static List<String> gpusOfType(Map<String, List<String>> devices, Resources request) {
+    return request.gpuType() == null
+        ? List.of()
+        : devices.getOrDefault(Resources.gpuResource(request.gpuType()), List.of());
+  }
+
+  /** Counts, by GPU type, the devices that guests hold without having requested that type. */
+  static Resources unrequestedTypes(Map<String, List<String>> devices, Collection<Guest> guests) {
+    Map<String, Double> amounts = new HashMap<>();
+    for (Guest guest : guests) {
+      List<String> gpus = guest.devices().get(Resources.GPU);
+      if (gpus == null || !guest.phase().usesCapacity()) {
+        continue;
+      }
+      Resources request = guest.spec().resources();
+      double share = Math.min(1, request.get(Resources.GPU));
+      devices.forEach(
+          (resource, ids) -> {
+            if (Resources.gpuTypeIn(resource) != null && request.get(resource) == 0) {
+              amounts.merge(
+                  resource, share * gpus.stream().filter(ids::contains).count(), Double::sum);
+            }
+          });
+    }
+    return Resources.of(amounts);
   }
 
   private static Map<String, Double> usageByDevice(String resource, Collection<Guest> guests) {

@@ -152,7 +152,21 @@ final class GuestTable {
   Map<String, List<String>> freeDevices(Resources request) {
     return capacity.devices().isEmpty()
         ? Map.of()
-        : DeviceAllocator.allocate(capacity.devices(), request, allGuests());
+        : DeviceAllocator.allocate(capacity.devices(), request, allGuests(), awaitedRequests());
+  }
+
+  /** Returns the requests that will need devices next. */
+  private List<Resources> awaitedRequests() {
+    List<Resources> requests = new ArrayList<>();
+    for (Guest guest : allGuests()) {
+      if (guest.phase() == Guest.Phase.PREPARING) {
+        requests.add(guest.spec().resources());
+      }
+    }
+    if (reservation != null) {
+      requests.add(reservation.request());
+    }
+    return requests;
   }
 
   List<Guest> allGuests() {
@@ -223,7 +237,10 @@ final class GuestTable {
   }
 
   Resources freeResources() {
-    return capacity.resources().minus(allocatedResources);
+    Resources free = capacity.resources().minus(allocatedResources);
+    return capacity.devices().isEmpty()
+        ? free
+        : free.minus(DeviceAllocator.unrequestedTypes(capacity.devices(), allGuests()));
   }
 
   int freeSlots() {
@@ -231,7 +248,11 @@ final class GuestTable {
   }
 
   boolean hasCapacity(JobSpec spec) {
-    return usedSlots < capacity.slots() && spec.resources().fits(freeResources());
+    Resources request = spec.resources().sizedFor(capacity.resources());
+    int slots = request.exclusive() || allocatedResources.exclusive() ? 1 : capacity.slots();
+    return usedSlots < slots
+        && request.consumable().fits(freeResources())
+        && request.lackedBy(capacity.resources()) == null;
   }
 
   /** True if the task fits without delaying the job for which capacity is reserved. */

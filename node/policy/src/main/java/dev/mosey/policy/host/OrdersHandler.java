@@ -139,11 +139,15 @@ final class OrdersHandler {
   /** Starts a prefetched guest without waiting for a slot, if the order says to run it now. */
   private void startIfImmediate(Order.Start start) {
     Guest guest = table.guest(start.id(), start.incarnation());
-    if (start.now() && guest != null && guest.phase() == Guest.Phase.QUEUED) {
+    if (guest != null && guest.phase() == Guest.Phase.QUEUED && ignoresLoad(start, guest.spec())) {
       GuestBuilder builder = GuestBuilder.of(guest);
       builder.phase = Guest.Phase.PREPARING;
       transition.tryStart(transition.put(builder));
     }
+  }
+
+  private static boolean ignoresLoad(Order.Start start, JobSpec spec) {
+    return start.now() && !spec.resources().exclusive();
   }
 
   private void onStart(Order.Start start, Lease lease, JobSpec spec) {
@@ -152,7 +156,9 @@ final class OrdersHandler {
         || latestAttempt != null && latestAttempt.incarnation() > start.incarnation()) {
       return;
     }
-    GuestBuilder builder = GuestBuilder.forStart(start, spec, lease, transition.now.epochMillis());
+    GuestBuilder builder =
+        GuestBuilder.forStart(
+            start, spec.sizedFor(table.capacity.resources()), lease, transition.now.epochMillis());
     IncomingMigration incoming = table.incomingMigration(start.id());
     boolean isMigration = incoming != null && incoming.incarnation() < start.incarnation();
     if (isMigration) {
@@ -165,7 +171,8 @@ final class OrdersHandler {
       // The home used the capacity of an earlier session of this node.
       transition.refuse(builder, RefusalCode.FULL, table.unsuitableReason(spec));
       return;
-    } else if (!start.now() && (!table.hasCapacity(spec) || !table.prefetchQueue.isEmpty())) {
+    } else if (!ignoresLoad(start, spec)
+        && (!table.hasCapacity(spec) || !table.prefetchQueue.isEmpty())) {
       if (table.prefetchQueue.remainingCapacity(table.capacity, table.settings) < 1) {
         transition.refuse(
             builder, RefusalCode.FULL, table.self.node() + " no longer has free capacity");

@@ -14,7 +14,7 @@ public final class Loads {
 
   /** Returns the number of cores that a task with this request keeps busy. */
   public static double demand(Resources request) {
-    double cores = request.cores();
+    double cores = Math.max(request.cores(), request.get(Resources.NODE_CORES));
     return cores > 0 ? cores : DEFAULT_DEMAND;
   }
 

@@ -153,7 +153,7 @@ public final class BackfillReservation {
    */
   public static Offer backfillOffer(
       RoomWish request, Resources free, int slots, List<RunningTask> runningTasks) {
-    Resources requestedResources = request.request().withoutLabels();
+    Resources requestedResources = request.request().consumable();
     Iterator<RunningTask> tasksByEndTime =
         runningTasks.stream()
             .filter(task -> task.endsInMillis() != KeptRoom.UNKNOWN)

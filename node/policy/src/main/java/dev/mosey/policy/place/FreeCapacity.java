@@ -20,6 +20,6 @@ public record FreeCapacity(int slots, Resources resources, int prefetchSlots) {
 
   /** True if one task with this request fits. */
   boolean canFit(Resources request) {
-    return slots > 0 && request.withoutLabels().fits(resources);
+    return slots > 0 && request.consumable().fits(resources);
   }
 }

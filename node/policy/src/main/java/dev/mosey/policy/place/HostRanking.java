@@ -60,7 +60,7 @@ public final class HostRanking {
    * @param policy supplies the selection strategy and the prices
    * @param home the job's home, which is preferred because it needs no lease or transfer
    * @param states the hosts with free capacity
-   * @param jobNumber the job number, for round-robin selection
+   * @param turn the position in the rotation, for round-robin selection
    * @param random used for ties and for random selection
    */
   public static List<NodeName> rank(
@@ -68,9 +68,9 @@ public final class HostRanking {
       NodeName home,
       List<NodeState> states,
       Resources request,
-      long jobNumber,
+      long turn,
       RandomGenerator random) {
-    return rank(policy, home, states, request, jobNumber, Map.of(), host -> false, random);
+    return rank(policy, home, states, request, turn, Map.of(), host -> false, random);
   }
 
   /**
@@ -84,7 +84,7 @@ public final class HostRanking {
       NodeName home,
       List<NodeState> states,
       Resources request,
-      long jobNumber,
+      long turn,
       Map<NodeName, Integer> recentPlacements,
       Predicate<NodeName> isWarm,
       RandomGenerator random) {
@@ -102,7 +102,7 @@ public final class HostRanking {
         List<NodeName> names =
             states.stream().map(NodeState::name).sorted().collect(Collectors.toList());
         if (!names.isEmpty()) {
-          Collections.rotate(names, -Math.floorMod(jobNumber, names.size()));
+          Collections.rotate(names, -Math.floorMod(turn, names.size()));
         }
         yield names;
       }
@@ -123,7 +123,7 @@ public final class HostRanking {
     double tieMargin = 0;
     for (NodeState state : states) {
       NodeState estimate = state.withLoad(estimateLoad(state));
-      double price = policy.price(estimate, request, pricing);
+      double price = policy.price(estimate, state.sized(request), pricing);
       if (price < lowestPrice) {
         lowestPrice = price;
         // On a saturated node, a difference of one task is never a tie, however small the ratio.

@@ -47,8 +47,8 @@ public record OfferedCapacity(
   }
 
   private int fitCount(Resources request, int slots, Resources free) {
-    double count = slots;
-    for (Map.Entry<String, Double> amount : request.amounts().entrySet()) {
+    double count = state.breaksExclusivity(request, free) ? 0 : slots;
+    for (Map.Entry<String, Double> amount : state.sized(request).amounts().entrySet()) {
       if (amount.getValue() > 0) {
         double available = state.availableFrom(amount.getKey(), free);
         count = Math.min(count, Math.floor(available / amount.getValue() + 1e-9));
@@ -71,7 +71,8 @@ public record OfferedCapacity(
 
   /** Returns a copy with a reservation for the job, covering all of each resource that is short. */
   OfferedCapacity withReservationFor(QueueHead head) {
-    RoomWish request = new RoomWish(head.id(), head.spec().resources(), head.priority(), 0);
+    RoomWish request =
+        new RoomWish(head.id(), state.sized(head.spec().resources()), head.priority(), 0);
     BackfillReservation.Offer offer =
         BackfillReservation.backfillOffer(request, free, slots, List.of());
     return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.reservation());
@@ -92,14 +93,17 @@ public record OfferedCapacity(
    * slot are never prefetched, because they might have to wait for several tasks to finish.
    */
   int prefetchCount(Resources request) {
-    return ReservationRequests.fitsAnySlot(request) && request.labels().isEmpty()
+    return ReservationRequests.fitsAnySlot(request)
+            && request.labels().isEmpty()
+            && request.lackedBy(state.totalResources()) == null
+            && !state.runsExclusiveTask()
         ? prefetchSlots
         : 0;
   }
 
   /** Returns the capacity that remains after placing tasks of the job. */
   OfferedCapacity afterPlacing(JobId job, JobSpec spec, int taskCount) {
-    Resources request = spec.resources().times(taskCount);
+    Resources request = state.sized(spec.resources()).times(taskCount);
     NodeState newState = state.withArrivals(spec.resources(), taskCount);
     int remainingPrefetch = prefetchSlots - Math.max(0, taskCount - slots);
     if (reservation == null) {

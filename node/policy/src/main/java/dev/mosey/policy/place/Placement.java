@@ -155,17 +155,20 @@ public final class Placement {
     Resources request = head.spec().resources();
     int listedCount = head.tasks().stream().mapToInt(Run::size).sum();
     int taskCount = Math.min(head.count(), listedCount);
-    if (head.runsNow()) {
-      // Immediate tasks ignore load, but still need a host that can run them.
+    if (ignoresLoad(head)) {
+      // Immediate tasks ignore load, but still need a host that can run them. They join an
+      // exclusive task
+      // only as a last resort: waiting would deadlock a job that calls mosrun on its only node.
+      ToIntFunction<OfferedCapacity> limit =
+          capacity ->
+              lacksResources(capacity, request) || capacity.state().isSubmitOnly() ? 0 : taskCount;
       return spread(
-              head,
-              0,
-              taskCount,
-              capacity ->
-                  lacksResources(capacity, request) || capacity.state().isSubmitOnly()
-                      ? 0
-                      : taskCount)
-          == taskCount;
+                  head,
+                  0,
+                  taskCount,
+                  capacity -> capacity.state().runsExclusiveTask() ? 0 : limit.applyAsInt(capacity))
+              == taskCount
+          || spread(head, 0, taskCount, limit) == taskCount;
     }
     int placedCount =
         spread(head, 0, taskCount, capacity -> capacity.fitCount(head.id(), head.spec()));
@@ -178,6 +181,11 @@ public final class Placement {
               capacity -> capacity.prefetchCount(request));
     }
     return placedCount == taskCount;
+  }
+
+  /** True if the head starts without free capacity, which an exclusive task never does. */
+  static boolean ignoresLoad(QueueHead head) {
+    return head.runsNow() && !head.spec().resources().exclusive();
   }
 
   private static boolean lacksResources(OfferedCapacity capacity, Resources request) {
@@ -279,7 +287,7 @@ public final class Placement {
         home,
         states,
         head.spec().resources(),
-        head.id().number(),
+        head.id().number() + head.tasks().getFirst().from(),
         head.runsNow() ? recentPlacements : Map.of(),
         host -> isWarm.test(head.spec(), host),
         random);

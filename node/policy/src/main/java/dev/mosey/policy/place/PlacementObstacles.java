@@ -15,12 +15,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Explains why a job cannot be placed, by finding the first obstacle on each host. */
 public final class PlacementObstacles {
 
   private static final int LISTED_MAX = 4;
+  private static final Set<String> NEWER_FEATURES =
+      Set.of(Resources.EXCLUSIVE, Resources.PLACEHOLDER_SUPPORT);
 
   private PlacementObstacles() {}
 
@@ -129,10 +132,16 @@ public final class PlacementObstacles {
     if (capacity.isReservedFor(job) || capacity.fitCountIgnoringReservation(spec.resources()) > 0) {
       return NodeReasons.reserved(capacity.reservation(), job);
     }
+    if (state.runsExclusiveTask()) {
+      return NodeReasons.RUNS_EXCLUSIVE_TASK;
+    }
+    if (spec.resources().exclusive() && state.running() > 0) {
+      return NodeReasons.NOT_EMPTY;
+    }
     if (state.freeSlots() < 1) {
       return NodeReasons.noFreeSlot(state.slots());
     }
-    for (Map.Entry<String, Double> amount : spec.resources().amounts().entrySet()) {
+    for (Map.Entry<String, Double> amount : state.sized(spec.resources()).amounts().entrySet()) {
       String name = amount.getKey();
       double free = state.available(name);
       if (capacity.slots() > 0) {
@@ -159,11 +168,14 @@ public final class PlacementObstacles {
     if (state.isSubmitOnly()) {
       return NodeReasons.NOT_A_HOST;
     }
-    for (Map.Entry<String, Double> amount : spec.resources().amounts().entrySet()) {
+    for (Map.Entry<String, Double> amount : state.sized(spec.resources()).amounts().entrySet()) {
       double total = totalAmount(amount.getKey(), state);
       String label = Resources.labelIn(amount.getKey());
       if (label != null && total == 0) {
         return NodeReasons.missingLabel(label);
+      }
+      if (total == 0 && NEWER_FEATURES.contains(amount.getKey())) {
+        return NodeReasons.TOO_OLD;
       }
       if (amount.getValue() > total) {
         return NodeReasons.tooSmall(amount.getKey(), amount.getValue(), total);
@@ -185,7 +197,7 @@ public final class PlacementObstacles {
               : state.memoryTotalMb() > 0
                   ? Math.max(free, (double) state.memoryTotalMb())
                   : Double.POSITIVE_INFINITY;
-      default -> Math.max(free, state.totalResources().get(resource));
+      default -> Math.max(free, state.totalResources().supplyOf(resource));
     };
   }
 }

@@ -30,12 +30,13 @@ public final class ReservationRequests {
   /** True if any free slot satisfies the request, apart from labels. */
   public static boolean fitsAnySlot(Resources request) {
     return request.cores() <= 1
-        && request.withoutLabels().amounts().keySet().stream().allMatch(Resources.CORES::equals);
+        && request.consumable().amounts().keySet().stream().allMatch(Resources.CORES::equals);
   }
 
   /**
    * Returns the reservation to request now. Keeps the current host while it is eligible and has no
-   * reservation for another job; otherwise selects the host with the smallest shortfall.
+   * reservation for another job; otherwise selects the host with the smallest shortfall. Skips jobs
+   * that no host can run, so that they do not starve the jobs after them.
    *
    * @param home the node that owns the queue
    * @param blockedHeads the heads that currently fit nowhere, in order
@@ -43,8 +44,14 @@ public final class ReservationRequests {
    */
   public Optional<Request> nextRequest(
       NodeName home, List<QueueHead> blockedHeads, List<OfferedCapacity> capacities) {
-    QueueHead head = blockedHeads.isEmpty() ? null : blockedHeads.getFirst();
-    if (head == null || head.runsNow() || fitsAnySlot(head.spec().resources())) {
+    QueueHead head =
+        blockedHeads.stream()
+            .filter(
+                blocked ->
+                    capacities.stream().anyMatch(capacity -> isEligible(blocked, capacity.state())))
+            .findFirst()
+            .orElse(null);
+    if (head == null || Placement.ignoresLoad(head) || fitsAnySlot(head.spec().resources())) {
       job = null;
       host = null;
       tooSmallHosts.clear();
@@ -72,7 +79,8 @@ public final class ReservationRequests {
    */
   Optional<OfferedCapacity> initialHost(
       NodeName home, QueueHead head, List<OfferedCapacity> capacities) {
-    boolean needsNoReservation = head.runsNow() || fitsAnySlot(head.spec().resources());
+    boolean needsNoReservation =
+        Placement.ignoresLoad(head) || fitsAnySlot(head.spec().resources());
     return needsNoReservation
             || capacities.stream().anyMatch(capacity -> capacity.isReservedFor(head.id()))
         ? Optional.empty()
@@ -106,7 +114,7 @@ public final class ReservationRequests {
   /** Sums the missing fraction of each requested resource, plus 1 if no slot is free. */
   private static double shortfall(NodeState state, Resources request) {
     double shortfall = state.freeSlots() > 0 ? 0 : 1;
-    for (Map.Entry<String, Double> amount : request.amounts().entrySet()) {
+    for (Map.Entry<String, Double> amount : state.sized(request).amounts().entrySet()) {
       double missingAmount = amount.getValue() - Math.max(0, state.available(amount.getKey()));
       shortfall += missingAmount > 0 ? missingAmount / amount.getValue() : 0;
     }

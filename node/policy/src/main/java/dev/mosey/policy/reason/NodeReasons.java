@@ -20,6 +20,13 @@ public final class NodeReasons {
   public static final Reason NOT_OFFERED =
       new Reason(Cause.NODE_BUSY, "has free capacity, but has not offered it to this home yet");
 
+  public static final Reason RUNS_EXCLUSIVE_TASK =
+      new Reason(Cause.NODE_BUSY, "an exclusive job is using the whole node");
+  public static final Reason NOT_EMPTY =
+      new Reason(Cause.NODE_BUSY, "the job is exclusive, and other tasks are running");
+  public static final Reason TOO_OLD =
+      new Reason(
+          Cause.NODE_UNSUITABLE, "needs a newer Mosey for --exclusive or placeholders in --env");
   public static final Reason TASK_FAILED_THERE =
       new Reason(Cause.NODE_FAILING, "the task has already failed on this node");
 
@@ -96,13 +103,14 @@ public final class NodeReasons {
   }
 
   private static String describeShortage(String resource, double needed, double available) {
+    String gpuType = Resources.gpuTypeIn(resource);
     String plural = needed == 1 ? "" : "s";
     String resourceLabel =
         switch (resource) {
           case Resources.MEMORY_MB -> "MiB of memory";
           case Resources.CORES -> "core" + plural;
           case "gpu" -> "GPU" + plural;
-          default -> resource;
+          default -> gpuType == null ? resource : "GPU" + plural + " of type " + gpuType;
         };
     String unit = resource.equals(Resources.MEMORY_MB) ? " MiB" : "";
     String availableText = available <= 0 ? "none" : formatNumber(available) + unit;

@@ -75,6 +75,7 @@ class ThresholdPolicyTest {
     BalanceDecision blocked =
         decide(balanceInput(node("alpha", 4), List.of(closed(node("beta", 0))), candidate(1, 60)));
     assertThat(stayReason(blocked, 1)).isEqualTo(StayReason.NO_FRESH_PEER);
+    assertThat(blocked.stays().get(id(1)).message()).isEqualTo("beta is not accepting guests");
   }
 
   @Test

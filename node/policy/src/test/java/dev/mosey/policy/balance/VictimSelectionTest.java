@@ -126,7 +126,13 @@ class VictimSelectionTest {
         .as("unknown CPU usage counts as CPU-bound")
         .containsExactly(id(1));
     assertThat(ids(departures(Tunes.DEFAULTS, self, peers, idleTask)))
-        .as("CPU usage affects only the order")
-        .containsExactly(id(1));
+        .as("a sleeping task gains nothing")
+        .isEmpty();
+  }
+
+  @Test
+  void sleepingTaskStaysButStarvedTaskMigrates() {
+    assertThat(departures(node("alpha", 6), withBusyCores(candidate(1, 600), 0.002))).isEmpty();
+    assertThat(departures(node("alpha", 50), withBusyCores(candidate(1, 600), 0.02))).hasSize(1);
   }
 }

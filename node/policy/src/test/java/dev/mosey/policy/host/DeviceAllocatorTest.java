@@ -37,7 +37,7 @@ class DeviceAllocatorTest {
 
   private List<String> allocate(double gpus) {
     Map<String, List<String>> allocation =
-        DeviceAllocator.allocate(FOUR_GPUS, spec(gpus).resources(), guests);
+        DeviceAllocator.allocate(FOUR_GPUS, spec(gpus).resources(), guests, List.of());
     if (allocation == null) {
       return null;
     }

@@ -73,4 +73,69 @@ class NamedResourcesTest {
     setResources(1, "ssd");
     assertThat(startImmediately(2).phase()).isEqualTo(Guest.Phase.STARTING);
   }
+
+  private Guest start(long job, Resources request, boolean now) {
+    ProcessId id = new ProcessId(HOME, job, ProcessId.SINGLE);
+    handle(
+        new HostInput.OrdersReceived(
+            new Orders(
+                new BooksId(HOME, "store", 1, 1),
+                ++seq,
+                JobFixtures.BETA,
+                0,
+                List.of(new Order.Start(id, 1, null, 0, 0, null, now)),
+                Map.of(job, JobFixtures.job().resources(request).spec()))));
+    return host.guest(id, 1);
+  }
+
+  private void openWithMixedGpus() {
+    Resources total =
+        Resources.of(
+            Map.of(
+                "cores",
+                4.0,
+                Resources.NODE_CORES,
+                4.0,
+                Resources.EXCLUSIVE,
+                1.0,
+                "gpu",
+                2.0,
+                "gpu:t4",
+                1.0,
+                "gpu:a100",
+                1.0));
+    Map<String, List<String>> devices =
+        Map.of("gpu", List.of("0", "1"), "gpu:t4", List.of("0"), "gpu:a100", List.of("1"));
+    handle(new HostInput.CapacityChanged(new Capacity(total, 4, devices), HostInput.Mode.OPEN));
+  }
+
+  @Test
+  void exclusiveGuestGetsAllCoresAndNoNeighbour() {
+    openWithMixedGpus();
+    assertThat(
+            start(1, Resources.of(1, 0).with(Resources.EXCLUSIVE, 1), false)
+                .spec()
+                .resources()
+                .cores())
+        .isEqualTo(4);
+    assertThat(start(2, Resources.NONE, false).phase()).isEqualTo(Guest.Phase.REFUSED);
+  }
+
+  @Test
+  void refusesEvenForcedExclusiveStartNextToAnotherGuest() {
+    openWithMixedGpus();
+    start(1, Resources.NONE, false);
+    assertThat(start(2, Resources.of(1, 0).with(Resources.EXCLUSIVE, 1), true).phase())
+        .isEqualTo(Guest.Phase.REFUSED);
+  }
+
+  @Test
+  void assignsGpuOfRequestedTypeAndCountsUntypedUse() {
+    openWithMixedGpus();
+    assertThat(start(1, Resources.of(Map.of("gpu", 1.0, "gpu:a100", 1.0)), false).devices())
+        .isEqualTo(Map.of("gpu", List.of("1")));
+    start(2, Resources.of(Map.of("gpu", 0.5)), false);
+    assertThat(host.freeResources().get("gpu:t4")).isEqualTo(0.5);
+    assertThat(host.freeResources().get("gpu:a100")).isZero();
+  }
 }

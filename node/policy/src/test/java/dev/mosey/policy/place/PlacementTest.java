@@ -492,4 +492,21 @@ class PlacementTest {
                     withLabel(capacity("beta", 5, 4), "ssd"))))
         .isEqualTo(Map.of("beta", 1));
   }
+
+  @Test
+  void roundRobinRotatesWithinAnArray() {
+    BalancePolicy policy =
+        BalancePolicy.of(Tunes.DEFAULTS.with(Map.of("policy", "round-robin"), ALPHA));
+    List<OfferedCapacity> nodes =
+        List.of(capacity("alpha", 0, 4), capacity("beta", 0, 4), capacity("gamma", 0, 4));
+    Set<String> hosts = new HashSet<>();
+    for (int position = 0; position < 3; position++) {
+      QueueHead next = head(1, head(1, 1).spec(), Set.of(), new Run(position, position));
+      hosts.addAll(
+          tasksPerNode(
+                  Placement.match(policy, ALPHA, List.of(next), nodes, 3, new SplittableRandom(1)))
+              .keySet());
+    }
+    assertThat(hosts).hasSize(3);
+  }
 }

@@ -161,10 +161,13 @@ public final class MosdMain {
    */
   private static NodeSettings withDetectedCapabilities(NodeSettings settings) {
     if (!settings.roles().contains(NodeSettings.HOST)) {
-      return settings;
+      return settings.withMachine(NodeCapacity.advertise(settings));
     }
     GpuProbe gpus = GpuProbe.of(Path.of("/"));
-    MachineSettings machine = settings.machine().withGpus(gpus.names(), gpus.labels());
+    MachineSettings machine =
+        NodeCapacity.advertise(settings)
+            .withGpus(gpus.names(), gpus.labels())
+            .withGpuTypes(gpus.types());
     LiveProbe probe = LiveProbe.of(HostSettings.from(settings.effectiveConfig()).live());
     if (probe.isSupported()) {
       return settings.withMachine(

@@ -1,5 +1,6 @@
 package dev.mosey.node.boot;
 
+import dev.mosey.node.config.MachineSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.load.LinuxMachine;
 import dev.mosey.policy.host.Capacity;
@@ -19,9 +20,7 @@ final class NodeCapacity {
    * memory.
    */
   static Capacity from(NodeSettings settings) {
-    boolean isHost = settings.roles().contains(NodeSettings.HOST);
-    int slots =
-        isHost ? settings.machine().slots().orElse(Runtime.getRuntime().availableProcessors()) : 0;
+    int slots = slots(settings);
     Map<String, Double> amounts = new TreeMap<>(settings.machine().namedResources().amounts());
     amounts.putIfAbsent(Resources.CORES, (double) slots);
     try (LinuxMachine machine = new LinuxMachine()) {
@@ -29,5 +28,32 @@ final class NodeCapacity {
       amounts.putIfAbsent(Resources.MEMORY_MB, memoryMb > 0 ? memoryMb : UNKNOWN_MEMORY_MB);
     }
     return new Capacity(Resources.of(amounts), slots, settings.machine().devices());
+  }
+
+  /**
+   * Returns the machine settings with the entries that tell peers this node's size and features.
+   */
+  static MachineSettings advertise(NodeSettings settings) {
+    int slots = slots(settings);
+    double cores =
+        slots == 0
+            ? 0
+            : settings.machine().resources().getOrDefault(Resources.CORES, (double) slots);
+    return settings
+        .machine()
+        .withResources(
+            Map.of(
+                Resources.EXCLUSIVE,
+                1.0,
+                Resources.NODE_CORES,
+                cores,
+                Resources.PLACEHOLDER_SUPPORT,
+                Resources.PLENTY));
+  }
+
+  private static int slots(NodeSettings settings) {
+    return settings.roles().contains(NodeSettings.HOST)
+        ? settings.machine().slots().orElse(Runtime.getRuntime().availableProcessors())
+        : 0;
   }
 }

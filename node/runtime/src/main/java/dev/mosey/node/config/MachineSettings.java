@@ -1,6 +1,7 @@
 package dev.mosey.node.config;
 
 import dev.mosey.protocol.job.Resources;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -10,6 +11,7 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * The capacity, resources and labels of this machine.
@@ -19,14 +21,16 @@ import java.util.function.Predicate;
  * @param resources named resources other than cores and memory
  * @param labels the labels that a job can require
  * @param devices the device names of each resource that is allocated device by device
+ * @param gpuTypes the configured type of all GPUs, or of each GPU in order
  */
 public record MachineSettings(
     OptionalInt slots,
     OptionalDouble speed,
     Map<String, Double> resources,
     Set<String> labels,
-    Map<String, List<String>> devices) {
-  private static final String GPU = "gpu";
+    Map<String, List<String>> devices,
+    List<String> gpuTypes) {
+  private static final String GPU = Resources.GPU;
   private static final int NAMES_MAX = 64;
 
   /** Returns the named resources and labels that jobs can request. */
@@ -54,7 +58,49 @@ public record MachineSettings(
     Set<String> newLabels = new HashSet<>(labels);
     newLabels.addAll(gpuLabels);
     return new MachineSettings(
-        slots, speed, Map.copyOf(newResources), Set.copyOf(newLabels), Map.copyOf(newDevices));
+        slots,
+        speed,
+        Map.copyOf(newResources),
+        Set.copyOf(newLabels),
+        Map.copyOf(newDevices),
+        gpuTypes);
+  }
+
+  /**
+   * Returns a copy that also counts and lists the GPUs by type.
+   *
+   * @param detectedTypes the type names of the detected GPUs, by device name
+   */
+  public MachineSettings withGpuTypes(Map<String, Set<String>> detectedTypes) {
+    Map<String, Double> newResources = new HashMap<>(resources);
+    Map<String, List<String>> newDevices = new HashMap<>(devices);
+    double count = resources.getOrDefault(GPU, 0.0);
+    if (!devices.containsKey(GPU) && gpuTypes.size() == 1) {
+      newResources.put(Resources.gpuResource(gpuTypes.getFirst()), count);
+    } else if (!devices.containsKey(GPU) && !gpuTypes.isEmpty()) {
+      // Jobs can get the right type only if devices are assigned, so use the driver's numbering.
+      newDevices.put(GPU, IntStream.range(0, (int) count).mapToObj(Integer::toString).toList());
+    }
+    List<String> gpus = newDevices.getOrDefault(GPU, List.of());
+    for (int i = 0; i < gpus.size(); i++) {
+      Set<String> types = new HashSet<>(detectedTypes.getOrDefault(gpus.get(i), Set.of()));
+      if (gpuTypes.size() == 1 || i < gpuTypes.size()) {
+        types.add(gpuTypes.get(i % gpuTypes.size()));
+      }
+      for (String resource : types.stream().map(Resources::gpuResource).distinct().toList()) {
+        newResources.merge(resource, 1.0, Double::sum);
+        newDevices.computeIfAbsent(resource, _ -> new ArrayList<>()).add(gpus.get(i));
+      }
+    }
+    return new MachineSettings(
+        slots, speed, Map.copyOf(newResources), labels, Map.copyOf(newDevices), gpuTypes);
+  }
+
+  /** Returns a copy with additional resources. */
+  public MachineSettings withResources(Map<String, Double> extraResources) {
+    Map<String, Double> newResources = new HashMap<>(resources);
+    newResources.putAll(extraResources);
+    return new MachineSettings(slots, speed, Map.copyOf(newResources), labels, devices, gpuTypes);
   }
 
   /**
@@ -64,10 +110,8 @@ public record MachineSettings(
   public MachineSettings withLabel(String label, Map<String, Double> extraResources) {
     Set<String> newLabels = new HashSet<>(labels);
     newLabels.add(label);
-    Map<String, Double> newResources = new HashMap<>(resources);
-    newResources.putAll(extraResources);
-    return new MachineSettings(
-        slots, speed, Map.copyOf(newResources), Set.copyOf(newLabels), devices);
+    return new MachineSettings(slots, speed, resources, Set.copyOf(newLabels), devices, gpuTypes)
+        .withResources(extraResources);
   }
 
   static MachineSettings read(ConfigSection section) {
@@ -77,6 +121,13 @@ public record MachineSettings(
         section, "resource", resources.keySet(), Resources::isName, "a-z, 0-9 and _, e.g. gpu");
     validateNames(
         section, "label", labels, Resources::isLabel, "letters, digits, -, _ and dots, e.g. ssd");
+    List<String> gpuTypes = section.list("gpu-types");
+    validateNames(
+        section,
+        "gpu-types",
+        gpuTypes,
+        Resources::isLabel,
+        "letters, digits, -, _ and dots, e.g. a100");
     return new MachineSettings(
         section.isAuto("slots") ? OptionalInt.empty() : OptionalInt.of(section.integer("slots")),
         section.isAuto("speed")
@@ -84,7 +135,8 @@ public record MachineSettings(
             : OptionalDouble.of(section.number("speed")),
         resources,
         labels,
-        section.devices("resource"));
+        section.devices("resource"),
+        gpuTypes);
   }
 
   /**

@@ -37,7 +37,7 @@ final class GuestViews {
     machine.incomingMigrations().forEach(arrival -> views.add(view(arrival)));
     return new ProcessHost.Guests(
         views,
-        machine.freeResources().withoutLabels(),
+        machine.freeResources().consumable(),
         machine.freeSlots(),
         machine.freePrefetchSlots(),
         machine.acceptedByHome(),

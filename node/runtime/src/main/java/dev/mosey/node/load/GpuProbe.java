@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,8 +24,9 @@ import java.util.regex.Pattern;
  * @param names each GPU's id in the vendor's libraries, prefixed with {@code cuda:} or {@code
  *     rocr:}
  * @param labels the models and, if known, memory sizes such as {@code gpu-80gb}
+ * @param types the type names of each GPU, by id
  */
-public record GpuProbe(List<String> names, Set<String> labels) {
+public record GpuProbe(List<String> names, Set<String> labels, Map<String, Set<String>> types) {
   private static final Pattern UUID = Pattern.compile("GPU-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]+");
 
   /** The driver reports memory only in the model name, as in {@code NVIDIA H100 80GB HBM3}. */
@@ -32,6 +34,10 @@ public record GpuProbe(List<String> names, Set<String> labels) {
 
   /** The kernel's heap types for the GPU's own memory. */
   private static final Set<String> VRAM_HEAP_TYPES = Set.of("1", "2");
+
+  /** Matches a model number with its series and variant, as in {@code rtx-2080-ti}. */
+  private static final Pattern MODEL_NUMBER =
+      Pattern.compile("\\b(?:([rg]tx)-)?([a-z]*\\d\\w*(?:-(?:ti|super|ada)\\b)*)");
 
   private record Gpu(String id, String model, long gigabytes) {}
 
@@ -46,16 +52,31 @@ public record GpuProbe(List<String> names, Set<String> labels) {
     boolean allHaveIds = gpus.stream().allMatch(gpu -> gpu.id() != null);
     List<String> names = new ArrayList<>();
     Set<String> labels = new TreeSet<>();
+    Map<String, Set<String>> types = new HashMap<>();
     for (Gpu gpu : gpus) {
       names.add(vendorPrefix + (allHaveIds ? gpu.id() : names.size()));
       if (!gpu.model().isEmpty()) {
-        labels.add(gpu.model().replaceAll("[^A-Za-z0-9_.]+", "-"));
+        String model = gpu.model().replaceAll("[^A-Za-z0-9_.]+", "-");
+        labels.add(model);
+        types.put(names.getLast(), typesOf(model));
       }
       if (gpu.gigabytes() > 0) {
         labels.add("gpu-" + gpu.gigabytes() + "gb");
       }
     }
-    return new GpuProbe(List.copyOf(names), Set.copyOf(labels));
+    return new GpuProbe(List.copyOf(names), Set.copyOf(labels), Map.copyOf(types));
+  }
+
+  /** Returns the names by which users know a model: its label, and short forms such as a100. */
+  static Set<String> typesOf(String modelLabel) {
+    String model = modelLabel.toLowerCase(Locale.ROOT);
+    Set<String> types = new TreeSet<>(Set.of(model));
+    Matcher number = MODEL_NUMBER.matcher(model);
+    if (number.find()) {
+      types.add(number.group().replace("-", ""));
+      types.add(number.group(2).replace("-", ""));
+    }
+    return types;
   }
 
   private static List<Gpu> findNvidiaGpus(Path root) {

@@ -326,8 +326,8 @@ final class JobPlacement {
    */
   Map<NodeName, Enquiry> reservationUpdates(ClusterView cluster, SchedulerTime now) {
     List<OfferedCapacity> capacities = List.of();
-    if (!blockedHeads.isEmpty()
-        && !ReservationRequests.fitsAnySlot(blockedHeads.getFirst().spec().resources())) {
+    if (blockedHeads.stream()
+        .anyMatch(head -> !ReservationRequests.fitsAnySlot(head.spec().resources()))) {
       capacities =
           capacities(cluster, now.bootMillis()).stream()
               .filter(capacity -> cluster.isAllowed(self, capacity.state().name()))
@@ -359,7 +359,7 @@ final class JobPlacement {
           new Enquiry(
               new RoomWish(
                   head.id(),
-                  head.spec().resources(),
+                  head.spec().resources().sizedFor(cluster.resourcesOf(request.host())),
                   head.priority(),
                   waitedMillis,
                   head.spec().user()));
@@ -380,7 +380,12 @@ final class JobPlacement {
       recentPlacements.add(host, assignment.size(), nowMillis);
     }
     warmHosts.add(head.spec(), host, nowMillis);
-    offers.recordPlacement(host, head.id(), head.spec(), assignment.size(), nowMillis);
+    offers.recordPlacement(
+        host,
+        head.id(),
+        head.spec().sizedFor(cluster.resourcesOf(host)),
+        assignment.size(),
+        nowMillis);
     for (int i = 0; i < assignment.size(); i++) {
       placedCount++;
       Start start = new Start(placedCount);

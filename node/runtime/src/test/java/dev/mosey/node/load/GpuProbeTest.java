@@ -89,4 +89,14 @@ class GpuProbeTest {
     addNvidiaGpu("0000:1b:00.0", 0, FIRST_UUID);
     assertThat(GpuProbe.of(root).names()).containsExactly("cuda:" + FIRST_UUID);
   }
+
+  @Test
+  void derivesTypesFromModelNames() {
+    assertThat(GpuProbe.typesOf("NVIDIA-A100-SXM4-80GB"))
+        .containsExactly("a100", "nvidia-a100-sxm4-80gb");
+    assertThat(GpuProbe.typesOf("NVIDIA-GeForce-RTX-2080-Ti"))
+        .contains("2080ti", "rtx2080ti")
+        .doesNotContain("2080");
+    assertThat(GpuProbe.typesOf("NVIDIA-RTX-A6000")).contains("a6000");
+  }
 }

@@ -271,7 +271,7 @@ public final class HttpServer {
     routes.api().checkQuery(apiRequest);
     return submission.taskList() == null
         ? serveApi(requester, apiRequest)
-        : handle(requester, SubmitApi.withTaskList(apiRequest, submission.taskList()))
+        : handle(requester, SubmitApi.withTaskList(apiRequest, submission))
             .thenApply(HttpServer::jsonResponse);
   }
 

@@ -2,7 +2,6 @@ package dev.mosey.node.gateway.spec;
 
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.protocol.api.SubmitRequest;
-import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.JobSpec;
@@ -19,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 
 /**
  * Validates the fields that submissions and updates have in common. Every method throws an {@link
@@ -35,8 +33,8 @@ public final class SpecFields {
 
   /**
    * Returns the job with a new name, priority, time limit, begin time, retry count, node loss
-   * policy, resources, nodes or dependencies. An absent field keeps its value, but any dependency
-   * field replaces all dependencies. The caller must reject other fields.
+   * policy, resources, nodes or dependencies. An absent field keeps its value. The caller must
+   * reject other fields.
    */
   public static JobSpec update(JobSpec spec, SubmitRequest changes, Instant now) {
     rejectNulls(changes);
@@ -60,17 +58,9 @@ public final class SpecFields {
     if (changes.begin() != null) {
       builder.beginMillis(parseBeginTime(changes.begin(), now));
     }
-    if (Stream.of(
-            changes.after(),
-            changes.afterAny(),
-            changes.afterEach(),
-            changes.afterNotOk(),
-            changes.afterStart(),
-            changes.singleton())
-        .anyMatch(Objects::nonNull)) {
-      builder
-          .after(parseDependencies(changes))
-          .singleton(Boolean.TRUE.equals(changes.singleton()) ? true : null);
+    builder.after(parseDependencies(changes, spec.after()));
+    if (changes.singleton() != null) {
+      builder.singleton(changes.singleton() ? true : null);
     }
     List<NodeName> allowedNodes = changes.on() == null ? spec.on() : parseNodes(changes.on());
     List<NodeName> excludedNodes = changes.not() == null ? spec.not() : parseNodes(changes.not());
@@ -141,25 +131,35 @@ public final class SpecFields {
     }
   }
 
-  public static List<After> parseDependencies(SubmitRequest request) {
-    List<After> dependencies = new ArrayList<>();
-    addDependencies(dependencies, After.Kind.OK, request.after());
-    addDependencies(dependencies, After.Kind.ANY, request.afterAny());
-    addDependencies(
-        dependencies,
-        After.Kind.EACH,
-        request.afterEach() == null ? null : List.of(request.afterEach()));
+  /** Each dependency field that is present replaces the current dependencies of its kind. */
+  public static List<After> parseDependencies(SubmitRequest request, List<After> current) {
+    List<After> dependencies = new ArrayList<>(current);
+    replaceDependencies(dependencies, After.Kind.OK, request.after());
+    replaceDependencies(dependencies, After.Kind.ANY, request.afterAny());
+    replaceDependencies(dependencies, After.Kind.NOT_OK, request.afterNotOk());
+    replaceDependencies(dependencies, After.Kind.START, request.afterStart());
+    String array = request.afterEach();
+    if (array != null) {
+      replaceDependencies(
+          dependencies, After.Kind.EACH, array.isEmpty() ? List.of() : List.of(array));
+    }
     return dependencies;
   }
 
-  private static void addDependencies(List<After> dependencies, After.Kind kind, List<String> ids) {
+  private static void replaceDependencies(
+      List<After> dependencies, After.Kind kind, List<String> ids) {
+    if (ids == null) {
+      return;
+    }
+    dependencies.removeIf(dependency -> dependency.kind() == kind);
     try {
-      for (String id : ids == null ? List.<String>of() : ids) {
-        dependencies.add(new After(kind, JobId.parse(id)));
-      }
+      ids.forEach(id -> dependencies.add(After.parse(kind, id)));
     } catch (IllegalArgumentException e) {
       throw ApiException.refused(
-          e.getMessage(), "specify a whole job as the dependency, such as alpha.17");
+          e.getMessage(),
+          kind == After.Kind.EACH
+              ? "specify a whole array as the dependency, such as alpha.17"
+              : "specify a job or array task, such as alpha.17 or alpha.17.3");
     }
   }
 

@@ -20,6 +20,7 @@ import java.io.OutputStream;
 import java.io.SequenceInputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Reads a submit request that exceeds the normal body limit because of its task list ({@code
@@ -32,6 +33,7 @@ public final class StreamingSubmit {
 
   private static final String ENTRIES = "entries";
   private static final String COMMANDS = "commands";
+  private static final String VALUES = "values";
 
   /** Stores a stream as a blob and propagates the stream's exceptions. */
   @FunctionalInterface
@@ -44,8 +46,9 @@ public final class StreamingSubmit {
    *
    * @param body the request body; a stored task list is replaced by an {@code array} field
    * @param taskList the stored task list, or null if the whole body is within the normal limit
+   * @param listName the field that held the stored list, or null
    */
-  public record Result(byte[] body, Blob taskList) {}
+  public record Result(byte[] body, Blob taskList, String listName) {}
 
   private final long bodyBytesMax;
   private final Store store;
@@ -66,7 +69,7 @@ public final class StreamingSubmit {
     InputStream in = new StickyEofInputStream(source);
     byte[] prefix = in.readNBytes((int) bodyBytesMax + 1);
     if (prefix.length <= bodyBytesMax) {
-      return new Result(prefix, null);
+      return new Result(prefix, /* taskList= */ null, /* listName= */ null);
     }
     try {
       return extractTaskList(new SequenceInputStream(new ByteArrayInputStream(prefix), in));
@@ -80,6 +83,7 @@ public final class StreamingSubmit {
   private Result extractTaskList(InputStream in) throws IOException {
     Blob taskList = null;
     int count = 0;
+    String listName = null;
     String unsafeEntry = null;
     ByteArrayOutputStream otherFields = new ByteArrayOutputStream();
     try (JsonParser parser = Json.MAPPER.createParser(in);
@@ -93,17 +97,19 @@ public final class StreamingSubmit {
       generator.writeStartObject();
       while (parser.nextToken() == JsonToken.FIELD_NAME) {
         String fieldName = parser.currentName();
-        boolean isTaskList = fieldName.equals(ENTRIES) || fieldName.equals(COMMANDS);
+        boolean isTaskList =
+            fieldName.equals(ENTRIES) || fieldName.equals(COMMANDS) || fieldName.equals(VALUES);
         if (parser.nextToken() != JsonToken.START_ARRAY || !isTaskList) {
           generator.writeFieldName(fieldName);
           generator.copyCurrentStructure(parser);
         } else if (taskList != null) {
           throw ApiException.badRequest(
-              "only one '" + ENTRIES + "' or '" + COMMANDS + "' field is allowed");
+              "only one 'entries', 'commands' or 'values' field is allowed");
         } else {
           TaskListInputStream listStream = new TaskListInputStream(fieldName, parser);
           taskList = store.put(listStream);
           count = listStream.count;
+          listName = fieldName;
           unsafeEntry = listStream.unsafeEntry;
         }
       }
@@ -115,14 +121,19 @@ public final class StreamingSubmit {
     ObjectNode body = (ObjectNode) Json.MAPPER.readTree(otherFields.toByteArray());
     if (unsafeEntry != null) {
       List<String> command = new ArrayList<>();
-      body.path("command").forEach(argument -> command.add(argument.asText()));
-      SubmitRules.rejectCodeInjection(command, List.of(unsafeEntry));
+      body.path(body.hasNonNull("command") ? "command" : "template")
+          .forEach(argument -> command.add(argument.asText()));
+      if (listName.equals(VALUES)) {
+        PlaceholderRules.rejectCodeInjection(command, Stream.of(unsafeEntry));
+      } else {
+        SubmitRules.rejectCodeInjection(command, List.of(unsafeEntry));
+      }
     }
     JsonNode array = body.path("array");
     if (array.isTextual() || array.isNull() || array.isMissingNode()) {
       body.put("array", SubmitRules.parseArray(array.textValue(), count).toString());
     }
-    return new Result(Json.bytes(body), taskList);
+    return new Result(Json.bytes(body), taskList, listName);
   }
 
   /** Keeps returning EOF, because Pekko's streams fail when they are read past their end. */
@@ -263,7 +274,17 @@ public final class StreamingSubmit {
       if (arguments.isEmpty() || parser.currentToken() != JsonToken.END_ARRAY) {
         throw malformed("a non-empty array of strings");
       }
-      return Json.bytes(arguments);
+      if (fieldName.equals(COMMANDS)) {
+        return Json.bytes(arguments);
+      }
+      if (unsafeEntry == null) {
+        unsafeEntry =
+            arguments.stream()
+                .filter(value -> !CommandTemplate.isTame(value))
+                .findFirst()
+                .orElse(null);
+      }
+      return Json.bytes(PlaceholderRules.toEntry(arguments));
     }
 
     private String readString() throws IOException {

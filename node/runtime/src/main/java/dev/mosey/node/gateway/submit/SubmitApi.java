@@ -17,6 +17,7 @@ import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.gateway.route.Transfer;
+import dev.mosey.node.gateway.submit.PlaceholderRules.TaskList;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
@@ -40,6 +41,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -81,6 +83,7 @@ public final class SubmitApi {
   private final ClusterQueries clusterQueries;
   private final NodesApi nodes;
   private final SubmitDirectoryCheck directoryCheck;
+  private final AccountCheck accountCheck;
   private final InstantSource clock;
   private final Executor blockingExecutor;
 
@@ -106,6 +109,7 @@ public final class SubmitApi {
     this.clusterQueries = clusterQueries;
     this.nodes = nodes;
     this.directoryCheck = directoryCheck;
+    this.accountCheck = new AccountCheck(clusterQueries, directoryCheck.users(), blockingExecutor);
     this.clock = clock;
     this.blockingExecutor = blockingExecutor;
   }
@@ -119,6 +123,7 @@ public final class SubmitApi {
             .accessRule(AccessRule.SUBMIT)
             .transfer(Transfer.LARGE_SUBMIT));
     api.add(Route.localPost("local/jobs", (request, captures) -> onForwardedJob(request)));
+    accountCheck.register(api);
   }
 
   private CompletableFuture<ApiResponse> submit(ApiRequest request) {
@@ -144,17 +149,32 @@ public final class SubmitApi {
   private CompletableFuture<ApiResponse> submit(ApiRequest request, SubmitRequest submission) {
     return tunes
         .get()
-        .thenApplyAsync(
-            currentTunes ->
-                directoryCheck.apply(
-                    submission,
-                    buildSpec(submission, request, rules.withTunes(currentTunes)),
-                    currentTunes.partners()),
-            blockingExecutor)
+        .thenApplyAsync(currentTunes -> check(request, submission, currentTunes), blockingExecutor)
         .thenCompose(
             checkResult ->
                 sendToHome(request, submission, checkResult.spec())
                     .thenApply(response -> withWarning(response, checkResult.warning())));
+  }
+
+  /** Builds the job and collects the warnings for its submitter; blocks. */
+  private SubmitDirectoryCheck.Result check(
+      ApiRequest request, SubmitRequest submission, Tunes currentTunes) {
+    SubmitDirectoryCheck.Result result =
+        directoryCheck.apply(
+            submission,
+            buildSpec(submission, request, rules.withTunes(currentTunes)),
+            currentTunes.partners());
+    JobSpec spec = NodeRequirements.withChargedCores(result.spec(), clusterQueries.nodes());
+    String warning =
+        Stream.of(
+                NodeRequirements.unknownNodeWarning(spec, clusterQueries.nodeNames()),
+                accountCheck.warning(spec),
+                result.warning(),
+                PlaceholderRules.warning(spec))
+            .filter(Objects::nonNull)
+            .reduce((first, second) -> first + "; " + second)
+            .orElse(null);
+    return new SubmitDirectoryCheck.Result(spec, warning);
   }
 
   private static ApiResponse withWarning(ApiResponse response, String warning) {
@@ -181,22 +201,36 @@ public final class SubmitApi {
     Blob entries =
         isDryRun || submission.listed() < 0
             ? request.text(TASK_LIST_PARAMETER).map(SubmitApi::parseBlobReference).orElse(null)
-            : blobs
-                .store()
-                .put(
-                    Json.bytes(
-                        submission.commands() == null
-                            ? submission.entries()
-                            : submission.commands()));
-    SubmitRequest finalSubmission = isDryRun ? submission : wrapLongCommand(submission);
+            : blobs.store().put(Json.bytes(taskList(submission)));
+    TaskList list =
+        request
+            .text(TASK_LIST_PARAMETER)
+            .map(reference -> TaskList.valueOf(reference.split(" ")[2].toUpperCase(Locale.ROOT)))
+            .orElseGet(() -> TaskList.of(submission));
+    if (submission.taskEnv() != null) {
+      validateEnvironment(submission.taskEnv());
+    }
+    // A wrapper script can pass on only a single value.
+    SubmitRequest finalSubmission =
+        isDryRun || list == TaskList.VALUES ? submission : wrapLongCommand(submission);
     JobSpec spec =
-        currentRules.buildSpec(finalSubmission, env, entries, request.user(), clock.instant());
+        PlaceholderRules.apply(
+            currentRules.buildSpec(finalSubmission, env, entries, request.user(), clock.instant()),
+            submission,
+            list);
     if (request.body().length > SPEC_BYTES_MAX && Json.bytes(spec).length > SPEC_BYTES_MAX) {
       throw ApiException.refused(
           "the job specification exceeds the limit of " + SPEC_BYTES_MAX + " bytes",
           "list fewer nodes and patterns, and put long values in a file");
     }
     return spec;
+  }
+
+  private static List<?> taskList(SubmitRequest submission) {
+    if (submission.values() != null) {
+      return submission.values().stream().map(PlaceholderRules::toEntry).toList();
+    }
+    return submission.commands() == null ? submission.entries() : submission.commands();
   }
 
   /** Replaces a long command with a wrapper script that is stored as a blob. */
@@ -214,8 +248,11 @@ public final class SubmitApi {
   }
 
   /** Returns a copy of the request that references a task list already in the blob store. */
-  public static ApiRequest withTaskList(ApiRequest request, Blob taskList) {
-    return request.withParameter(TASK_LIST_PARAMETER, taskList.sha256() + " " + taskList.bytes());
+  public static ApiRequest withTaskList(ApiRequest request, StreamingSubmit.Result submission) {
+    Blob taskList = submission.taskList();
+    return request.withParameter(
+        TASK_LIST_PARAMETER,
+        taskList.sha256() + " " + taskList.bytes() + " " + submission.listName());
   }
 
   private static Blob parseBlobReference(String reference) {
@@ -282,6 +319,7 @@ public final class SubmitApi {
     if (home.equals(self)) {
       return submitLocally(request.idempotencyKey(), spec, held, /* isForwarded= */ false);
     }
+    NodeRequirements.requireCapableHome(spec, clusterQueries.node(home));
     ApiRequest homeRequest =
         new ApiRequest(
             "POST",

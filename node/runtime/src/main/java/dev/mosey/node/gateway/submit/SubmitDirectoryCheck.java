@@ -66,6 +66,10 @@ public final class SubmitDirectoryCheck {
     this.isDeputy = isDeputy;
   }
 
+  Users users() {
+    return users;
+  }
+
   /**
    * Checks the job's directory; blocks.
    *

@@ -111,7 +111,7 @@ public record SubmitRules(
         Boolean.TRUE.equals(request.lock()),
         allowedNodes,
         excludedNodes,
-        parseDependencies(request),
+        parseDependencies(request, List.of()),
         parseBeginTime(request.begin(), now),
         request.jar(),
         request.className(),
@@ -231,8 +231,19 @@ public record SubmitRules(
     return toMillis(seconds, Duration.ZERO, "checkpoint_seconds", 1);
   }
 
-  /** Requires {@code commands}, if present, to be the only definition of what each task runs. */
+  /**
+   * Requires {@code commands} or {@code values}, if present, to be the only definition of what each
+   * task runs.
+   */
   private static void rejectConflictingCommands(SubmitRequest request) {
+    if (request.values() != null) {
+      if (request.commands() != null || request.entries() != null) {
+        throw ApiException.refused("'values' cannot be combined with 'commands' or 'entries'");
+      }
+      request.values().forEach(PlaceholderRules::toEntry);
+      PlaceholderRules.rejectCodeInjection(
+          request.shown(), request.values().stream().flatMap(List::stream));
+    }
     if (request.commands() == null) {
       return;
     }

@@ -5,6 +5,7 @@ import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.ExitDisposition;
 import dev.mosey.node.host.workload.GuestFiles;
 import dev.mosey.node.host.workload.HostSettings;
+import dev.mosey.node.host.workload.TaskEnvironment;
 import dev.mosey.node.host.workload.Workload;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadEvent.StoredImage;
@@ -16,7 +17,6 @@ import dev.mosey.node.keeper.KeeperWorkload.Scope;
 import dev.mosey.node.keeper.StartFailure;
 import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.node.keeper.WorkloadListener;
-import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.node.keeper.WorkloadUsage;
 import dev.mosey.node.user.Account;
@@ -91,8 +91,7 @@ public final class WorkerWorkload implements Workload {
       JobSpec spec, Map<String, String> jobEnvironment, GuestFiles files) throws IOException {
     Account account = files.users().account(spec.user());
     Path jar = files.exposeBlob(account, spec.jar().sha256());
-    Map<String, String> environment = WorkloadSpec.environmentOf(account, jobEnvironment);
-    environment.putIfAbsent("PATH", CommandLine.PATH_DEFAULT);
+    Map<String, String> environment = TaskEnvironment.of(spec, jobEnvironment, account);
     environment.replace("PWD", spec.cwd());
     // Leave a quarter of the requested memory for the JVM's non-heap use.
     long memoryMb = (long) spec.resources().memoryMb();

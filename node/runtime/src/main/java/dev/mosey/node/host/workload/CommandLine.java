@@ -91,8 +91,8 @@ public final class CommandLine {
    */
   public static Map<String, String> environment(
       WorkloadRequest request, String host, Path checkpointDirectory, Account account) {
-    Map<String, String> environment = WorkloadSpec.environmentOf(account, request.environment());
-    environment.putIfAbsent("PATH", PATH_DEFAULT);
+    Map<String, String> environment =
+        TaskEnvironment.of(request.spec(), request.environment(), account);
     environment.remove(ProgressPattern.VARIABLE); // Must not leak into nested submits.
     ProcessId id = request.id();
     environment.put("MOSEY_ID", id.toString());
@@ -102,6 +102,8 @@ public final class CommandLine {
     }
     environment.put("MOSEY_HOME", id.home().toString());
     environment.put("MOSEY_HOST", host);
+    environment.put(
+        "MOSEY_CORES", Long.toString((long) Math.ceil(request.spec().resources().cores())));
     environment.put("MOSEY_INCARNATION", Integer.toString(request.incarnation()));
     if (checkpointDirectory != null) {
       environment.put("MOSEY_CHECKPOINT_DIR", request.visiblePath(checkpointDirectory).toString());

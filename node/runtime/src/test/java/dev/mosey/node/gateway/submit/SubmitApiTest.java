@@ -100,6 +100,19 @@ class SubmitApiTest {
         .isEqualTo("node beta does not store jobs, and no node that does is reachable");
   }
 
+  @Test
+  void doesNotForwardPlaceholdersToOlderHome() {
+    byte[] job =
+        "{\"command\":[\"echo\",\"{}\"],\"cwd\":\"/tmp\",\"array\":\"1-2\"}"
+            .getBytes(StandardCharsets.UTF_8);
+    assertThat(
+            beta.handle(ApiRequest.parse("POST", "/jobs?home=alpha", "ann", "key", job))
+                .join()
+                .status())
+        .isEqualTo(422);
+    assertThat(forwardedCalls).isEmpty();
+  }
+
   /** Records each forwarded submit and accepts it. */
   private final class FakeTransport implements Transport {
     @Override

@@ -3,10 +3,13 @@ package dev.mosey.node.gateway.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
@@ -19,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -200,5 +204,47 @@ class SubmitRulesTest {
     assertThatThrownBy(() -> toSpec("{'command':['x'],"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("invalid JSON");
+  }
+
+  @Test
+  void rejectsUnrepresentableBeginTimesAndArrays() {
+    for (String begin : List.of("+NaN", "+Infinity", "+1e300", "+5d")) {
+      assertThatThrownBy(() -> toSpec("{'command':['x'],'cwd':'/','begin':'" + begin + "'}"))
+          .hasMessageContaining("invalid begin");
+    }
+    assertThatThrownBy(() -> toSpec("{'command':['x'],'cwd':'/','array':'1-99999999999'}"))
+        .hasMessageContaining("too large");
+  }
+
+  @Test
+  void chargesExclusiveJobForLargestSuitableNode() {
+    JobSpec spec = toSpec("{'command':['x'],'cwd':'/','exclusive':true,'not':['n64']}");
+    List<MembershipView.Node> nodes =
+        Stream.of(4, 8, 64)
+            .map(
+                cores ->
+                    new MembershipView.Node(
+                        NodeName.of("n" + cores),
+                        "",
+                        true,
+                        true,
+                        0,
+                        null,
+                        true,
+                        Resources.NONE
+                            .with(Resources.EXCLUSIVE, 1)
+                            .with(Resources.NODE_CORES, cores)))
+            .toList();
+    JobSpec charged = NodeRequirements.withChargedCores(spec, nodes);
+    assertThat(Loads.demand(charged.resources())).isEqualTo(8);
+    assertThat(charged.asksTheSameAs(spec)).isTrue();
+  }
+
+  @Test
+  void suggestsNodeForMistypedName() {
+    assertThat(
+            NodeRequirements.unknownNodeWarning(
+                toSpec("{'command':['x'],'cwd':'/','on':['btea']}"), List.of(NodeName.of("beta"))))
+        .contains("did you mean beta?");
   }
 }

@@ -1,0 +1,52 @@
+package dev.mosey.node.host.workload;
+
+import dev.mosey.node.keeper.WorkloadSpec;
+import dev.mosey.node.user.Account;
+import dev.mosey.protocol.job.JobSpec;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Completes a job's submitted environment on the host. */
+public final class TaskEnvironment {
+  private static final List<String> LOGIN_VARIABLES =
+      List.of("HOME", "LOGNAME", "PATH", "SHELL", "USER");
+
+  private TaskEnvironment() {}
+
+  /**
+   * Returns a modifiable environment with the defaults and the task's own variables.
+   *
+   * @param account the account to run as, or null for the daemon's user
+   */
+  public static Map<String, String> of(
+      JobSpec spec, Map<String, String> submitted, Account account) {
+    return of(spec, submitted, account, System.getenv());
+  }
+
+  static Map<String, String> of(
+      JobSpec spec,
+      Map<String, String> submitted,
+      Account account,
+      Map<String, String> daemonVariables) {
+    Map<String, String> variables = new HashMap<>(submitted);
+    variables.putAll(spec.taskVariables());
+    // The tools always send the umask, and their users choose the variables with --export.
+    if (!submitted.containsKey("PATH") && !submitted.containsKey(WorkloadSpec.UMASK)) {
+      variables.putIfAbsent("LANG", daemonVariables.getOrDefault("LANG", "C.UTF-8"));
+      if (spec.exports() != null && spec.exports().home() != null) {
+        variables.putIfAbsent("HOME", spec.exports().home());
+      }
+      if (account == null) {
+        LOGIN_VARIABLES.stream()
+            .filter(daemonVariables::containsKey)
+            .forEach(name -> variables.putIfAbsent(name, daemonVariables.get(name)));
+        variables.putIfAbsent("HOME", System.getProperty("user.home"));
+        variables.putIfAbsent("USER", System.getProperty("user.name"));
+      }
+    }
+    Map<String, String> environment = WorkloadSpec.environmentOf(account, variables);
+    environment.putIfAbsent("PATH", CommandLine.PATH_DEFAULT);
+    return environment;
+  }
+}

@@ -129,6 +129,7 @@ class EntryListTest extends ToolTestBase {
   @Test
   void listsIndicesIfNodeRejectsPlaceholders() {
     node.on("POST /jobs", 400, "{\"title\":\"unknown field\"}");
+    cli.run("mosq submit true"); // Consumes the default response.
     cli.run("mosq submit --array 02-06:2 -- echo frame {}");
     assertThat(sentEntries()).containsExactly("02", "04", "06");
   }

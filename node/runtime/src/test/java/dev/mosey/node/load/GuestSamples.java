@@ -61,10 +61,17 @@ public final class GuestSamples {
     return new ProcessId(ALPHA, number, ProcessId.SINGLE);
   }
 
-  /** Returns a guest on its first attempt that requests no resources. */
+  /** Returns a CPU-bound guest on its first attempt that requests no resources. */
   public static GuestView guest(int number, Phase phase, MoveMode move, long arrivedAtMillis) {
     return new GuestView(
-        id(number), 1, spec(move, Resources.NONE), phase, arrivedAtMillis, 0, 1 << 20, 1 << 16);
+        id(number),
+        1,
+        spec(move, Resources.NONE),
+        phase,
+        arrivedAtMillis,
+        /* cpuMillis= */ 3_600_000,
+        1 << 20,
+        1 << 16);
   }
 
   /** Returns a list of {@code count} running guests that migrate by checkpoint. */

@@ -11,17 +11,21 @@ import dev.mosey.node.gateway.query.PeerGateways;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.load.GuestSamples;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.FilesMode;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.Problem;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Call;
 import dev.mosey.protocol.wire.CallAnswer;
 import dev.mosey.protocol.wire.WireMessage;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,7 +56,7 @@ class SubmitApiTest {
                 Duration.ofSeconds(10),
                 Duration.ofMinutes(10),
                 Duration.ofSeconds(30),
-                dev.mosey.protocol.job.MoveMode.NEVER,
+                MoveMode.NEVER,
                 Tunes.DEFAULTS),
             () -> CompletableFuture.completedFuture(Tunes.DEFAULTS),
             null,
@@ -111,6 +115,25 @@ class SubmitApiTest {
                 .status())
         .isEqualTo(422);
     assertThat(forwardedCalls).isEmpty();
+  }
+
+  @Test
+  void warnsOnlyIfNoOtherNodeMightAcceptTheUser() {
+    Users refusing =
+        (Users)
+            Proxy.newProxyInstance(
+                Users.class.getClassLoader(),
+                new Class<?>[] {Users.class},
+                (proxy, method, arguments) ->
+                    method.getName().equals("equals") ? false : "no such user: ann");
+    AccountCheck check =
+        new AccountCheck(
+            new ClusterQueries(BETA, this::cluster, peerGateways, null), refusing, Runnable::run);
+    JobSpec spec = GuestSamples.spec(MoveMode.NEVER, Resources.NONE);
+    alphaReachable = false;
+    assertThat(check.warning(spec)).isNull();
+    assertThat(check.warning(spec.toBuilder().on(List.of(BETA)).build()))
+        .contains("beta (no such user: ann)");
   }
 
   /** Records each forwarded submit and accepts it. */

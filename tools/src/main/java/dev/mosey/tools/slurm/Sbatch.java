@@ -3,19 +3,20 @@ package dev.mosey.tools.slurm;
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.option.Command;
+import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
-import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parser;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.queue.Mosq;
+import dev.mosey.tools.slurm.option.OptionValues;
 import dev.mosey.tools.slurm.option.SbatchOptions;
+import dev.mosey.tools.slurm.option.SlurmCommand;
 import dev.mosey.tools.submit.SubmitCommand;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,142 +31,55 @@ public final class Sbatch {
   private Sbatch() {}
 
   public static Command<CommandContext> command() {
-    return SlurmTool.baseCommand(NAME, "Submit a batch script (Slurm-compatible)")
-        .details(
-            "sbatch submits SCRIPT as a Mosey job and prints its numeric job ID, which all Mosey"
-                + " commands accept. Options can also be given in #SBATCH lines before the script's"
-                + " first command; the command line overrides them. The job gets the usual SLURM_*"
-                + " environment variables.",
-            "Each task runs on a single node. Partitions correspond to node labels; the default"
-                + " partition 'mosey' contains all nodes. Mosey has no accounts, QOS or"
-                + " reservations.",
-            "Rejected, because the job would not run as requested: --nodes above 1, --ntasks above"
-                + " 1 without -N 1, --bb, --bbf, --cluster-constraint, --container and"
-                + " --export-file.",
-            "Ignored with a warning: a --partition that does not exist, --account, --qos,"
-                + " --reservation, --clusters, --priority, --licenses, --exclusive,"
-                + " --oversubscribe, --overcommit, --deadline, --time-min, --tmp, --cpus-per-gpu,"
-                + " --mem-per-gpu, and Slurm's options for CPU topology, binding, frequency,"
-                + " profiling and networking, such as --hint, --distribution and --switches."
-                + " Ignored silently: --comment, --requeue, --verbose and --wckey.",
-            SlurmTool.COMMON_HELP)
-        .operands(
-            Operand.maybe("SCRIPT", Values.FILE, "The batch script (default: stdin)."),
-            Operand.any("ARG", Values.ANY, "An argument for the script."))
-        .options(resourceOptions())
-        .options(schedulingOptions())
-        .options(inputOutputOptions())
-        .examples(
-            "sbatch job.sh",
-            "sbatch -c 4 --mem 8G --array 1-100%8 job.sh",
-            "sbatch --wrap 'make -j4' -c 4",
-            "sbatch -d afterok:17384729102 report.sh")
-        .does(Sbatch::run);
+    Command<CommandContext> command =
+        SlurmCommand.of(
+                SbatchOptions.TABLE,
+                "Submit a batch script (Slurm-compatible)",
+                Sbatch::run,
+                "sbatch submits SCRIPT as a Mosey job and prints its numeric job ID, which all"
+                    + " Mosey commands accept. Options can also be given in #SBATCH lines before"
+                    + " the script's first command. SBATCH_* variables override these lines, and"
+                    + " the command line overrides both. The job is named after the script, and"
+                    + " gets the usual SLURM_* variables.",
+                "Each job or array task runs on a single node. Partitions correspond to node"
+                    + " labels; the default partition 'mosey' contains all nodes.",
+                "SLURM_UMASK sets the job's umask, and SLURM_EXIT_ERROR replaces the exit status of"
+                    + " a failed submission. SLURM_CONF, SLURM_DEBUG_FLAGS and"
+                    + " SLURM_STEP_KILLED_MSG_NODE_ID configure Slurm itself and are not read.")
+            .operands(
+                Operand.maybe("SCRIPT", Values.FILE, "The batch script (default: stdin)."),
+                Operand.any("ARG", Values.ANY, "An argument for the script."))
+            .examples(
+                "sbatch job.sh",
+                "sbatch -c 4 --mem 8G --array 1-100%8 job.sh",
+                "sbatch --wrap 'make -j4' -c 4",
+                "sbatch -d afterok:1738472 report.sh");
+    return command.does(context -> runWithErrorStatus(command, context));
   }
 
-  private static Option[] resourceOptions() {
-    return new Option[] {
-      Option.value("-c, --cpus-per-task", "N", "Request N cores per task (default: 1)."),
-      Option.value("-N, --nodes", "N", "Request N nodes. Only 1 is supported."),
-      Option.value(
-          "-n, --ntasks",
-          "N",
-          "Request cores for N programs that srun starts on one node. Requires -N 1 if N is above"
-              + " 1."),
-      Option.value("--ntasks-per-node", "N", "Same as --ntasks."),
-      Option.value("--mem", "SIZE", "Request memory, in MB or with a suffix K, M, G or T."),
-      Option.value("--mem-per-cpu", "SIZE", "Request memory per core, unless --mem is given."),
-      Option.value("-G, --gpus", "N", "Request N GPUs. In TYPE:N, the type is ignored."),
-      Option.value("--gpus-per-node", "N", "Same as --gpus."),
-      Option.value("--gpus-per-task", "N", "Request N GPUs for each of --ntasks."),
-      Option.value(
-          "--gres", "NAME[:TYPE][:N]", "Request named resources, e.g. gpu:2. TYPE is ignored."),
-      Option.value(
-          "-t, --time",
-          "TIME",
-          "Limit the run time: MINUTES, MM:SS, HH:MM:SS or DAYS-HH[:MM[:SS]] (default:"
-              + " unlimited)."),
-      Option.value(
-          "--signal",
-          "SIG[@SECONDS]",
-          "Send SIG to the programs that srun started, SECONDS before the time limit (default: 60)."
-              + " Write B:SIG to signal the script instead."),
-      Option.value("-p, --partition", "LIST", "Run on a node that has one of these labels."),
-      Option.value(
-          "-C, --constraint",
-          "LIST",
-          "Run on a node that has all these labels, joined by &. The operators |, * and [] are"
-              + " rejected."),
-      Option.value("-w, --nodelist", "LIST", "Run on any one of these nodes."),
-      Option.value("-x, --exclude", "LIST", "Do not run on these nodes.")
-    };
-  }
-
-  private static Option[] schedulingOptions() {
-    return new Option[] {
-      Option.value("-J, --job-name", "NAME", "Name the job (default: the script's file name)."),
-      Option.value(
-          "-a, --array",
-          "INDICES",
-          "Submit an array, e.g. 1,5,7-9 or 0-9:2. Append %N to run at most N tasks at once."),
-      Option.value(
-          "-d, --dependency",
-          "TYPE:ID",
-          "Wait for other jobs. TYPE is afterok, afterany or aftercorr; separate several"
-              + " dependencies with commas. Other types and '?' are rejected."),
-      Option.value("-b, --begin", "TIME", "Do not start before TIME, e.g. 22:30 or now+1hour."),
-      Option.flag("-H, --hold", "Hold the job until 'scontrol release'."),
-      Option.maybe(
-          "--nice",
-          "=N",
-          "Lower the job's priority from 50 to 80, whatever the size of N. Zero and negative values"
-              + " have no effect."),
-      Option.flag("--no-requeue", "Fail the job instead of requeueing it if its node is lost."),
-      Option.value(
-          "--mail-type",
-          "LIST",
-          "Send mail when the job finishes (END, ALL) or does not succeed (FAIL). Other types are"
-              + " ignored. Needs the mail command on the job's home node."),
-      Option.value("--mail-user", "ADDRESS", "Send the mail to ADDRESS (default: your account)."),
-      Option.flag("-W, --wait", "Wait until the job finishes, and exit with its status."),
-      Option.flag(
-          "--test-only", "Check the job and show where it would run, without submitting it.")
-    };
-  }
-
-  private static Option[] inputOutputOptions() {
-    return new Option[] {
-      Option.value("--wrap", "COMMAND", "Run COMMAND with /bin/sh instead of a script."),
-      Option.value(
-          "-D, --chdir", "DIR", "Run in DIR (default: the current directory). Also --workdir."),
-      Option.value(
-          "--export",
-          "LIST",
-          "Pass these environment variables: ALL, NONE, NAME or NAME=VALUE (default: ALL). PATH,"
-              + " HOME, USER, SHELL and LANG are always passed."),
-      Option.value("-i, --input", "FILE", "Use FILE as stdin. The file is copied at submission."),
-      Option.value(
-          "-o, --output",
-          "FILE",
-          "Write stdout to FILE on the job's home node, expanding %A, %a, %j, %N, %u and %x"
-              + " (default: slurm-%j.out, or slurm-%A_%a.out for an array)."),
-      Option.value("-e, --error", "FILE", "Write stderr to FILE (default: the stdout file)."),
-      Option.value("--open-mode", "MODE", "Open the output files with append or truncate."),
-      Option.flag("--parsable", "Print only the job ID."),
-      Option.flag("-Q, --quiet", "Do not print the job ID.")
-    };
-  }
-
-  private static int run(CommandContext context) {
-    SbatchOptions options = new SbatchOptions();
-    List<String> operands = options.parse(context.arguments().operands());
-    if (SlurmTool.handleHelpOrVersion(context, options.toResult())) {
-      return 0;
+  private static int runWithErrorStatus(Command<CommandContext> command, CommandContext context) {
+    try {
+      return command.action().applyAsInt(context);
+    } catch (Failure failure) {
+      String status = context.caller().variable("SLURM_EXIT_ERROR");
+      if (status == null || !status.matches("[1-9]\\d{0,2}") || Integer.parseInt(status) > 255) {
+        throw failure;
+      }
+      throw new Failure(
+          Integer.parseInt(status), failure.code(), failure.getMessage(), failure.hint());
     }
-    boolean hasWrap = options.has("wrap");
+  }
+
+  private static int run(CommandContext context, OptionValues values) {
+    List<String> operands = values.operands();
+    boolean hasWrap = values.has("wrap");
+    if (operands.indexOf(":") == 0) {
+      throw SbatchOptions.heterogeneousJobFailure();
+    }
     String script = hasWrap || operands.isEmpty() ? "-" : operands.getFirst();
-    options.setScriptName(
-        hasWrap ? "wrap" : script.equals("-") ? NAME : Path.of(script).getFileName().toString());
+    String fileName = script.substring(script.lastIndexOf('/') + 1);
+    SbatchOptions options =
+        new SbatchOptions(values, hasWrap ? "wrap" : script.equals("-") ? NAME : fileName);
     List<String> submitArguments = new ArrayList<>(List.of("submit", "--script", script, "--"));
     submitArguments.addAll(
         operands.isEmpty() || hasWrap ? operands : operands.subList(1, operands.size()));
@@ -174,19 +88,15 @@ public final class Sbatch {
             .verbs(List.of(Mosq.submit())); // so that messages start with "sbatch"
     try (CommandContext submitContext =
         new CommandContext(
-            Parser.parse(tool, submitArguments), callerForSubmit(context.caller(), options))) {
+            Parser.parse(tool, submitArguments), callerForSubmit(context.caller(), values))) {
       return SubmitCommand.submitScript(
-          submitContext, options, id -> printJobId(context, options, id));
+          submitContext, options, id -> printJobId(context, options.values(), id));
     }
   }
 
-  /**
-   * Returns a caller without the SLURM variables of an enclosing job. With --wrap, its stdin is the
-   * generated script.
-   */
-  private static Caller callerForSubmit(Caller original, SbatchOptions options) {
+  /** Returns the caller for the submission. With --wrap, its stdin is the generated script. */
+  private static Caller callerForSubmit(Caller original, OptionValues options) {
     Map<String, String> environment = new TreeMap<>(original.environment());
-    environment.keySet().removeIf(name -> name.startsWith("SLURM_") || name.startsWith("SLURMD_"));
     environment.remove("MOSEY_FORMAT");
     InputStream in =
         options.has("wrap")
@@ -203,7 +113,7 @@ public final class Sbatch {
         original.signals());
   }
 
-  private static void printJobId(CommandContext context, SbatchOptions options, String id) {
+  private static void printJobId(CommandContext context, OptionValues options, String id) {
     if (options.has("quiet")) {
       return;
     }

@@ -11,17 +11,22 @@ import dev.mosey.protocol.text.Typeset;
 import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.follow.WaitCommand;
-import dev.mosey.tools.job.SignalNames;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.slurm.option.BatchRequest;
+import dev.mosey.tools.slurm.option.JobVariables;
 import dev.mosey.tools.slurm.option.SbatchOptions;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A batch script. {@code #MOSEY} and {@code #SBATCH} directives before the first command set submit
@@ -32,7 +37,28 @@ final class Script {
   private static final String MOSEY_PREFIX = "#MOSEY";
   private static final String SBATCH_PREFIX = "#SBATCH";
   private static final Pattern DIRECTIVE =
-      Pattern.compile("(" + MOSEY_PREFIX + "|" + SBATCH_PREFIX + ")([\\s\\p{Z}\\p{Cf}].*)?");
+      Pattern.compile(
+          "(#MOSEY(?!-)|#SBATCH|#SLURM(?=\\s+--?\\w))((?:[\\s\\p{Z}\\p{Cf}]|--?\\w).*)?");
+
+  /** The list fields to which both kinds of directive add, with the options that replace them. */
+  private static final Map<String, Option> LIST_FIELDS =
+      Map.of(
+          "on",
+          SubmitOptions.ON,
+          "not",
+          SubmitOptions.NOT,
+          "where",
+          SubmitOptions.WHERE,
+          "where_any",
+          SubmitOptions.WHERE,
+          "after",
+          SubmitOptions.AFTER,
+          "after_any",
+          SubmitOptions.AFTER_ANY,
+          "after_not_ok",
+          SubmitOptions.AFTER_NOT_OK,
+          "after_start",
+          SubmitOptions.AFTER_START);
 
   /** Options that control the submitting command rather than the job. */
   private static final List<Option> COMMAND_LINE_ONLY =
@@ -47,14 +73,12 @@ final class Script {
   private final CommandContext context;
   private final byte[] content;
   private final List<Directive> directives = new ArrayList<>();
-  private final List<SbatchDirective> sbatchDirectives = new ArrayList<>();
+  private final SbatchHeader sbatchHeader = new SbatchHeader(this::withLocation);
 
-  /** The merged sbatch options, or null if this is not a Slurm job. */
-  private SbatchOptions sbatchOptions;
+  /** The translated sbatch options, or null if this is not a Slurm job. */
+  private BatchRequest slurmRequest;
 
   private record Directive(int lineNumber, Parsed<CommandContext> options) {}
-
-  private record SbatchDirective(int lineNumber, SbatchOptions options) {}
 
   private Script(String fileName, CommandContext context, byte[] content) {
     this.fileName = fileName;
@@ -122,6 +146,8 @@ final class Script {
         String prefix = line.strip().startsWith(MOSEY_PREFIX) ? MOSEY_PREFIX : SBATCH_PREFIX;
         context.printNote(
             fileName + ":" + (i + 1) + ": ignoring options because of whitespace before " + prefix);
+      } else if (!sawCommand) {
+        sbatchHeader.addComment(i + 1, line);
       }
       sawCommand |= !line.isBlank() && !line.strip().startsWith("#");
     }
@@ -131,7 +157,7 @@ final class Script {
     List<String> arguments = new ArrayList<>(List.of(context.arguments().command().name()));
     Parsed<CommandContext> options;
     try {
-      arguments.addAll(splitWords(line));
+      arguments.addAll(splitWords(line, /* isSlurm= */ false));
       options = Parser.parse(context.arguments().tool(), arguments);
     } catch (Failure failure) {
       throw withLocation(lineNumber, failure);
@@ -160,16 +186,11 @@ final class Script {
   }
 
   private void parseSbatchDirective(int lineNumber, String line) {
-    SbatchOptions options = new SbatchOptions();
     try {
-      List<String> operands = options.parse(splitWords(line));
-      if (!operands.isEmpty()) {
-        throw Failure.usage("'" + operands.getFirst() + "' is not an option", /* hint= */ null);
-      }
+      sbatchHeader.addDirective(lineNumber, splitWords(line, /* isSlurm= */ true));
     } catch (Failure failure) {
       throw withLocation(lineNumber, failure);
     }
-    sbatchDirectives.add(new SbatchDirective(lineNumber, options));
   }
 
   /**
@@ -177,65 +198,76 @@ final class Script {
    * the command is not sbatch.
    */
   Script withSbatchOptions(SbatchOptions options) {
-    sbatchOptions = options;
-    if (sbatchOptions == null && !sbatchDirectives.isEmpty()) {
-      sbatchOptions = new SbatchOptions();
+    if (options == null && sbatchHeader.isEmpty()) {
+      return this;
     }
-    for (SbatchDirective directive : sbatchDirectives.reversed()) {
-      sbatchOptions.addDefaults(directive.options());
-    }
-    if (sbatchOptions != null) {
-      sbatchOptions.complete(context.client());
-      List<String> ignoredOptions = sbatchOptions.ignoredOptions();
-      if (!ignoredOptions.isEmpty()) {
-        context.printNote(
-            "ignoring options that have no effect in Mosey: " + String.join(" ", ignoredOptions));
-      }
+    slurmRequest =
+        sbatchHeader.translate(
+            options != null
+                ? options
+                : new SbatchOptions(SbatchOptions.TABLE.parse(List.of()), /* defaultName= */ null),
+            context);
+    if (!fileName.equals("-")) {
+      slurmRequest.setScript(context.caller().resolveFile(fileName));
     }
     return this;
   }
 
-  /** Returns the Slurm settings for the submit request, or null if this is not a Slurm job. */
-  JsonValue slurmSettings() {
-    if (sbatchOptions == null) {
-      return null;
+  /**
+   * Completes the request of a Slurm job. Mosey's own options, already in the body, take
+   * precedence.
+   */
+  void addSlurmFields(JsonValue.Members body) {
+    if (slurmRequest == null) {
+      return;
     }
-    JsonValue.Members settings = new JsonValue.Members().put("append", sbatchOptions.appends());
-    settings.put("partition", sbatchOptions.partition());
-    SbatchOptions.Signal signal = sbatchOptions.signal();
-    if (signal != null) {
-      settings.put("signal", SignalNames.parseSignal(signal.name()));
-      settings.put("signal_seconds", signal.seconds()).put("batch", signal.batch());
-    }
-    return settings;
+    boolean replacesNeeds = context.arguments().has(SubmitOptions.NEED);
+    slurmRequest
+        .fields()
+        .entries()
+        .forEach(
+            (name, value) -> {
+              if (LIST_FIELDS.containsKey(name)) {
+                if (!context.arguments().has(LIST_FIELDS.get(name))) {
+                  body.put(
+                      name,
+                      Stream.concat(value.items().stream(), body.get(name).items().stream())
+                          .toList());
+                }
+              } else if (name.equals("resources")) {
+                Map<String, JsonValue> amounts = new LinkedHashMap<>(value.members());
+                amounts.keySet().removeIf(resource -> replacesNeeds && !resource.equals("cores"));
+                amounts.putAll(body.get(name).members());
+                body.put(name, amounts);
+              } else if (!name.equals("gpu_type") || !replacesNeeds) {
+                body.entries().putIfAbsent(name, value);
+              }
+            });
+    removeEnclosingJob(body.get("env").members());
   }
 
-  /** Translates the sbatch options to {@code mosq submit} options. */
+  /** Keeps a job that is submitted by another job from inheriting that job's description. */
+  private void removeEnclosingJob(Map<String, JsonValue> environment) {
+    Map<String, String> inherited = context.caller().environment();
+    Set<String> stale = new TreeSet<>(inherited.keySet());
+    stale.removeAll(JobVariables.withoutEnclosingJob(inherited).keySet());
+    options()
+        .all(SubmitOptions.ENV)
+        .forEach(assignment -> stale.remove(assignment.split("=", 2)[0]));
+    environment.keySet().removeAll(stale);
+  }
+
   private Map<Option, List<String>> translateSbatchOptions() {
-    try {
-      return translateSbatchOptions(sbatchOptions);
-    } catch (Failure failure) {
-      for (SbatchDirective directive : sbatchDirectives) {
-        try {
-          Map<Option, List<String>> unused = translateSbatchOptions(directive.options());
-        } catch (Failure directiveFailure) {
-          if (failure.getMessage().equals(directiveFailure.getMessage())) {
-            throw withLocation(directive.lineNumber(), failure);
-          }
-        }
-      }
-      throw failure;
-    }
-  }
-
-  private Map<Option, List<String>> translateSbatchOptions(SbatchOptions options) {
     List<String> arguments = new ArrayList<>(List.of(context.arguments().command().name()));
-    arguments.addAll(options.submitArguments(context.caller()));
+    arguments.addAll(slurmRequest.arguments());
     return Parser.parse(context.arguments().tool(), arguments).values();
   }
 
-  /** Splits a line into words as a shell does, honouring quotes, backslashes and # comments. */
-  private static List<String> splitWords(String line) {
+  /**
+   * Splits a line into words as a shell does, honouring quotes, backslashes and # comments. For
+   * Slurm, a comment can also start within a word.
+   */
+  private static List<String> splitWords(String line, boolean isSlurm) {
     List<String> words = new ArrayList<>();
     StringBuilder word = null;
     char quote = 0;
@@ -249,8 +281,8 @@ final class Script {
       if (endsWord) {
         continue;
       }
-      if (word == null && c == '#') {
-        return words;
+      if (c == '#' && quote == 0 && (word == null || isSlurm)) {
+        break;
       }
       String typographicName = quote == 0 ? Typeset.sign(c) : null;
       if (typographicName != null && (word == null || Character.isSpaceChar(c))) {
@@ -292,7 +324,7 @@ final class Script {
    */
   Parsed<CommandContext> options() {
     Map<Option, List<String>> merged = new HashMap<>();
-    if (sbatchOptions != null) {
+    if (slurmRequest != null) {
       translateSbatchOptions()
           .forEach((option, values) -> merged.put(option, new ArrayList<>(values)));
     }

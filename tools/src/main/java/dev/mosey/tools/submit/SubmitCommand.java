@@ -77,10 +77,8 @@ public final class SubmitCommand {
         Script.read(context.arguments().text(SCRIPT), context).withSbatchOptions(sbatchOptions);
     try (CommandContext mergedContext = new CommandContext(script.options(), context.caller())) {
       Submission submission = script.withErrorLocation(mergedContext, SubmitCommand::prepare);
-      submission
-          .body()
-          .put("slurm", script.slurmSettings())
-          .put("script", files.upload(script.content()));
+      script.addSlurmFields(submission.body());
+      submission.body().put("script", files.upload(script.content()));
       SubmitCommand command = new SubmitCommand(mergedContext);
       command.idPrinter = idPrinter;
       return command.submit(submission);

@@ -16,8 +16,15 @@ import java.util.regex.Pattern;
  * @param gpuType the GPU type, or null for any
  * @param named the amounts of generic resources other than GPUs
  */
-public record Allocation(int tasks, int cpusPerTask, int cores, long memoryMb, int gpus, String gpuType,
-    Map<String, Long> named, boolean isExclusive) {
+public record Allocation(
+    int tasks,
+    int cpusPerTask,
+    int cores,
+    long memoryMb,
+    int gpus,
+    String gpuType,
+    Map<String, Long> named,
+    boolean isExclusive) {
   private static final int COUNT_MAX = 1_000_000;
   private static final String SINGLE_NODE = "a task runs on a single node";
   private static final Pattern NODE_RANGE = Pattern.compile("(\\d{1,9})(?:-(\\d{1,9})?)?");
@@ -34,12 +41,16 @@ public record Allocation(int tasks, int cpusPerTask, int cores, long memoryMb, i
     long gpus = Math.max(gpuCount(values, "gres"), gpuCount(values, "gpus"));
     gpus = Math.max(gpus, gpuCount(values, "gpus-per-node"));
     if (values.has("gpus-per-socket")) {
-      gpus = Math.max(gpus, gpuCount(values, "gpus-per-socket") * values.count("sockets-per-node", 1));
+      gpus =
+          Math.max(gpus, gpuCount(values, "gpus-per-socket") * values.count("sockets-per-node", 1));
     }
     long gpusPerTask = gpuCount(values, "gpus-per-task");
     int tasksPerGpu = values.count("ntasks-per-gpu", 0);
     int impliedTasks = bounded(gpusPerTask > 0 ? gpus / gpusPerTask : gpus * tasksPerGpu, "tasks");
-    int tasks = bounded(values.count("ntasks", values.count("ntasks-per-node", Math.max(1, impliedTasks))), "tasks");
+    int tasks =
+        bounded(
+            values.count("ntasks", values.count("ntasks-per-node", Math.max(1, impliedTasks))),
+            "tasks");
     gpus = Math.max(gpus, gpusPerTask * tasks);
     gpus = bounded(Math.max(gpus, tasksPerGpu == 0 ? 0 : Math.ceilDiv(tasks, tasksPerGpu)), "GPUs");
 
@@ -47,8 +58,15 @@ public record Allocation(int tasks, int cpusPerTask, int cores, long memoryMb, i
     long cores = (long) cpusPerTask * (values.has("overcommit") ? 1 : tasks);
     cores = Math.max(cores, gpus * values.count("cpus-per-gpu", 0));
     cores = bounded(Math.max(cores, values.count("mincpus", 1)), "cores");
-    return new Allocation(tasks, cpusPerTask, (int) cores, memory(values, cores, gpus), (int) gpus,
-        commonGpuType(values), namedResources(values), parseExclusive(values));
+    return new Allocation(
+        tasks,
+        cpusPerTask,
+        (int) cores,
+        memory(values, cores, gpus),
+        (int) gpus,
+        commonGpuType(values),
+        namedResources(values),
+        parseExclusive(values));
   }
 
   private static void requireSingleNode(OptionValues values) {
@@ -60,12 +78,19 @@ public record Allocation(int tasks, int cpusPerTask, int cores, long memoryMb, i
     int tasks = values.count("ntasks", 0);
     // Slurm reduces the node count to the task count.
     if (minNodes > 1 && tasks != 1) {
-      throw values.unsupported("nodes", SINGLE_NODE,
-          "to run independent tasks on several nodes, submit an array with '-a 1-" + minNodes + "'");
+      throw values.unsupported(
+          "nodes",
+          SINGLE_NODE,
+          "to run independent tasks on several nodes, submit an array with '-a 1-"
+              + minNodes
+              + "'");
     }
     if (!values.has("nodes") && tasks > values.count("ntasks-per-node", tasks)) {
       throw Failure.usage(
-          values.describe("ntasks") + " with " + values.describe("ntasks-per-node") + " needs several nodes, but multi-node jobs are not supported",
+          values.describe("ntasks")
+              + " with "
+              + values.describe("ntasks-per-node")
+              + " needs several nodes, but multi-node jobs are not supported",
           "remove --ntasks-per-node to run all tasks on one node");
     }
   }
@@ -102,10 +127,12 @@ public record Allocation(int tasks, int cpusPerTask, int cores, long memoryMb, i
           continue;
         }
         if (!request.name().equals(Gres.GPU)) {
-          throw values.unsupported(key, "only GPUs have types", "label the nodes, and select them with --constraint");
+          throw values.unsupported(
+              key, "only GPUs have types", "label the nodes, and select them with --constraint");
         }
         if (type != null && !type.equals(request.type())) {
-          throw values.unsupported(key, "a job can request only one GPU type", "omit the types to accept any GPU");
+          throw values.unsupported(
+              key, "a job can request only one GPU type", "omit the types to accept any GPU");
         }
         type = request.type();
       }
@@ -126,10 +153,12 @@ public record Allocation(int tasks, int cpusPerTask, int cores, long memoryMb, i
   }
 
   private static long memory(OptionValues values, long cores, long gpus) {
-    double total = (double) megabytes(values, "mem")
-        + (double) megabytes(values, "mem-per-cpu") * (double) cores
-        + (double) megabytes(values, "mem-per-gpu") * (double) gpus;
-    return (long) total;
+    if (values.has("mem")) {
+      return megabytes(values, "mem");
+    }
+    return values.has("mem-per-cpu")
+        ? megabytes(values, "mem-per-cpu") * cores
+        : megabytes(values, "mem-per-gpu") * gpus;
   }
 
   static long megabytes(OptionValues values, String key) {

@@ -14,9 +14,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
- * The part of a submit request that {@link AllocationOptions} determine, for sbatch, srun and salloc.
+ * The part of a submit request that {@link AllocationOptions} determine, for sbatch, srun and
+ * salloc.
  *
  * @param fields the fields of the request body
  * @param variables the {@code SLURM_...} variables for the job's environment
@@ -37,22 +39,31 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
    */
   public static AllocationRequest of(OptionValues options, CommandContext context) {
     // Templates often leave these empty.
-    OptionValues values = options.withoutEmpty(RECORDED_OPTIONS).withoutEmpty(List.of("job-name", "dependency", "begin", "mail-user"));
+    OptionValues values =
+        withOneMemoryOption(options, context)
+            .withoutEmpty(RECORDED_OPTIONS)
+            .withoutEmpty(List.of("job-name", "dependency", "begin", "mail-user"));
     Allocation allocation = Allocation.of(values);
     // A whole node is the only way to reserve all of its memory.
-    boolean isExclusive = allocation.isExclusive() || (values.has("mem") && allocation.memoryMb() == 0);
+    boolean isExclusive =
+        allocation.isExclusive() || (values.has("mem") && allocation.memoryMb() == 0);
     Integer nice = nice(values);
-    JsonValue.Members fields = new JsonValue.Members()
-        .put("name", values.text("job-name"))
-        .put("exclusive", isExclusive ? true : null)
-        .put("gpu_type", allocation.gpuType())
-        .put("time_limit_seconds", values.has("time") ? SlurmTimes.limitSeconds(values.source("time"), values.text("time")) : null)
-        .put("begin", begin(values, context.caller()))
-        .put("hold", values.has("hold") ? true : null)
-        .put("priority", nice == null ? null : priority(nice))
-        .put("slurm", slurmSettings(values, allocation).put("nice", nice))
-        .put("resources", resources(values, allocation, context))
-        .put("notify", MailCommand.of(values, context::printNote));
+    JsonValue.Members fields =
+        new JsonValue.Members()
+            .put("name", values.text("job-name"))
+            .put("exclusive", isExclusive ? true : null)
+            .put("gpu_type", allocation.gpuType())
+            .put(
+                "time_limit_seconds",
+                values.has("time")
+                    ? SlurmTimes.limitSeconds(values.source("time"), values.text("time"))
+                    : null)
+            .put("begin", begin(values, context.caller()))
+            .put("hold", values.has("hold") ? true : null)
+            .put("priority", nice == null ? null : priority(nice))
+            .put("slurm", slurmSettings(values, allocation).put("nice", nice))
+            .put("resources", resources(values, allocation, context))
+            .put("notify", MailCommand.of(values, context::printNote));
     fields.entries().putAll(NodeSelection.fields(values, context).entries());
     fields.entries().putAll(Dependencies.fields(values.text("dependency", ""), context).entries());
     if (!Set.of("mosey", "all").containsAll(values.list("clusters"))) {
@@ -64,6 +75,20 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
       }
     }
     return new AllocationRequest(fields, JobVariables.of(values, allocation, context.caller()));
+  }
+
+  private static OptionValues withOneMemoryOption(OptionValues values, CommandContext context) {
+    List<String> keys = Stream.of("mem", "mem-per-cpu", "mem-per-gpu").filter(values::has).toList();
+    String[] surplus = keys.stream().skip(1).toArray(String[]::new);
+    for (String key : surplus) {
+      context.printNote(
+          "ignoring "
+              + values.describe(key)
+              + ": "
+              + values.describe(keys.getFirst())
+              + " is also given");
+    }
+    return values.without(surplus);
   }
 
   /** Converts a nice value to a Mosey priority. */
@@ -83,13 +108,16 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
     }
   }
 
-  private static JsonValue resources(OptionValues values, Allocation allocation, CommandContext context) {
+  private static JsonValue resources(
+      OptionValues values, Allocation allocation, CommandContext context) {
     // The core count of an exclusive job is not known yet, and too low a limit would kill the job.
-    boolean hasMemoryLimit = allocation.memoryMb() > 0 && !(allocation.isExclusive() && values.has("mem-per-cpu"));
-    JsonValue.Members resources = new JsonValue.Members()
-        .put("cores", allocation.cores() > 1 ? allocation.cores() : null)
-        .put("memory_mb", hasMemoryLimit ? allocation.memoryMb() : null)
-        .put(Gres.GPU, allocation.gpus() > 0 ? allocation.gpus() : null);
+    boolean hasMemoryLimit =
+        allocation.memoryMb() > 0 && !(allocation.isExclusive() && values.has("mem-per-cpu"));
+    JsonValue.Members resources =
+        new JsonValue.Members()
+            .put("cores", allocation.cores() > 1 ? allocation.cores() : null)
+            .put("memory_mb", hasMemoryLimit ? allocation.memoryMb() : null)
+            .put(Gres.GPU, allocation.gpus() > 0 ? allocation.gpus() : null);
     allocation.named().forEach(resources::put);
     if (values.has("licenses")) {
       addLicenses(values, resources, context);
@@ -97,10 +125,12 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
     return resources.entries().isEmpty() ? null : resources;
   }
 
-  private static void addLicenses(OptionValues values, JsonValue.Members resources, CommandContext context) {
+  private static void addLicenses(
+      OptionValues values, JsonValue.Members resources, CommandContext context) {
     List<JsonValue> nodes = Partitions.fetch(context.client()).nodes().get(Partitions.DEFAULT);
     for (String license : values.list("licenses")) {
-      String[] parts = license.toLowerCase(Locale.ROOT).replaceFirst("@[^:*]*", "").split("[:*]", 2);
+      String[] parts =
+          license.toLowerCase(Locale.ROOT).replaceFirst("@[^:*]*", "").split("[:*]", 2);
       if (nodes.stream().noneMatch(node -> node.get("resources").has(parts[0]))) {
         context.printNote("ignoring --licenses=" + license + ": no node offers such a resource");
       } else if (parts.length == 1 || parts[1].matches("\\d{1,9}")) {
@@ -125,18 +155,23 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
     if (!begin.isAfter(now)) {
       return null;
     }
-    return text.startsWith("now") ? "+" + (double) Duration.between(now, begin).toSeconds() : begin.toString();
+    return text.startsWith("now")
+        ? "+" + (double) Duration.between(now, begin).toSeconds()
+        : begin.toString();
   }
 
   private static JsonValue.Members slurmSettings(OptionValues values, Allocation allocation) {
     JsonValue.Members settings = new JsonValue.Members();
     for (String key : RECORDED_OPTIONS) {
       if (values.text(key, "").length() > SlurmSpec.TEXT_LENGTH_MAX) {
-        throw Failure.usage(values.source(key) + " is longer than " + SlurmSpec.TEXT_LENGTH_MAX + " characters", /* hint= */ null);
+        throw Failure.usage(
+            values.source(key) + " is longer than " + SlurmSpec.TEXT_LENGTH_MAX + " characters",
+            /* hint= */ null);
       }
       settings.put(key, values.text(key));
     }
-    boolean hasTaskCount = values.has("ntasks") || values.has("ntasks-per-node") || allocation.tasks() > 1;
+    boolean hasTaskCount =
+        values.has("ntasks") || values.has("ntasks-per-node") || allocation.tasks() > 1;
     settings.put("ntasks", hasTaskCount ? allocation.tasks() : null);
     settings.put("cpus_per_task", values.has("cpus-per-task") ? allocation.cpusPerTask() : null);
     if (values.has("signal")) {
@@ -144,8 +179,11 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
       if (!signal.matches()) {
         throw values.invalid("signal", "expected [B:]SIG[@SECONDS], e.g. B:USR2@30");
       }
-      settings.put("signal", SlurmValues.signal(signal.group(2), "--signal B:USR2@30"))
-          .put("signal_seconds", signal.group(3) == null ? SIGNAL_SECONDS_DEFAULT : Integer.parseInt(signal.group(3)))
+      settings
+          .put("signal", SlurmValues.signal(signal.group(2), "--signal B:USR2@30"))
+          .put(
+              "signal_seconds",
+              signal.group(3) == null ? SIGNAL_SECONDS_DEFAULT : Integer.parseInt(signal.group(3)))
           .put("batch", signal.group(1) != null && signal.group(1).matches(".*[Bb].*"));
     }
     return settings;

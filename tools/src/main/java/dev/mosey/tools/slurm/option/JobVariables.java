@@ -21,12 +21,23 @@ public final class JobVariables {
 
   /** Options whose value is passed on unchanged, in the variable of the same name. */
   private static final List<String> COPIED_OPTIONS =
-      List.of("cpus-per-task", "cpus-per-gpu", "gpus", "gpus-per-node", "gpus-per-socket", "gpus-per-task",
-          "ntasks-per-core", "ntasks-per-gpu", "ntasks-per-node", "ntasks-per-socket");
+      List.of(
+          "cpus-per-task",
+          "cpus-per-gpu",
+          "gpus",
+          "gpus-per-node",
+          "gpus-per-socket",
+          "gpus-per-task",
+          "ntasks-per-core",
+          "ntasks-per-gpu",
+          "ntasks-per-node",
+          "ntasks-per-socket");
 
   private JobVariables() {}
 
-  /** Returns the environment without the variables that describe the job in which the caller runs. */
+  /**
+   * Returns the environment without the variables that describe the job in which the caller runs.
+   */
   public static Map<String, String> withoutEnclosingJob(Map<String, String> environment) {
     Map<String, String> remaining = new TreeMap<>(environment);
     remaining.keySet().removeIf(name -> JOB_VARIABLE.matcher(name).matches());
@@ -47,6 +58,8 @@ public final class JobVariables {
     put(variables, values.text("partition", Partitions.DEFAULT), "JOB_PARTITION");
     put(variables, values.text("job-name", "sbatch"), "JOB_NAME");
     put(variables, caller.variable("USER"), "JOB_USER");
+    put(variables, ownId("uid"), "JOB_UID");
+    put(variables, ownId("gid"), "JOB_GID");
     put(variables, 1, "JOB_NUM_NODES", "NNODES");
     put(variables, 0, "PROCID", "LOCALID", "NODEID", "GTIDS");
     put(variables, allocation.tasks(), "NTASKS", "NPROCS", "TASKS_PER_NODE");
@@ -84,6 +97,14 @@ public final class JobVariables {
       for (String suffix : suffixes) {
         variables.put("SLURM_" + suffix, value.toString());
       }
+    }
+  }
+
+  private static Object ownId(String attribute) {
+    try {
+      return Files.getAttribute(Path.of("/proc/self"), "unix:" + attribute);
+    } catch (IOException e) {
+      return null;
     }
   }
 

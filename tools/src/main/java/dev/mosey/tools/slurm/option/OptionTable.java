@@ -51,7 +51,8 @@ public final class OptionTable {
       }
     }
     options.put(
-        "help", SlurmOption.flag(isHelpLetterTaken ? "--help, --usage" : "-h, --help, --usage", ""));
+        "help",
+        SlurmOption.flag(isHelpLetterTaken ? "--help, --usage" : "-h, --help, --usage", ""));
     options.put("version", SlurmOption.flag("-V, --version", ""));
     return new OptionTable(command, options, /* stopsAtOperand= */ false);
   }
@@ -105,6 +106,7 @@ public final class OptionTable {
       for (String variable : option.variables()) {
         String value = valueOfVariable(option, environment.get(variable));
         if (value != null) {
+          settings.keySet().removeAll(option.rivals());
           store(settings, new Setting(option, value, variable));
         }
       }

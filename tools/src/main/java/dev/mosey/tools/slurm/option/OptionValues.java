@@ -101,6 +101,7 @@ public final class OptionValues {
 
   public OptionValues with(String key, String value) {
     Map<String, Setting> copy = new LinkedHashMap<>(settings);
+    copy.keySet().removeAll(table.option(key).rivals());
     new Setting(table.option(key), value, /* variable= */ null).addTo(copy);
     return new OptionValues(table, copy, operands);
   }
@@ -119,6 +120,7 @@ public final class OptionValues {
   /** Returns these values, plus the defaults that they do not override. */
   public OptionValues withDefaults(OptionValues defaults) {
     Map<String, Setting> merged = new LinkedHashMap<>(defaults.settings);
+    settings.values().forEach(setting -> merged.keySet().removeAll(setting.option().rivals()));
     settings.values().forEach(setting -> setting.addTo(merged));
     return new OptionValues(table, merged, operands);
   }

@@ -1,531 +1,135 @@
 package dev.mosey.tools.slurm.option;
 
-import dev.mosey.protocol.job.ArraySpec;
+import static dev.mosey.tools.slurm.option.SlurmOption.flag;
+import static dev.mosey.tools.slurm.option.SlurmOption.ignored;
+import static dev.mosey.tools.slurm.option.SlurmOption.optional;
+import static dev.mosey.tools.slurm.option.SlurmOption.satisfied;
+import static dev.mosey.tools.slurm.option.SlurmOption.value;
+
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.caller.Caller;
-import dev.mosey.tools.client.Client;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
- * Collects sbatch options from the command line and from {@code #SBATCH} directives, and translates
- * them to {@code mosq submit} arguments. Unsupported options are rejected if they would change the
- * job's result; others, such as accounting options, are ignored with one warning.
+ * The option table of sbatch, and the options of one submission. The command line overrides the
+ * environment, which overrides the script's {@code #SBATCH} directives.
  */
 public final class SbatchOptions {
-  private static final SlurmArguments PARSER =
-      new SlurmArguments(
-          "sbatch",
-          /* stopsAtOperand= */ true,
-          "J,job-name: o,output: e,error: i,input: n,ntasks: N,nodes: c,cpus-per-task: mem:"
-              + " mem-per-cpu: t,time: a,array: d,dependency: D,chdir: workdir: H,hold b,begin:"
-              + " w,nodelist: x,exclude: C,constraint: G,gpus: gpus-per-node: gpus-per-task: gres:"
-              + " W,wait Q,quiet wrap: export: signal: parsable requeue no-requeue nice::"
-              + " mail-type: mail-user: ntasks-per-node: test-only h,help V,version",
-          "comment: v,verbose wckey: p,partition: open-mode:",
-          "A,account: q,qos: reservation: M,clusters: priority: L,licenses:"
-              + " m,distribution: acctg-freq: cpu-freq: mem-bind: hint: threads-per-core:"
-              + " cores-per-socket: sockets-per-node: ntasks-per-core: ntasks-per-socket:"
-              + " S,core-spec: thread-spec: tmp: time-min: deadline: delay-boot: switches:"
-              + " network: power: profile: gpu-bind: gpu-freq: gres-flags: gid: uid: mcs-label:"
-              + " propagate:: get-user-env:: kill-on-invalid-dep: mincpus: prefer: exclusive::"
-              + " B,extra-node-info: contiguous k,no-kill:: O,overcommit s,oversubscribe share"
-              + " spread-job use-min-nodes reboot ignore-pbs",
-          "cpus-per-gpu: mem-per-gpu: bb: bbf: container: export-file: cluster-constraint:");
+  private static final List<SlurmOption> BATCH_OPTIONS =
+      List.of(
+          value(
+              "-a, --array",
+              "INDICES",
+              "Submit an array, e.g. 1,5,7-9 or 0-9:2. Append %N to run at most N tasks at once."),
+          value("--batch", "LABELS", "Require these labels in addition to --constraint."),
+          flag("--no-requeue", "Fail the job if its node is lost.").overriding("requeue"),
+          flag("--requeue", "Requeue the job if its node is lost (default).")
+              .overriding("no-requeue"),
+          value(
+              "--kill-on-invalid-dep",
+              "yes|no",
+              "Cancel the job if a dependency fails. Mosey always does, and ignores 'no' with a"
+                  + " notice."),
+          value("--wrap", "COMMAND", "Run COMMAND with /bin/sh instead of a script."),
+          flag(
+              "--ignore-pbs",
+              "Accept #PBS and #BSUB lines, which Mosey does not read, as comments."),
+          value(
+              "-D, --chdir, --workdir",
+              "DIR",
+              "Run in DIR (default: the current directory). --input, --output and --error are"
+                  + " relative to DIR."),
+          value(
+              "--export",
+              "LIST",
+              "Pass these environment variables: ALL, NONE, NAME or NAME=VALUE (default: ALL)."
+                  + " PATH, HOME, USER, LOGNAME, SHELL, LANG, SLURM_* and the module command are"
+                  + " always passed."),
+          value(
+              "--export-file",
+              "FILE",
+              "Pass the NUL-separated NAME=VALUE entries of FILE instead of your environment."),
+          optional(
+              "--propagate",
+              "LIST",
+              "Pass only these resource limits: ALL (default), NONE, AS, CORE, CPU, DATA, FSIZE,"
+                  + " NOFILE or STACK."),
+          value("-i, --input", "FILE", "Use FILE as stdin. The file is copied at submission."),
+          value(
+              "-o, --output",
+              "FILE",
+              "Write stdout to FILE on the job's home node, expanding %A, %a, %j, %N, %u and %x"
+                  + " (default: slurm-%j.out, or slurm-%A_%a.out for an array)."),
+          value("-e, --error", "FILE", "Write stderr to FILE (default: the stdout file)."),
+          value("--open-mode", "MODE", "Open the output files with append or truncate."),
+          flag("-W, --wait", "Wait until the job finishes, and exit with its status."),
+          flag("--test-only", "Check the job and show where it would run, without submitting it."),
+          flag("--parsable", "Print only the job ID."),
+          flag("-Q, --quiet", "Do not print the job ID."),
+          flag("-v, --verbose", "List the options in effect."),
+          satisfied("--wait-all-nodes="),
+          ignored("--get-user-env[=]"));
+
+  private static final String VARIABLES =
+      """
+      SBATCH_ACCOUNT=account SBATCH_ACCTG_FREQ=acctg-freq SBATCH_ARRAY_INX=array SBATCH_BATCH=batch
+      SBATCH_BURST_BUFFER=bb SLURM_CLUSTERS=clusters SBATCH_CLUSTERS=clusters
+      SBATCH_CONSTRAINT=constraint SBATCH_CONTAINER=container SBATCH_CONTAINER_ID=container-id
+      SBATCH_CORE_SPEC=core-spec SBATCH_CPUS_PER_GPU=cpus-per-gpu SBATCH_DEBUG=verbose
+      SBATCH_DELAY_BOOT=delay-boot SBATCH_DISTRIBUTION=distribution SBATCH_ERROR=error
+      SBATCH_EXCLUSIVE=exclusive SBATCH_EXPORT=export SBATCH_GET_USER_ENV=get-user-env
+      SBATCH_GPU_BIND=gpu-bind SBATCH_GPU_FREQ=gpu-freq SBATCH_GPUS=gpus
+      SBATCH_GPUS_PER_NODE=gpus-per-node SBATCH_GPUS_PER_SOCKET=gpus-per-socket
+      SBATCH_GPUS_PER_TASK=gpus-per-task SBATCH_GRES=gres SBATCH_GRES_FLAGS=gres-flags
+      SLURM_HINT=hint SBATCH_HINT=hint SBATCH_IGNORE_PBS=ignore-pbs SBATCH_INPUT=input
+      SBATCH_JOB_NAME=job-name SBATCH_MEM_BIND=mem-bind SBATCH_MEM_PER_CPU=mem-per-cpu
+      SBATCH_MEM_PER_GPU=mem-per-gpu SBATCH_MEM_PER_NODE=mem SBATCH_NETWORK=network
+      SBATCH_NO_KILL=no-kill SBATCH_NO_REQUEUE=no-requeue SBATCH_OPEN_MODE=open-mode
+      SBATCH_OUTPUT=output SBATCH_OVERCOMMIT=overcommit SBATCH_PARTITION=partition
+      SBATCH_POWER=power SBATCH_PROFILE=profile SBATCH_QOS=qos SBATCH_REQ_SWITCH=switches
+      SBATCH_REQUEUE=requeue SBATCH_RESERVATION=reservation SBATCH_SIGNAL=signal
+      SBATCH_SPREAD_JOB=spread-job SBATCH_THREAD_SPEC=thread-spec
+      SBATCH_THREADS_PER_CORE=threads-per-core SBATCH_TIMELIMIT=time SBATCH_TRES_BIND=tres-bind
+      SBATCH_TRES_PER_TASK=tres-per-task SBATCH_USE_MIN_NODES=use-min-nodes SBATCH_WAIT=wait
+      SBATCH_WAIT_ALL_NODES=wait-all-nodes SBATCH_WAIT4SWITCH=switches SBATCH_WCKEY=wckey
+      """;
+
+  public static final OptionTable TABLE =
+      OptionTable.of("sbatch", AllocationOptions.ALL, BATCH_OPTIONS)
+          .withVariables(VARIABLES)
+          .stoppingAtOperand();
+
+  private final String defaultName;
+  private OptionValues values;
 
   /**
-   * The options accepted without a warning. The others in {@link #PARSER} are reported as ignored.
-   */
-  private static final String SUPPORTED_OPTIONS =
-      " job-name output error input ntasks nodes cpus-per-task mem mem-per-cpu time array"
-          + " dependency chdir workdir hold begin nodelist exclude constraint gpus gpus-per-node"
-          + " gpus-per-task gres wait quiet wrap export signal parsable requeue no-requeue nice"
-          + " mail-type mail-user ntasks-per-node test-only comment verbose wckey open-mode ";
-
-  private static final List<String> REJECTED_OPTIONS =
-      List.of("bb", "bbf", "container", "export-file", "cluster-constraint");
-
-  private static final Pattern MEMORY = Pattern.compile("(\\d+(?:\\.\\d+)?)([kKmMgGtT]?)[bB]?");
-  private static final Pattern SIGNAL = Pattern.compile("(?:([BR]+):)?(\\w+)(?:@(\\d+))?");
-  private static final Pattern COUNT = Pattern.compile("\\d{1,9}");
-  private static final int NICE_PRIORITY = 80;
-  private static final int SECONDS_PER_DAY = 86_400;
-
-  private final Map<String, String> values = new LinkedHashMap<>();
-
-  /** The requested partitions that exist. */
-  private Partitions partitions = new Partitions(Map.of());
-
-  /** The script name if the command is sbatch, otherwise null. */
-  private String script;
-
-  /**
-   * Parses more options, which override earlier ones.
+   * Starts with the options of the command line and the environment.
    *
-   * @return the operands: the script and its arguments
-   * @throws Failure a usage error if an option is invalid or unsupported
+   * @param defaultName the default job name, or null to apply none of sbatch's defaults
    */
-  public List<String> parse(List<String> arguments) {
-    SlurmArguments.Result result = PARSER.parse(arguments);
-    for (String name : result.options().keySet()) {
-      if (REJECTED_OPTIONS.contains(name)) {
-        throw Failure.usage(
-            "--" + name + " is not supported", "remove the option if the job can run without it");
-      }
-    }
-    values.putAll(result.options());
-    return result.operands();
+  public SbatchOptions(OptionValues values, String defaultName) {
+    this.values = values;
+    this.defaultName = defaultName;
   }
 
-  /** Copies the options that are not already set. */
-  public void addDefaults(SbatchOptions defaults) {
-    defaults.values.forEach(values::putIfAbsent);
-  }
-
-  /**
-   * Resolves the partitions and applies sbatch's defaults. Call after all options have been parsed.
-   */
-  public void complete(Client client) {
-    if (has("partition")) {
-      partitions = Partitions.fetch(client).filter(text("partition"));
-    }
-    if (script != null) {
-      values.putIfAbsent("job-name", script);
-      values.putIfAbsent("output", has("array") ? "slurm-%A_%a.out" : "slurm-%j.out");
+  /** Adds the script's options and sbatch's defaults, which override nothing that is set. */
+  public void addDirectives(OptionValues directives) {
+    values =
+        values
+            .withDefaults(directives)
+            .withoutEmpty(List.of("job-name", "array", "chdir", "input", "output", "error"));
+    if (defaultName != null) {
+      String defaultOutput = values.has("array") ? "slurm-%A_%a.out" : "slurm-%j.out";
+      values = values.withDefaults(TABLE.parse(List.of("-J", defaultName, "-o", defaultOutput)));
     }
   }
 
-  public boolean has(String name) {
-    return values.containsKey(name);
+  /** Returns the error for a job with several components. */
+  public static Failure heterogeneousJobFailure() {
+    return Failure.usage(
+        "heterogeneous jobs are not supported", "submit each component as a job of its own");
   }
 
-  public String text(String name) {
-    return values.get(name);
+  public OptionValues values() {
+    return values;
   }
-
-  /** Returns the given options that have no effect in Mosey. */
-  public List<String> ignoredOptions() {
-    return values.keySet().stream()
-        .filter(name -> !SUPPORTED_OPTIONS.contains(" " + name + " "))
-        .filter(name -> !name.equals("partition") || partitions.nodes().isEmpty())
-        .map(name -> "--" + name)
-        .toList();
-  }
-
-  /** Returns the equivalent arguments for {@code mosq submit}. */
-  public List<String> submitArguments(Caller caller) {
-    List<String> arguments = new ArrayList<>();
-    long tasks = taskCount();
-    long cores = tasks * count("cpus-per-task", 1);
-    addOption(arguments, "--name", text("job-name"));
-    addOption(arguments, "--stdout", file("output"));
-    addOption(arguments, "--stderr", file("error"));
-    addOption(arguments, "--stdin", "/dev/null".equals(text("input")) ? null : text("input"));
-    addOption(arguments, "--cores", cores == 1 ? null : Long.toString(cores));
-    addOption(arguments, "--memory", memory(cores));
-    addOption(arguments, "--time-limit", has("time") ? timeLimit(text("time")) : null);
-    addOption(arguments, "--array", array());
-    addOption(arguments, "--cwd", has("chdir") ? text("chdir") : text("workdir"));
-    addOption(arguments, "--begin", has("begin") ? begin(text("begin")) : null);
-    addOption(arguments, "--on", has("nodelist") ? text("nodelist") : multiPartitionNodes());
-    addOption(arguments, "--not", text("exclude"));
-    addOption(arguments, "--where", labels());
-    addOption(arguments, "--need", resourceRequests(tasks));
-    addOption(arguments, "--priority", nice());
-    addOption(arguments, "--node-loss", has("no-requeue") ? "fail" : null);
-    addOption(arguments, "--notify", mailCommand());
-    addFlag(arguments, "--hold", "hold");
-    addFlag(arguments, "--wait", "wait");
-    addFlag(arguments, "--dry-run", "test-only");
-    addDependencies(arguments);
-    addExports(arguments, caller);
-    slurmVariables(caller, tasks, cores)
-        .forEach((name, value) -> addOption(arguments, "--env", name + "=" + value));
-    return arguments;
-  }
-
-  public SlurmArguments.Result toResult() {
-    return new SlurmArguments.Result(values, List.of());
-  }
-
-  /** Enables sbatch's defaults for the job name and the output file. */
-  public void setScriptName(String scriptName) {
-    script = scriptName;
-  }
-
-  /** Returns a file option, resolved against --chdir. */
-  private String file(String name) {
-    String text = text(name);
-    boolean isRelativeToChdir = text != null && has("chdir") && !text.startsWith("/");
-    return isRelativeToChdir ? text("chdir") + "/" + text : text;
-  }
-
-  private void addFlag(List<String> arguments, String option, String name) {
-    if (has(name)) {
-      arguments.add(option);
-    }
-  }
-
-  private static void addOption(List<String> arguments, String option, String value) {
-    if (value != null && !value.isEmpty()) {
-      arguments.add(option + "=" + value);
-    }
-  }
-
-  private long count(String name, long defaultValue) {
-    String text = text(name);
-    if (text == null) {
-      return defaultValue;
-    }
-    if (!COUNT.matcher(text).matches() || Long.parseLong(text) == 0) {
-      throw Failure.usage(
-          "invalid value '" + text + "' for --" + name + ": expected a positive integer",
-          /* hint= */ null);
-    }
-    return Long.parseLong(text);
-  }
-
-  /** Returns the number of Slurm tasks, which must all run on a single node. */
-  private long taskCount() {
-    String nodes = text("nodes");
-    String minNodes = nodes == null ? "1" : nodes.split("-", 2)[0];
-    if (!minNodes.equals("1")) {
-      throw Failure.usage(
-          "--nodes=" + nodes + " is not supported: a task runs on a single node",
-          "to run independent tasks on several nodes, submit an array with '-a 1-"
-              + minNodes
-              + "'");
-    }
-    long tasks = has("ntasks") ? count("ntasks", 1) : count("ntasks-per-node", 1);
-    if (tasks > 1 && nodes == null) {
-      throw Failure.usage(
-          "--ntasks=" + tasks + " may need several nodes, but multi-node jobs are not supported",
-          "add '-N 1' to run all tasks on one node, or use '-c "
-              + tasks
-              + "' for one multithreaded program");
-    }
-    return tasks;
-  }
-
-  private String memory(long cores) {
-    boolean isPerCpu = !has("mem") && has("mem-per-cpu");
-    String text = isPerCpu ? text("mem-per-cpu") : text("mem");
-    if (text == null) {
-      return null;
-    }
-    Matcher size = MEMORY.matcher(text);
-    if (!size.matches()) {
-      throw Failure.usage(
-          "invalid value '"
-              + text
-              + "' for "
-              + (isPerCpu ? "--mem-per-cpu" : "--mem")
-              + ": expected a size such as 4000 (MB) or 4G",
-          /* hint= */ null);
-    }
-    double megabytes =
-        Double.parseDouble(size.group(1))
-            * switch (size.group(2).toUpperCase(Locale.ROOT)) {
-              case "K" -> 1 / 1024.0;
-              case "G" -> 1024;
-              case "T" -> 1024 * 1024;
-              default -> 1;
-            };
-    long totalMegabytes = (long) Math.ceil(megabytes * (isPerCpu ? cores : 1));
-    return totalMegabytes == 0
-        ? null
-        : totalMegabytes + "M"; // in Slurm, 0 means all of a node's memory
-  }
-
-  /** Converts minutes, MM:SS, HH:MM:SS or D-HH[:MM[:SS]] to seconds. Returns null for no limit. */
-  static String timeLimit(String text) {
-    if (text.equalsIgnoreCase("UNLIMITED") || text.equalsIgnoreCase("INFINITE")) {
-      return null;
-    }
-    int dash = text.indexOf('-');
-    String[] parts = text.substring(dash + 1).split(":", -1);
-    boolean isWellFormed =
-        parts.length <= 3 && Stream.of(parts).allMatch(field -> COUNT.matcher(field).matches());
-    if (!isWellFormed
-        || dash == 0
-        || dash > 0 && !COUNT.matcher(text.substring(0, dash)).matches()) {
-      throw Failure.usage(
-          "invalid value '"
-              + text
-              + "' for --time: expected a duration such as 90 (minutes), 1:30:00 or 2-12:00:00",
-          /* hint= */ null);
-    }
-    long seconds = 0;
-    // The first field is hours if it follows days or is one of three; otherwise it is minutes.
-    int unitSeconds = dash > 0 || parts.length == 3 ? 3600 : 60;
-    for (String part : parts) {
-      seconds += Long.parseLong(part) * unitSeconds;
-      unitSeconds /= 60;
-    }
-    seconds += dash > 0 ? Long.parseLong(text.substring(0, dash)) * SECONDS_PER_DAY : 0;
-    return seconds == 0 ? null : seconds + "s";
-  }
-
-  private String array() {
-    String text = text("array");
-    if (text == null) {
-      return null;
-    }
-    int percent = text.indexOf('%');
-    String range = percent < 0 ? text : text.substring(0, percent);
-    String limitSuffix = percent < 0 ? "" : text.substring(percent);
-    return (COUNT.matcher(range).matches() ? range + "-" + range : range) + limitSuffix;
-  }
-
-  private static String begin(String text) {
-    if (!text.startsWith("now")) {
-      return text;
-    }
-    Matcher relativeTime =
-        Pattern.compile("now(?:\\+(\\d+)(second|minute|hour|day|week)?s?)?").matcher(text);
-    if (!relativeTime.matches()) {
-      throw Failure.usage(
-          "invalid value '" + text + "' for --begin: expected a time such as 22:30 or now+1hour",
-          /* hint= */ null);
-    }
-    if (relativeTime.group(1) == null) {
-      return null;
-    }
-    long unitSeconds =
-        switch (relativeTime.group(2) == null ? "second" : relativeTime.group(2)) {
-          case "minute" -> 60;
-          case "hour" -> 3600;
-          case "day" -> SECONDS_PER_DAY;
-          case "week" -> 7 * SECONDS_PER_DAY;
-          default -> 1;
-        };
-    return "+" + Long.parseLong(relativeTime.group(1)) * unitSeconds + "s";
-  }
-
-  /**
-   * Expands several partitions to a node list, because --where would require all of their labels.
-   */
-  private String multiPartitionNodes() {
-    return partitions.nodes().size() > 1 && !partitions.nodes().containsKey(Partitions.DEFAULT)
-        ? String.join(",", partitions.nodeNames())
-        : null;
-  }
-
-  private String labels() {
-    Set<String> partitionLabels =
-        partitions.nodes().size() == 1 ? partitions.nodes().keySet() : Set.of();
-    return Stream.concat(partitionLabels.stream(), Stream.ofNullable(constraint()))
-        .filter(label -> !label.equals(Partitions.DEFAULT))
-        .collect(Collectors.joining(","));
-  }
-
-  private String constraint() {
-    String text = text("constraint");
-    if (text != null && text.matches(".*[|*\\[\\]].*")) {
-      throw Failure.usage(
-          "--constraint=" + text + " is not supported: labels can only be combined with '&'",
-          /* hint= */ null);
-    }
-    return text == null ? null : text.replace('&', ',');
-  }
-
-  /** Converts requests such as {@code gpu:a100:2} to {@code gpu=2}, dropping the type. */
-  private String resourceRequests(long tasks) {
-    List<String> needs = new ArrayList<>();
-    for (String name : List.of("gpus", "gpus-per-node", "gpus-per-task", "gres")) {
-      String text = text(name);
-      for (String request : text == null || text.equals("none") ? new String[0] : text.split(",")) {
-        String spec = request.startsWith("gres:") ? request.substring("gres:".length()) : request;
-        String[] parts = spec.split(":");
-        String lastPart = parts[parts.length - 1];
-        boolean hasCount = COUNT.matcher(lastPart).matches();
-        long amount =
-            (hasCount ? Long.parseLong(lastPart) : 1) * (name.equals("gpus-per-task") ? tasks : 1);
-        needs.add((name.equals("gres") ? parts[0] : "gpu") + "=" + amount);
-      }
-    }
-    return needs.isEmpty() ? null : String.join(",", needs);
-  }
-
-  private String nice() {
-    String text = text("nice");
-    return text == null || text.startsWith("-") || text.equals("0")
-        ? null
-        : Integer.toString(NICE_PRIORITY);
-  }
-
-  /** Builds the --notify command, which does nothing if the job's home has no mail program. */
-  private String mailCommand() {
-    String types = has("mail-type") ? text("mail-type").toUpperCase(Locale.ROOT) : "NONE";
-    boolean mailsOnAnyExit = types.contains("END") || types.contains("ALL");
-    if (!mailsOnAnyExit && !types.contains("FAIL")) {
-      return null;
-    }
-    String recipient = has("mail-user") ? text("mail-user") : "\"$(id -un)\"";
-    if (has("mail-user") && !recipient.matches("[\\w.@+%,-]+")) {
-      throw Failure.usage(
-          "invalid value '" + recipient + "' for --mail-user: expected an email address",
-          /* hint= */ null);
-    }
-    return "command -v mail >/dev/null || exit 0; "
-        + (mailsOnAnyExit ? "" : "[ \"$MOSEY_STATE\" = done ] || ")
-        + "mail -s \"$MOSEY_ID $MOSEY_STATE\" "
-        + recipient
-        + " </dev/null";
-  }
-
-  private void addDependencies(List<String> arguments) {
-    String text = text("dependency");
-    if (text == null || text.isEmpty()) {
-      return;
-    }
-    if (text.contains("?")) {
-      throw Failure.usage(
-          "--dependency=" + text + " is not supported: dependencies cannot be combined with '?'",
-          "separate dependencies with ',' to wait for all of them");
-    }
-    for (String dependency : text.split(",")) {
-      int colon = dependency.indexOf(':');
-      String kind = colon < 0 ? dependency : dependency.substring(0, colon);
-      String option =
-          switch (kind) {
-            case "afterok" -> "--after=";
-            case "afterany" -> "--after-any=";
-            case "aftercorr" -> "--after-each=";
-            default ->
-                throw Failure.usage(
-                    "--dependency=" + dependency + " is not supported",
-                    "use afterok:ID, afterany:ID or aftercorr:ID");
-          };
-      String ids = colon < 0 ? "" : dependency.substring(colon + 1).replace(':', ',');
-      if (ids.isEmpty()) {
-        throw Failure.usage("--dependency=" + dependency + " has no job ID", /* hint= */ null);
-      }
-      arguments.add(option + ids);
-    }
-  }
-
-  private void addExports(List<String> arguments, Caller caller) {
-    String export = text("export");
-    if (export == null) {
-      return;
-    }
-    List<String> names = new ArrayList<>();
-    boolean exportsAll = false;
-    for (String entry : export.split(",")) {
-      if (entry.indexOf('=') > 0) {
-        arguments.add("--env=" + entry);
-      } else if (entry.equals("ALL")) {
-        exportsAll = true;
-      } else if (!entry.equals("NONE") && !entry.equals("NIL") && caller.variable(entry) != null) {
-        names.add(entry);
-      }
-    }
-    if (!exportsAll) {
-      // Approximate a login environment.
-      Stream.of("PATH", "HOME", "USER", "SHELL", "LANG")
-          .filter(name -> caller.variable(name) != null && !names.contains(name))
-          .forEach(names::add);
-      arguments.add("--export=" + (names.isEmpty() ? "none" : String.join(",", names)));
-    }
-  }
-
-  /** Returns the SLURM variables that are known at submission. The host adds the rest. */
-  private Map<String, String> slurmVariables(Caller caller, long tasks, long cores) {
-    Map<String, String> variables = new LinkedHashMap<>();
-    variables.put("SLURM_CLUSTER_NAME", "mosey");
-    variables.put("SLURM_SUBMIT_DIR", caller.directory().toString());
-    variables.put("SLURM_JOB_PARTITION", has("partition") ? text("partition") : Partitions.DEFAULT);
-    variables.put("SLURM_JOB_NAME", has("job-name") ? text("job-name") : "sbatch");
-    if (caller.variable("USER") != null) {
-      variables.put("SLURM_JOB_USER", caller.variable("USER"));
-    }
-    for (String name : List.of("SLURM_JOB_NUM_NODES", "SLURM_NNODES")) {
-      variables.put(name, "1");
-    }
-    for (String name : List.of("SLURM_PROCID", "SLURM_LOCALID", "SLURM_NODEID", "SLURM_GTIDS")) {
-      variables.put(name, "0");
-    }
-    for (String name : List.of("SLURM_NTASKS", "SLURM_NPROCS", "SLURM_TASKS_PER_NODE")) {
-      variables.put(name, Long.toString(tasks));
-    }
-    variables.put("SLURM_CPUS_ON_NODE", Long.toString(cores));
-    variables.put("SLURM_JOB_CPUS_PER_NODE", Long.toString(cores));
-    if (has("cpus-per-task")) {
-      variables.put("SLURM_CPUS_PER_TASK", text("cpus-per-task"));
-    }
-    if (has("open-mode")) {
-      variables.put("SLURM_OPEN_MODE", text("open-mode").substring(0, 1));
-    }
-    String memory = memory(cores);
-    if (memory != null) {
-      variables.put("SLURM_MEM_PER_NODE", memory.replace("M", ""));
-    }
-    if (has("array")) {
-      addArrayVariables(variables);
-    }
-    return variables;
-  }
-
-  private void addArrayVariables(Map<String, String> variables) {
-    try {
-      ArraySpec array = ArraySpec.parse(array());
-      int step = array.size() == 1 ? 1 : array.indexAt(1) - array.indexAt(0);
-      variables.put("SLURM_ARRAY_TASK_COUNT", Integer.toString(array.size()));
-      variables.put("SLURM_ARRAY_TASK_MIN", Integer.toString(array.indexAt(0)));
-      variables.put("SLURM_ARRAY_TASK_MAX", Integer.toString(array.indexAt(array.size() - 1)));
-      variables.put("SLURM_ARRAY_TASK_STEP", Integer.toString(step));
-    } catch (IllegalArgumentException e) {
-      throw Failure.usage("invalid --array: " + e.getMessage(), /* hint= */ null);
-    }
-  }
-
-  /** Returns the value of {@code --partition}, or null. */
-  public String partition() {
-    return text("partition");
-  }
-
-  /** Returns true to append to the output files, false to truncate them, or null if unspecified. */
-  public Boolean appends() {
-    String mode = text("open-mode");
-    if (mode != null && !mode.matches("a(ppend)?|t(runcate)?")) {
-      throw Failure.usage(
-          "invalid value '" + mode + "' for --open-mode: expected append or truncate",
-          /* hint= */ null);
-    }
-    return mode == null ? null : mode.startsWith("a");
-  }
-
-  /** Returns the signal to send before the time limit, or null. */
-  public Signal signal() {
-    if (!has("signal")) {
-      return null;
-    }
-    Matcher matcher = SIGNAL.matcher(text("signal"));
-    if (!matcher.matches()) {
-      throw Failure.usage(
-          "invalid value '"
-              + text("signal")
-              + "' for --signal: expected [B:]SIG[@SECONDS], e.g. B:USR2@30",
-          /* hint= */ null);
-    }
-    // Validated here so that the hint shows sbatch's syntax.
-    SlurmArguments.parseSignal(matcher.group(2), "--signal B:USR2@30");
-    boolean batch = matcher.group(1) != null && matcher.group(1).contains("B");
-    return new Signal(
-        matcher.group(2),
-        matcher.group(3) == null ? 60 : Integer.parseInt(matcher.group(3)),
-        batch);
-  }
-
-  /** A parsed {@code --signal} option. If {@code batch} is true, the script itself is signalled. */
-  public record Signal(String name, int seconds, boolean batch) {}
 }

@@ -11,13 +11,15 @@ import java.util.List;
  * @param variables the environment variables that set the option; the last one that is set wins
  * @param accumulates true if repeated values are joined by commas, false if the last one wins
  * @param overridden the keys of the options that this one clears
+ * @param rivals the keys of the options that this one clears only if a weaker source set them
  */
 public record SlurmOption(
     Option syntax,
     Support support,
     List<String> variables,
     boolean accumulates,
-    List<String> overridden) {
+    List<String> overridden,
+    List<String> rivals) {
 
   /** How Mosey treats an option. */
   public enum Support {
@@ -63,7 +65,8 @@ public record SlurmOption(
   }
 
   private static SlurmOption of(Option syntax, Support support) {
-    return new SlurmOption(syntax, support, List.of(), /* accumulates= */ false, List.of());
+    return new SlurmOption(
+        syntax, support, List.of(), /* accumulates= */ false, List.of(), List.of());
   }
 
   private static Option parseSyntax(String names, String text) {
@@ -79,17 +82,25 @@ public record SlurmOption(
   public SlurmOption env(String... names) {
     List<String> allNames = new ArrayList<>(variables);
     allNames.addAll(List.of(names));
-    return new SlurmOption(syntax, support, List.copyOf(allNames), accumulates, overridden);
+    return new SlurmOption(syntax, support, List.copyOf(allNames), accumulates, overridden, rivals);
   }
 
   /** Returns a copy whose repeated values are joined by commas. */
   public SlurmOption accumulating() {
-    return new SlurmOption(syntax, support, variables, /* accumulates= */ true, overridden);
+    return new SlurmOption(syntax, support, variables, /* accumulates= */ true, overridden, rivals);
   }
 
   /** Returns a copy that clears earlier values of the options with these keys. */
   public SlurmOption overriding(String... keys) {
-    return new SlurmOption(syntax, support, variables, accumulates, List.of(keys));
+    return new SlurmOption(syntax, support, variables, accumulates, List.of(keys), rivals);
+  }
+
+  /**
+   * Like {@link #overriding}, but keeps options from the same argument list, so that the conflict
+   * can be reported.
+   */
+  SlurmOption conflictingWith(String... keys) {
+    return new SlurmOption(syntax, support, variables, accumulates, overridden, List.of(keys));
   }
 
   /** Returns the name used in messages: the first long name, or else the letter. */

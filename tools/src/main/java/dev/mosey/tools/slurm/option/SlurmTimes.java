@@ -84,11 +84,11 @@ public final class SlurmTimes {
 
   private static long unitSeconds(String unit) {
     return switch (unit) {
-      case "", "sec", "second", "seconds" -> 1;
-      case "min", "minute", "minutes" -> 60;
-      case "hour", "hours" -> 3600;
-      case "day", "days" -> SECONDS_PER_DAY;
-      case "week", "weeks" -> 7 * SECONDS_PER_DAY;
+      case "", "s", "sec", "second", "seconds" -> 1;
+      case "m", "min", "minute", "minutes" -> 60;
+      case "h", "hour", "hours" -> 3600;
+      case "d", "day", "days" -> SECONDS_PER_DAY;
+      case "w", "week", "weeks" -> 7 * SECONDS_PER_DAY;
       default -> throw new DateTimeException("unknown unit " + unit);
     };
   }

@@ -10,6 +10,9 @@ import java.util.regex.Pattern;
 public final class SlurmValues {
   private static final Pattern SIZE = Pattern.compile("(\\d{1,12}(?:\\.\\d+)?)([KMGT]?)B?");
 
+  /** Keeps the product of a size and a core count from overflowing. */
+  private static final double MEGABYTES_MAX = 1e12;
+
   private SlurmValues() {}
 
   /** Parses a size whose default unit is the megabyte, and rounds it up. */
@@ -25,7 +28,11 @@ public final class SlurmValues {
           case "T" -> 1024 * 1024;
           default -> 1;
         };
-    return (long) Math.ceil(Double.parseDouble(size.group(1)) * unit);
+    double megabytes = Math.ceil(Double.parseDouble(size.group(1)) * unit);
+    if (megabytes > MEGABYTES_MAX) {
+      throw invalid(option, text, "the size is too large");
+    }
+    return (long) megabytes;
   }
 
   /** Parses a signal name or number; {@code example} shows valid usage in the error's hint. */

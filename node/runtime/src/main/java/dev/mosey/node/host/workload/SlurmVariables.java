@@ -1,10 +1,14 @@
 package dev.mosey.node.host.workload;
 
-import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.job.SlurmSpec;
+import dev.mosey.protocol.job.TaskNumber;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /** Sets the {@code SLURM_...} variables whose values are not known at submission. */
@@ -13,11 +17,11 @@ final class SlurmVariables {
 
   static void addTo(Map<String, String> environment, WorkloadRequest request, String host) {
     ProcessId id = request.id();
-    String jobNumber = Long.toString(JobNumber.of(id));
+    String jobNumber = Long.toString(TaskNumber.of(id, request.spec()));
     environment.put("SLURM_JOB_ID", jobNumber);
     environment.put("SLURM_JOBID", jobNumber);
     if (id.isElement()) {
-      environment.put("SLURM_ARRAY_JOB_ID", Long.toString(JobNumber.of(id.jobId().process(-1))));
+      environment.put("SLURM_ARRAY_JOB_ID", Long.toString(TaskNumber.ofJob(id, request.spec())));
       environment.put("SLURM_ARRAY_TASK_ID", Integer.toString(id.task()));
     }
     environment.put("SLURMD_NODENAME", host);
@@ -26,6 +30,43 @@ final class SlurmVariables {
     environment.put("SLURM_NODELIST", hostname());
     if (request.incarnation() > 1) {
       environment.put("SLURM_RESTART_COUNT", Integer.toString(request.incarnation() - 1));
+    }
+    addAllocation(environment, request.spec());
+    List<String> gpus = request.devices().getOrDefault(Resources.GPU, List.of());
+    if (!gpus.isEmpty()) {
+      put(environment, environment.get("MOSEY_GPU"), "JOB_GPUS");
+    }
+  }
+
+  /** Replaces submitted values, which an update or the size of an exclusive node can outdate. */
+  private static void addAllocation(Map<String, String> environment, JobSpec spec) {
+    SlurmSpec slurm = spec.slurm();
+    long cores = (long) Math.ceil(spec.resources().cores());
+    long memoryMb = (long) Math.ceil(spec.resources().memoryMb());
+    long gpus = (long) Math.ceil(spec.resources().get(Resources.GPU));
+    put(environment, spec.name(), "JOB_NAME");
+    put(environment, spec.user(), "JOB_USER");
+    put(environment, cores, "CPUS_ON_NODE", "JOB_CPUS_PER_NODE");
+    put(environment, memoryMb > 0 ? memoryMb : null, "MEM_PER_NODE");
+    put(environment, gpus > 0 ? gpus : null, "GPUS_ON_NODE");
+    put(environment, slurm.cpusPerTask(), "CPUS_PER_TASK");
+    // Older versions record the cores per task only in the environment.
+    String perTask = environment.getOrDefault("SLURM_CPUS_PER_TASK", "1");
+    int cpusPerTask = perTask.matches("[1-9]\\d{0,8}") ? Integer.parseInt(perTask) : 1;
+    // Without a task count, mpirun takes the number of slots from this variable.
+    put(environment, Math.max(1, cores / cpusPerTask), "TASKS_PER_NODE");
+    put(environment, slurm.ntasks(), "NTASKS", "NPROCS", "TASKS_PER_NODE");
+
+    put(environment, slurm.partition(), "JOB_PARTITION");
+    put(environment, slurm.account(), "JOB_ACCOUNT");
+    put(environment, slurm.qos(), "JOB_QOS");
+  }
+
+  private static void put(Map<String, String> environment, Object value, String... suffixes) {
+    if (value != null) {
+      for (String suffix : suffixes) {
+        environment.put("SLURM_" + suffix, value.toString());
+      }
     }
   }
 

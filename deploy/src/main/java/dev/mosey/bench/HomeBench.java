@@ -142,6 +142,10 @@ final class HomeBench {
             new HomeDependencies.Peers(
                 (from, blob) -> CompletableFuture.failedFuture(new IOException("no other node")),
                 job -> CompletableFuture.completedFuture(Optional.empty()),
+                check ->
+                    CompletableFuture.completedFuture(
+                        new BooksCommand.SingletonClaims(
+                            check.job(), check.name(), List.of(), Set.of(), Set.of())),
                 (process, user, after) -> CompletableFuture.completedFuture(Optional.empty())),
             settings.home(),
             new HomeDependencies.Rules(

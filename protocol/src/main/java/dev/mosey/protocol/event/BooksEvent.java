@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
@@ -35,7 +37,9 @@ import java.util.List;
   @JsonSubTypes.Type(value = BooksEvent.CancelAsked.class, name = "cancel-asked"),
   @JsonSubTypes.Type(value = BooksEvent.Ended.class, name = "ended"),
   @JsonSubTypes.Type(value = BooksEvent.DependencyMet.class, name = "dependency-met"),
-  @JsonSubTypes.Type(value = BooksEvent.Retried.class, name = "retried")
+  @JsonSubTypes.Type(value = BooksEvent.Retried.class, name = "retried"),
+  @JsonSubTypes.Type(value = BooksEvent.Updated.class, name = "updated"),
+  @JsonSubTypes.Type(value = BooksEvent.SingletonChecked.class, name = "singleton-checked")
 })
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public sealed interface BooksEvent {
@@ -139,6 +143,19 @@ public sealed interface BooksEvent {
    * The rank is the job number unless the job was manually reordered.
    */
   record Ordered(long job, int priority, long rank) implements BooksEvent {}
+
+  /**
+   * A user changed the job. Placed tasks keep their resources, time limit and nodes until they are
+   * requeued.
+   */
+  record Updated(long job, JobSpec spec, long at) implements BooksEvent {}
+
+  /**
+   * The other homes were searched for jobs with the user and name of this singleton job.
+   *
+   * @param blocker the job that must finish first, or null if the singleton job may start
+   */
+  record SingletonChecked(long job, JobId blocker) implements BooksEvent {}
 
   /**
    * Tasks were assigned to a host, all with the same attempt number. This is the commit point of a
@@ -348,8 +365,16 @@ public sealed interface BooksEvent {
    * pending again.
    *
    * @param running true to also terminate and restart running tasks; null to let them run
+   * @param attempts the attempts so far if a single finished task is retried, because only the
+   *     history has them; otherwise null
    */
-  record Retried(long job, List<Run> tasks, long at, Boolean running) implements BooksEvent {
+  record Retried(long job, List<Run> tasks, long at, Boolean running, List<PastAttempt> attempts)
+      implements BooksEvent {
+    /** Creates a retry that keeps no earlier attempts. */
+    public Retried(long job, List<Run> tasks, long at, Boolean running) {
+      this(job, tasks, at, running, /* attempts= */ null);
+    }
+
     /** Creates a retry that does not affect running tasks. */
     public Retried(long job, List<Run> tasks, long at) {
       this(job, tasks, at, /* running= */ null);
@@ -362,6 +387,10 @@ public sealed interface BooksEvent {
    * @param note describes anything that could not be delivered, or null
    */
   record Delivery(String note) {}
+
+  /** An attempt that preceded a manual retry, with the reason why it ended. */
+  record PastAttempt(
+      NodeName host, int incarnation, long startedAt, long endedAt, String why, Cause cause) {}
 
   /** The final outcome of a task. */
   enum Outcome {

@@ -57,6 +57,7 @@ final class LegacyReasons {
           rule(Cause.DUPLICATE_NODE, "a node called \\S+ with the same job records .*"),
           rule(Cause.INCOMPATIBLE_NODE, ".*, and all members must agree in (it|them)"),
           // An older home stores the texts of a newer host and drops their codes.
+          rule(Cause.TIME_LIMIT, "time limit of .*"),
           rule(Cause.MEMORY_LIMIT, "memory limit exceeded: .*"),
           rule(Cause.PROCESS_LIMIT, "too many processes: .*"),
           rule(Cause.OUTPUT_FAILED, "cannot store the result files: .*"),

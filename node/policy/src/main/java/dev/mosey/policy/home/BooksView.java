@@ -9,6 +9,9 @@ import dev.mosey.policy.home.books.RecordedExit;
 import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.SingletonClaim;
+import dev.mosey.policy.home.message.TaskFilter;
 import dev.mosey.policy.home.queue.FairShareInterleaver;
 import dev.mosey.policy.home.queue.PendingReason;
 import dev.mosey.policy.home.queue.QueueHead;
@@ -24,6 +27,7 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
@@ -123,10 +127,10 @@ public final class BooksView {
     for (NodeName host : books.index().hosts()) {
       for (TaskKey task : books.index().placedAt(host)) {
         Job job = books.job(task.job());
-        long elapsedMillis = now.epochMillis() - job.taskState(task.position()).sinceMillis();
         running.add(
             new StartForecast.RunningTask(
-                Math.max(0, elapsedMillis), job.spec().timeLimitMillis()));
+                runMillis(job, task.position(), now),
+                job.specOf(task.position()).timeLimitMillis()));
       }
     }
     StartForecast forecast = new StartForecast(running);
@@ -269,7 +273,9 @@ public final class BooksView {
    */
   public JobSpec specOf(Job job, int position) {
     TaskState task = job.taskState(position);
-    return task == null ? job.spec() : MemoryRequests.afterFailures(job.spec(), task.failures());
+    return task == null
+        ? job.spec()
+        : MemoryRequests.afterFailures(job.specOf(position), task.failures());
   }
 
   /**
@@ -437,12 +443,8 @@ public final class BooksView {
     return guests;
   }
 
-  /** Returns why a task is pending, or null if it is not. */
-  public PendingReason pendingReason(
-      Job job, int position, Map<String, Double> remoteUsage, ClockReading now) {
-    if (!job.waiting().contains(position)) {
-      return null;
-    }
+  /** Returns the nodes that have refused the job or that the circuit breaker excludes. */
+  public Map<NodeName, Reason> refusals(Job job, ClockReading now) {
     Map<NodeName, Reason> refusals = new TreeMap<>();
     links
         .circuitBreaker()
@@ -453,6 +455,95 @@ public final class BooksView {
         .forEach(
             (node, refusal) ->
                 refusals.put(node, NodeReasons.refused(refusal.code(), refusal.reason())));
+    return refusals;
+  }
+
+  /**
+   * Returns how long a task has been placed, regardless of clock changes; 0 if it is not placed.
+   */
+  public long runMillis(Job job, int position, ClockReading now) {
+    TaskState task = job.taskState(position);
+    return task == null || !task.isPlaced()
+        ? 0
+        : links.runMillis(new TaskKey(job.number(), position), task, now);
+  }
+
+  /**
+   * Returns the progress of a job for dependents at other homes; empty unless the job is
+   * unfinished.
+   */
+  public Optional<BooksCommand.DependencyEnded> dependencyProgress(JobId id) {
+    return Optional.ofNullable(books.job(id.number()))
+        .filter(job -> !job.isEnded())
+        .map(job -> DependencyStatus.of(job, this).toProgress(id));
+  }
+
+  /** Returns the jobs for which a singleton job at another home may have to wait. */
+  public List<SingletonClaim> singletonClaims(String user, String name) {
+    return new SingletonResolver(books, links).claims(user, name);
+  }
+
+  /** Counts the pending tasks by the reason for which they wait. */
+  public Map<Cause, Long> pendingByCause(ClockReading now) {
+    Map<Cause, Long> counts = new EnumMap<>(Cause.class);
+    for (Job job : books.jobs()) {
+      if (job.waiting().isEmpty()) {
+        continue;
+      }
+      TaskRangeSet delayed = job.delayedTasks().minus(job.heldTasks());
+      TaskRangeSet dependent =
+          job.waiting().minus(job.ready()).minus(job.heldTasks()).minus(delayed);
+      for (TaskRangeSet tasks : List.of(job.ready(), job.heldTasks(), delayed, dependent)) {
+        if (tasks.isEmpty()) {
+          continue;
+        }
+        Reason reason = blockedBy(job, tasks.first(1, 1).getFirst().from(), now);
+        long queued = reason == null ? Math.min(tasks.size(), job.startableCount()) : 0;
+        counts.merge(Cause.QUEUED, queued, Long::sum);
+        counts.merge(
+            reason == null ? Cause.ARRAY_LIMIT : reason.cause(), tasks.size() - queued, Long::sum);
+      }
+    }
+    counts.values().removeIf(count -> count == 0);
+    return counts;
+  }
+
+  /**
+   * Returns the unfinished tasks that are among {@code tasks} (null for all) and match the filter.
+   */
+  TaskRangeSet select(Job job, List<Run> tasks, TaskFilter filter) {
+    TaskRangeSet matches =
+        filter.matches(TaskFilter.State.PENDING, /* host= */ null)
+            ? job.waiting().copy()
+            : new TaskRangeSet();
+    for (TaskState task : job.taskStates()) {
+      if (task.ending() == null
+          && filter.matches(filterState(job, task), task.isPlaced() ? task.host().node() : null)) {
+        matches.add(task.position());
+      } else {
+        matches.remove(task.position());
+      }
+    }
+    return matches.intersect(TaskRangeSet.of(HomeCommands.selection(job, tasks)));
+  }
+
+  private TaskFilter.State filterState(Job job, TaskState task) {
+    if (!task.isPlaced()) {
+      return task.frozen() == null ? TaskFilter.State.PENDING : TaskFilter.State.SUSPENDED;
+    }
+    Report.Guest guest = guest(job, task.position());
+    return guest != null && guest.state() instanceof GuestState.Running running && running.frozen()
+        ? TaskFilter.State.SUSPENDED
+        : TaskFilter.State.RUNNING;
+  }
+
+  /** Returns why a task is pending, or null if it is not. */
+  public PendingReason pendingReason(
+      Job job, int position, Map<String, Double> remoteUsage, ClockReading now) {
+    if (!job.waiting().contains(position)) {
+      return null;
+    }
+    Map<NodeName, Reason> refusals = refusals(job, now);
     TaskState task = job.taskState(position);
     if (job.constrainedTasks().contains(position)) {
       recentlyFailedNodes(task, now)
@@ -511,8 +602,11 @@ public final class BooksView {
     }
     for (int i = 0; i < job.satisfiedByDependency().size(); i++) {
       if (!job.satisfiedByDependency().get(i).contains(position)) {
-        return PendingReasons.dependency(job.dependency(i).job());
+        return PendingReasons.dependency(job.dependency(i));
       }
+    }
+    if (job.awaitsSingleton()) {
+      return new SingletonResolver(books, links).pendingReason(job);
     }
     if (job.startableCount() == 0) {
       return PendingReasons.arrayLimit(job.placedCount(), arrayLimit(job));

@@ -19,7 +19,9 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report;
 import java.util.ArrayList;
@@ -83,6 +85,7 @@ final class CommandBatch {
       holdPoisonTasks();
       links.lostInputs().failPendingTasks(books, now).forEach(this::apply);
       resolveDependencies();
+      effects.addAll(new SingletonResolver(books, links).startChecks(now));
       promoteImmediateStarts();
       reportingNodes.forEach(node -> effects.addAll(fetches.startFetches(links.host(node))));
       OrdersWriter writer = new OrdersWriter(books, links, now);
@@ -107,22 +110,20 @@ final class CommandBatch {
   /** Applies the changes of an accepted command that are not written to the journal. */
   private void updateTransientState(BooksCommand command) {
     switch (command) {
-      case BooksCommand.Signal signal ->
-          enqueueOrders(
-              signal.job(),
-              signal.tasks(),
-              (id, taskState) ->
-                  new Order.Signal(
-                      id, taskState.incarnation(), signal.signal(), signal.requestId()));
+      case BooksCommand.Signal signal -> enqueueSignals(signal);
+      case BooksCommand.SingletonClaims answer ->
+          links.dependencyQueries().onSingletonCheckFinished(answer, now);
       case BooksCommand.Checkpoint checkpoint ->
           enqueueOrders(
               checkpoint.job(),
               checkpoint.tasks(),
+              /* defersStop= */ false,
               (id, taskState) ->
                   new Order.Save(id, taskState.incarnation(), checkpoint.requestId()));
       case BooksCommand.DependencyEnded ended -> {
-        links.recordDependencyOutcome(ended);
-        books.recheckDependents(ended.job());
+        if (links.dependencyQueries().record(ended)) {
+          books.recheckDependents(ended.job());
+        }
       }
       case BooksCommand.ImageStored stored ->
           fetches.onFetchFinished(stored.process(), stored.incarnation(), /* succeeded= */ true);
@@ -139,6 +140,7 @@ final class CommandBatch {
       }
       case BooksCommand.Tick() -> {
         books.advanceTime(now.epochMillis());
+        links.dependencyQueries().prune(books, now);
         // Node eligibility changes over time, and an earlier notification may have been lost.
         queueChanged |= !books.index().queue().isEmpty();
       }
@@ -152,7 +154,32 @@ final class CommandBatch {
     Order create(ProcessId id, TaskState taskState);
   }
 
-  private void enqueueOrders(long jobNumber, List<Run> tasks, OrderFactory orderFactory) {
+  private void enqueueSignals(BooksCommand.Signal signal) {
+    Job job = books.job(signal.job());
+    // The program of a job that was not written for Slurm is its only step.
+    boolean targetsSteps =
+        signal.target() == SignalTarget.STEPS
+            && (job.spec().slurm() != null || signal.step() != null);
+    SignalTarget target = signal.target() == SignalTarget.BATCH ? SignalTarget.BATCH : null;
+    enqueueOrders(
+        job.number(),
+        new BooksView(books, links).select(job, signal.tasks(), signal.filter()).ranges(),
+        /* defersStop= */ signal.cancelledBy() != null,
+        (id, task) ->
+            targetsSteps
+                ? new Order.SignalSteps(
+                    id, task.incarnation(), signal.signal(), signal.requestId(), signal.step())
+                : new Order.Signal(
+                    id,
+                    task.incarnation(),
+                    signal.signal(),
+                    signal.requestId(),
+                    target,
+                    /* step= */ null));
+  }
+
+  private void enqueueOrders(
+      long jobNumber, List<Run> tasks, boolean defersStop, OrderFactory orderFactory) {
     Job job = books.job(jobNumber);
     if (job == null) {
       return;
@@ -162,7 +189,8 @@ final class CommandBatch {
       TaskKey task = new TaskKey(jobNumber, taskState.position());
       ProcessId id = books.processOf(task);
       links.addPendingOrder(
-          new HomeLinks.PendingOrder(task, orderFactory.create(id, taskState), untilMillis));
+          new HomeLinks.PendingOrder(
+              task, orderFactory.create(id, taskState), untilMillis, defersStop));
       markChanged(taskState.host(), id);
     }
   }
@@ -179,14 +207,7 @@ final class CommandBatch {
     books.apply(event);
     switch (event) {
       case BooksEvent.Placed e -> onPlaced(e);
-      case BooksEvent.Moved e -> {
-        TaskKey task = new TaskKey(e.job(), e.task());
-        links.onTaskLeftHost(task);
-        links.circuitBreaker().onTaskLeftHost(task, now.bootMillis());
-        links.leases().recordPlacement(task, e.incarnation(), now.bootMillis());
-        markChanged(e.from(), books.processOf(task));
-        markChanged(e.to(), books.processOf(task));
-      }
+      case BooksEvent.Moved e -> onMoved(e);
       case BooksEvent.MoveAborted e -> markTaskChanged(e.job(), e.task());
       case BooksEvent.CancelAsked e -> markTasksChanged(e.job(), e.tasks());
       case BooksEvent.Requeued e -> {
@@ -218,7 +239,9 @@ final class CommandBatch {
         queueChanged = true;
       }
       case BooksEvent.Opened e -> {}
-      case BooksEvent.Submitted e -> queueChanged = true;
+      case BooksEvent.Submitted e -> onQueued(e.spec());
+      case BooksEvent.Updated e -> onQueued(e.spec());
+      case BooksEvent.SingletonChecked e -> queueChanged = true;
       case BooksEvent.Held e -> {
         queueChanged = true;
         if (e.frozen() != null) {
@@ -233,10 +256,24 @@ final class CommandBatch {
       case BooksEvent.DependencyMet e -> queueChanged = true;
       case BooksEvent.Retried e -> {
         links.lostInputs().remove(e.job());
-        queueChanged = true;
+        onQueued(books.job(e.job()).spec());
         markTasksChanged(e.job(), e.tasks());
       }
     }
+  }
+
+  private void onMoved(BooksEvent.Moved e) {
+    TaskKey task = new TaskKey(e.job(), e.task());
+    links.onTaskLeftHost(task);
+    links.circuitBreaker().onTaskLeftHost(task, now.bootMillis());
+    links.leases().recordPlacement(task, e.incarnation(), now.bootMillis());
+    markChanged(e.from(), books.processOf(task));
+    markChanged(e.to(), books.processOf(task));
+  }
+
+  private void onQueued(JobSpec spec) {
+    queueChanged = true;
+    links.dependencyQueries().invalidate(spec);
   }
 
   private void onLeaseExpired(HostId lastHost) {
@@ -252,6 +289,7 @@ final class CommandBatch {
         TaskKey task = new TaskKey(e.job(), position);
         links.onTaskLeftHost(task);
         links.leases().recordPlacement(task, e.incarnation(), now.bootMillis());
+        links.recordDequeued(task, now);
         links.circuitBreaker().onTaskPlaced(e.host().node(), task, now.bootMillis());
         markChanged(e.host(), books.processOf(task));
       }
@@ -302,8 +340,8 @@ final class CommandBatch {
   }
 
   private void resolveDependencies() {
-    DependencyResolver resolver = new DependencyResolver(books, links, now);
     while (!books.jobsToRecheck().isEmpty()) {
+      DependencyResolver resolver = new DependencyResolver(books, links, now);
       List<Long> jobNumbers = List.copyOf(books.jobsToRecheck());
       books.markDependenciesChecked(jobNumbers);
       for (long jobNumber : jobNumbers) {
@@ -315,7 +353,7 @@ final class CommandBatch {
               .dependenciesToQuery()
               .forEach(
                   dependency -> {
-                    if (links.markQueried(dependency.job())) {
+                    if (links.dependencyQueries().markQueried(dependency.job())) {
                       effects.add(new HomeEffect.AskDependency(dependency.job()));
                     }
                   });

@@ -4,23 +4,22 @@ import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.RecordedExit;
 import dev.mosey.policy.home.books.TaskRangeSet;
-import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Run;
+import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.ArraySpec.Range;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Reason;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Stream;
 
 /**
  * Decides which dependencies of a job are satisfied, and cancels the tasks whose dependencies have
@@ -29,27 +28,17 @@ import java.util.stream.Stream;
 final class DependencyResolver {
   private final Books books;
   private final HomeLinks links;
+  private final BooksView view;
   private final ClockReading now;
+
+  /** Shared by all dependents of a job, so an instance must serve only one pass over them. */
+  private final Map<JobId, DependencyStatus> statuses = new HashMap<>();
 
   DependencyResolver(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
+    this.view = new BooksView(books, links);
     this.now = now;
-  }
-
-  /**
-   * The known task outcomes of a job that others depend on. The size is 0 if the job does not
-   * exist. {@code failureReason} describes one of its failures, or is null.
-   */
-  private record DependencyStatus(
-      ArraySpec array,
-      int size,
-      TaskRangeSet succeeded,
-      TaskRangeSet failed,
-      String failureReason) {
-    boolean isFinished() {
-      return succeeded.size() + failed.size() >= size;
-    }
   }
 
   /** The events for the dependent job, and the dependencies whose outcome must be queried. */
@@ -65,7 +54,7 @@ final class DependencyResolver {
       if (job.isDependencyMet(i)) {
         continue;
       }
-      DependencyStatus status = statusOf(dependency);
+      DependencyStatus status = statuses.computeIfAbsent(dependency.job(), this::statusOf);
       if (status == null) {
         dependenciesToQuery.add(dependency);
         continue;
@@ -87,74 +76,66 @@ final class DependencyResolver {
     return new Resolution(events, dependenciesToQuery);
   }
 
-  private static Reason cancelReason(After dependency, DependencyStatus status) {
-    return status.size == 0
-        ? ExitReasons.dependencyUnknown(dependency.job())
-        : ExitReasons.dependencyFailed(dependency.job(), status.failureReason);
+  private Reason cancelReason(After dependency, DependencyStatus status) {
+    if (status.size() == 0) {
+      return ExitReasons.dependencyUnknown(dependency.job());
+    }
+    if (dependency.kind() == After.Kind.EACH) {
+      return ExitReasons.correspondingTaskFailed(dependency.job());
+    }
+    TaskRangeSet tasks = status.tasksOf(dependency);
+    if (tasks.isEmpty()) {
+      return ExitReasons.dependencyTaskUnknown(dependency.target());
+    }
+    if (dependency.kind() == After.Kind.NOT_OK) {
+      return ExitReasons.dependencySucceeded(dependency.target());
+    }
+    int position = status.failed().intersect(tasks).first(1, 1).getFirst().from();
+    Job localJob = localJob(dependency.job());
+    RecordedExit exit = localJob == null ? null : localJob.exitOf(position);
+    String failure = exit != null && exit.outcome() == Outcome.FAILED ? exit.exit().why() : null;
+    return status.array() == null || dependency.task() != null
+        ? ExitReasons.dependencyFailed(dependency.target(), failure)
+        : ExitReasons.dependencyTaskFailed(
+            dependency.job().process(status.array().indexAt(position)), failure);
   }
 
-  private DependencyStatus statusOf(After dependency) {
-    Job localJob =
-        dependency.job().home().equals(books.home()) ? books.job(dependency.job().number()) : null;
+  private Job localJob(JobId id) {
+    return id.home().equals(books.home()) ? books.job(id.number()) : null;
+  }
+
+  private DependencyStatus statusOf(JobId id) {
+    Job localJob = localJob(id);
     if (localJob != null) {
-      return new DependencyStatus(
-          localJob.spec().array(),
-          localJob.size(),
-          finishedTasks(localJob, /* isSuccess= */ true),
-          finishedTasks(localJob, /* isSuccess= */ false),
-          firstFailureReason(localJob));
+      return DependencyStatus.of(localJob, view);
     }
-    BooksCommand.DependencyEnded queryResult = links.dependencyOutcome(dependency.job());
-    if (queryResult == null) {
-      return null;
-    }
-    boolean isUnknown = queryResult.ok().isEmpty() && queryResult.bad().isEmpty();
-    int size = isUnknown ? 0 : queryResult.array() == null ? 1 : queryResult.array().size();
-    return new DependencyStatus(
-        queryResult.array(),
-        size,
-        TaskRangeSet.of(queryResult.ok()),
-        TaskRangeSet.of(queryResult.bad()),
-        null);
+    BooksCommand.DependencyEnded outcome = links.dependencyQueries().outcome(id);
+    return outcome == null ? null : DependencyStatus.of(outcome);
   }
 
-  private static String firstFailureReason(Job job) {
-    return Stream.concat(
-            job.tasksByExit().keySet().stream(), job.taskStates().stream().map(TaskState::ending))
-        .filter(recordedExit -> recordedExit != null && recordedExit.outcome() == Outcome.FAILED)
-        .map(recordedExit -> recordedExit.exit().why())
-        .filter(Objects::nonNull)
-        .findFirst()
-        .orElse(null);
-  }
-
-  private static TaskRangeSet finishedTasks(Job job, boolean isSuccess) {
-    TaskRangeSet result = new TaskRangeSet();
-    for (Map.Entry<RecordedExit, TaskRangeSet> entry : job.tasksByExit().entrySet()) {
-      if ((entry.getKey().outcome() == Outcome.DONE) == isSuccess) {
-        entry.getValue().ranges().forEach(result::add);
-      }
-    }
-    for (TaskState task : job.taskStates()) {
-      if (task.ending() != null && (task.ending().outcome() == Outcome.DONE) == isSuccess) {
-        result.add(task.position());
-      }
-    }
-    return result;
-  }
-
+  /** Resolves a dependency that applies to all tasks alike. Returns the tasks to cancel. */
   private static TaskRangeSet resolveWholeJob(
       Job job,
       int dependencyIndex,
       After dependency,
       DependencyStatus status,
       List<BooksEvent> events) {
-    boolean hasFailed =
-        dependency.kind() != After.Kind.ANY && (!status.failed.isEmpty() || status.size == 0);
-    if (hasFailed) {
+    TaskRangeSet tasks = status.tasksOf(dependency);
+    int failed = status.failed().intersect(tasks).size();
+    boolean isFinished = failed + status.succeeded().intersect(tasks).size() == tasks.size();
+    boolean isImpossible =
+        switch (dependency.kind()) {
+          case OK, EACH, UNKNOWN -> failed > 0 || tasks.isEmpty();
+          case NOT_OK -> isFinished && failed == 0;
+          // A job that is no longer known has finished, unlike a task that its job does not have.
+          case ANY, START -> tasks.isEmpty() && status.size() > 0;
+        };
+    if (isImpossible) {
       return TaskRangeSet.all(job.size());
     }
-    if (status.isFinished()) {
+    if (dependency.kind() == After.Kind.START
+        ? tasks.minus(status.started()).isEmpty()
+        : isFinished) {
       events.add(
           new BooksEvent.DependencyMet(job.number(), dependencyIndex, List.of(job.allTasks())));
     }
@@ -172,12 +153,12 @@ final class DependencyResolver {
     ArraySpec array = job.spec().array();
     TaskRangeSet succeeded;
     TaskRangeSet failed;
-    if (status.size > 0 && haveSameIndices(array, status.array)) {
-      succeeded = unresolved.intersect(status.succeeded);
-      failed = unresolved.intersect(status.failed);
+    if (status.size() > 0 && haveSameIndices(array, status.array())) {
+      succeeded = unresolved.intersect(status.succeeded());
+      failed = unresolved.intersect(status.failed());
       // A task without a counterpart in the other array can never start.
       TaskRangeSet.all(job.size())
-          .minus(TaskRangeSet.all(status.size))
+          .minus(TaskRangeSet.all(status.size()))
           .ranges()
           .forEach(failed::add);
     } else {
@@ -186,9 +167,9 @@ final class DependencyResolver {
       for (Run range : unresolved.ranges()) {
         for (int position = range.from(); position <= range.to(); position++) {
           int otherPosition = position(status, array == null ? 0 : array.indexAt(position));
-          if (otherPosition < 0 || status.failed.contains(otherPosition)) {
+          if (otherPosition < 0 || status.failed().contains(otherPosition)) {
             failed.add(position);
-          } else if (status.succeeded.contains(otherPosition)) {
+          } else if (status.succeeded().contains(otherPosition)) {
             succeeded.add(position);
           }
         }
@@ -211,9 +192,9 @@ final class DependencyResolver {
   }
 
   private static int position(DependencyStatus status, int index) {
-    if (status.size == 0) {
+    if (status.size() == 0) {
       return -1;
     }
-    return status.array == null ? (index == 0 ? 0 : -1) : status.array.positionOf(index);
+    return status.array() == null ? (index == 0 ? 0 : -1) : status.array().positionOf(index);
   }
 }

@@ -9,6 +9,7 @@ import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.Decision;
+import dev.mosey.policy.home.message.TaskFilter;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
@@ -23,9 +24,12 @@ import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -61,8 +65,15 @@ final class HomeCommands {
       case BooksCommand.Open open -> open(open);
       case BooksCommand.Submit submit -> new SubmitAdmission(books, links, now).decide(submit);
       case BooksCommand.Cancel cancel -> cancel(cancel);
-      case BooksCommand.Hold(long jobNumber) -> setHeld(jobNumber, true);
-      case BooksCommand.Release(long jobNumber) -> setHeld(jobNumber, false);
+      case BooksCommand.Hold hold ->
+          ifUnfinished(hold.job(), job -> Holds.hold(job, hold.tasks(), now));
+      case BooksCommand.Release release ->
+          ifUnfinished(release.job(), job -> Holds.release(job, release.tasks(), now));
+      case BooksCommand.Update update ->
+          ifUnfinished(
+              update.job(), job -> new UpdateAdmission(books, links, now).decide(job, update));
+      case BooksCommand.SingletonClaims answer ->
+          new SingletonResolver(books, links).decide(answer);
       case BooksCommand.Prioritise(long jobNumber, int priority) ->
           reorder(jobNumber, job -> new BooksEvent.Ordered(jobNumber, priority, job.number()));
       case BooksCommand.MoveToFront(long jobNumber) ->
@@ -73,9 +84,9 @@ final class HomeCommands {
           reorder(
               jobNumber,
               job -> new BooksEvent.Ordered(jobNumber, job.priority(), books.lastRank() + 1));
-      case BooksCommand.RunNow(long jobNumber) -> runNow(jobNumber);
+      case BooksCommand.RunNow(long jobNumber) -> ifUnfinished(jobNumber, this::runNow);
       case BooksCommand.Retry retry -> retry(retry);
-      case BooksCommand.Signal signal -> requireRunning(signal.job(), signal.tasks());
+      case BooksCommand.Signal signal -> signal(signal);
       case BooksCommand.Freeze(long jobNumber, var tasks) ->
           freezeOrders().freeze(jobNumber, tasks);
       case BooksCommand.Thaw(long jobNumber, var tasks) -> freezeOrders().thaw(jobNumber, tasks);
@@ -176,46 +187,23 @@ final class HomeCommands {
       return Decision.refused(
           "bad-request", "invalid priority: " + ordered.priority(), "use 0 or more");
     }
-    return Decision.done(job.size(), List.of(eventFactory.create(job)));
+    return Decision.done(job.waiting().size(), List.of(eventFactory.create(job)));
   }
 
   private static long nextFrontRank(Books books) {
     return Math.min(books.firstRank(), 0) - 1;
   }
 
-  private Decision setHeld(long jobNumber, boolean shouldHold) {
+  private Decision ifUnfinished(long jobNumber, Function<Job, Decision> action) {
     Job job = books.job(jobNumber);
     if (job == null) {
       return notFound(jobNumber);
     }
-    if (job.isEnded()) {
-      return alreadyFinished(jobNumber);
-    }
-    if (shouldHold ? job.isHeld() : !hasAnyHold(job)) {
-      return Decision.done(job.waiting().size(), List.of());
-    }
-    BooksEvent event =
-        shouldHold
-            ? new BooksEvent.Held(jobNumber, now.epochMillis())
-            : new BooksEvent.Released(jobNumber, now.epochMillis());
-    return Decision.done(job.waiting().size(), List.of(event));
+    return job.isEnded() ? alreadyFinished(jobNumber) : action.apply(job);
   }
 
-  /** True if releasing the job would change anything. */
-  private static boolean hasAnyHold(Job job) {
-    return job.isHeld()
-        || job.taskStates().stream()
-            .anyMatch(taskState -> !taskState.losses().isEmpty() || taskState.frozen() != null);
-  }
-
-  private Decision runNow(long jobNumber) {
-    Job job = books.job(jobNumber);
-    if (job == null) {
-      return notFound(jobNumber);
-    }
-    if (job.isEnded()) {
-      return alreadyFinished(jobNumber);
-    }
+  private Decision runNow(Job job) {
+    long jobNumber = job.number();
     List<BooksEvent> events = new ArrayList<>();
     if (job.isHeld() || !job.heldTasks().isEmpty() || !job.delayedTasks().isEmpty()) {
       events.add(new BooksEvent.Released(jobNumber, now.epochMillis()));
@@ -237,19 +225,13 @@ final class HomeCommands {
     if (job == null) {
       return notFound(cancel.job());
     }
-    List<Run> selection = selection(job, cancel.tasks());
-    TaskRangeSet pendingTasks = new TaskRangeSet();
-    TaskRangeSet tasksToCancel = new TaskRangeSet();
-    for (Run range : selection) {
-      job.waiting().within(range).forEach(pendingTasks::add);
-      job.waiting().within(range).forEach(tasksToCancel::add);
-    }
+    TaskRangeSet tasksToCancel =
+        new BooksView(books, links).select(job, cancel.tasks(), cancel.filter());
+    TaskRangeSet pendingTasks = job.waiting().intersect(tasksToCancel);
     for (TaskState taskState : job.taskStates()) {
-      boolean isSelected =
-          selection.stream().anyMatch(range -> contains(range, taskState.position()));
       boolean isAlreadyCancelled = taskState.cancelled() && !taskState.again();
-      if (isSelected && taskState.isPlaced() && !isAlreadyCancelled && !cancel.waitingOnly()) {
-        tasksToCancel.add(taskState.position());
+      if (taskState.isPlaced() && (isAlreadyCancelled || cancel.waitingOnly())) {
+        tasksToCancel.remove(taskState.position());
       }
     }
     if (tasksToCancel.isEmpty()) {
@@ -346,20 +328,31 @@ final class HomeCommands {
                 job.number(),
                 tasksToRetry.ranges(),
                 now.epochMillis(),
-                retry.includeRunning() ? true : null)));
+                retry.includeRunning() ? true : null,
+                retry.attempts())));
   }
 
-  private Decision requireRunning(long jobNumber, List<Run> tasks) {
-    Job job = books.job(jobNumber);
+  private Decision signal(BooksCommand.Signal signal) {
+    Job job = books.job(signal.job());
     if (job == null) {
-      return notFound(jobNumber);
+      return notFound(signal.job());
     }
-    int count = placedTasks(job, tasks).size();
-    if (count == 0) {
+    TaskRangeSet tasks =
+        new BooksView(books, links)
+            .select(job, signal.tasks(), signal.filter())
+            .minus(job.waiting());
+    if (tasks.isEmpty() && signal.filter().equals(TaskFilter.ANY)) {
       return Decision.refused(
-          "not-running", books.home() + "." + jobNumber + " has no running tasks");
+          "not-running", books.home() + "." + job.number() + " has no running tasks");
     }
-    return Decision.done(count, List.of());
+    if (tasks.isEmpty() || signal.cancelledBy() == null) {
+      return Decision.done(tasks.size(), List.of());
+    }
+    return Decision.done(
+        tasks.size(),
+        List.of(
+            new BooksEvent.CancelAsked(
+                job.number(), tasks.ranges(), signal.cancelledBy(), now.epochMillis())));
   }
 
   private FreezeOrders freezeOrders() {
@@ -418,15 +411,18 @@ final class HomeCommands {
       return Decision.EMPTY;
     }
     Map<NodeName, HomeLinks.Refusal> refusals = links.refusals(job, now);
-    boolean isMissingEverywhere = true;
+    Set<RefusalCode> codes = EnumSet.noneOf(RefusalCode.class);
     for (NodeName node : noHostLeft.candidates()) {
       HomeLinks.Refusal refusal = refusals.get(node);
-      RefusalCode code = refusal == null ? RefusalCode.UNKNOWN : refusal.code();
-      if (code != RefusalCode.NO_COMMAND && code != RefusalCode.NOT_EXECUTABLE) {
-        return Decision.EMPTY;
-      }
-      isMissingEverywhere &= code == RefusalCode.NO_COMMAND;
+      codes.add(refusal == null ? RefusalCode.UNKNOWN : refusal.code());
     }
+    // A node that lacks the directory or the user is no reason to wait for a mistyped command.
+    codes.removeAll(Set.of(RefusalCode.NO_DIRECTORY, RefusalCode.NO_USER));
+    if (codes.isEmpty()
+        || !Set.of(RefusalCode.NO_COMMAND, RefusalCode.NOT_EXECUTABLE).containsAll(codes)) {
+      return Decision.EMPTY;
+    }
+    boolean isMissingEverywhere = !codes.contains(RefusalCode.NOT_EXECUTABLE);
     String command = job.spec().command().isEmpty() ? "" : job.spec().command().get(0);
     Exit exit =
         isMissingEverywhere

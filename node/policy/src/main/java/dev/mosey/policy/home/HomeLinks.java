@@ -6,14 +6,12 @@ import dev.mosey.policy.home.books.CircuitBreakerSettings;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
-import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.GrantedLeases;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
-import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
@@ -28,11 +26,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -76,8 +72,11 @@ public final class HomeLinks {
    */
   private final Map<String, Map<NodeName, Refusal>> refusalsByUser = new HashMap<>();
 
-  private final Map<JobId, BooksCommand.DependencyEnded> dependencyOutcomes = new HashMap<>();
-  private final Set<JobId> queriedDependencies = new HashSet<>();
+  private final DependencyQueries dependencyQueries = new DependencyQueries();
+
+  /** When each task left the queue, in boot-time milliseconds. Migrations do not change this. */
+  private final Map<TaskKey, Long> dequeuedMillis = new HashMap<>();
+
   private final List<PendingOrder> pendingOrders = new ArrayList<>();
   private final PendingDeliveries deliveries;
   private final LostInputs lostInputs;
@@ -103,8 +102,13 @@ public final class HomeLinks {
    */
   private record ImageRefusals(Blob image, List<NodeName> hosts) {}
 
-  /** An order that is resent until {@code untilMillis}. */
-  record PendingOrder(TaskKey task, Order order, long untilMillis) {}
+  /**
+   * An order that is resent until {@code untilMillis}.
+   *
+   * @param defersStop true for a signal that cancels its task, which gets that time to exit before
+   *     it receives SIGTERM
+   */
+  record PendingOrder(TaskKey task, Order order, long untilMillis, boolean defersStop) {}
 
   /** Creates the initial state, with no reports and no leases. */
   public HomeLinks(
@@ -158,8 +162,8 @@ public final class HomeLinks {
     copy.fetches.putAll(fetches);
     refusals.forEach((job, byNode) -> copy.refusals.put(job, new TreeMap<>(byNode)));
     refusalsByUser.forEach((user, byNode) -> copy.refusalsByUser.put(user, new TreeMap<>(byNode)));
-    copy.dependencyOutcomes.putAll(dependencyOutcomes);
-    copy.queriedDependencies.addAll(queriedDependencies);
+    copy.dependencyQueries.copyFrom(dependencyQueries);
+    copy.dequeuedMillis.putAll(dequeuedMillis);
     copy.pendingOrders.addAll(pendingOrders);
     copy.remoteUserLoads = remoteUserLoads;
     copy.joinedMillis = joinedMillis;
@@ -490,18 +494,23 @@ public final class HomeLinks {
     fetches.put(task, fetch);
   }
 
-  /** Returns the queried outcome of a dependency, or null. */
-  BooksCommand.DependencyEnded dependencyOutcome(JobId job) {
-    return dependencyOutcomes.get(job);
+  DependencyQueries dependencyQueries() {
+    return dependencyQueries;
   }
 
-  void recordDependencyOutcome(BooksCommand.DependencyEnded outcome) {
-    dependencyOutcomes.put(outcome.job(), outcome);
+  void recordDequeued(TaskKey task, ClockReading now) {
+    dequeuedMillis.put(task, now.bootMillis());
   }
 
-  /** Marks a dependency as queried. Returns false if it was already marked. */
-  boolean markQueried(JobId job) {
-    return queriedDependencies.add(job);
+  /**
+   * Returns the time since a task was placed. Falls back to the wall clock, which may have been set
+   * since, only for a task that was placed before the home restarted.
+   */
+  long runMillis(TaskKey task, TaskState taskState, ClockReading now) {
+    Long startMillis = dequeuedMillis.get(task);
+    return startMillis == null
+        ? Math.max(0, now.epochMillis() - taskState.sinceMillis())
+        : now.bootMillis() - startMillis;
   }
 
   void addPendingOrder(PendingOrder pendingOrder) {
@@ -532,6 +541,7 @@ public final class HomeLinks {
     onTaskLeftHost(task);
     fetches.remove(task);
     startedIncarnations.remove(task);
+    dequeuedMillis.remove(task);
     imageRefusalsByTask.remove(task);
     restoreFailures.remove(task);
     deliveries.remove(task);

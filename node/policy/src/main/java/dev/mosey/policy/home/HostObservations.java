@@ -6,6 +6,7 @@ import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
@@ -47,6 +48,7 @@ final class HostObservations {
       switch (guest.state()) {
         case GuestState.Running running -> {
           links.recordStarted(task, guest.incarnation());
+          books.index().onTaskRunning(guest.id().jobId());
           links.circuitBreaker().onTaskRunning(node, task, now.bootMillis());
         }
         case GuestState.AsksToMove moveRequest -> links.recordStarted(task, guest.incarnation());
@@ -126,7 +128,12 @@ final class HostObservations {
       TaskKey task, NodeName node, GuestState.Refused refused, long durationMillis) {
     long untilMillis = now.bootMillis() + durationMillis;
     links.recordRefusal(
-        task.job(), node, new HomeLinks.Refusal(refused.code(), refused.why(), untilMillis));
+        task.job(),
+        node,
+        new HomeLinks.Refusal(
+            refused.code(),
+            NodeReasons.refusalText(refused, books.job(task.job()).spec()),
+            untilMillis));
   }
 
   private void onImageUnavailable(

@@ -117,7 +117,7 @@ final class OrdersWriter {
     for (Order order : orders) {
       long job = order.id().job();
       JobSpec spec = order instanceof Order.Start ? books.job(job).spec() : null;
-      JobSpec taskSpec = spec == null ? null : specForTask(spec, order.id());
+      JobSpec taskSpec = spec == null ? null : specForTask(order.id());
       if (!Objects.equals(taskSpec, spec)) {
         separateMessages.addAll(
             toEffects(link.host(), link.reportSeq(), List.of(order), Map.of(job, taskSpec)));
@@ -134,10 +134,10 @@ final class OrdersWriter {
     return effects;
   }
 
-  private JobSpec specForTask(JobSpec spec, ProcessId id) {
-    return spec.retryMemory() == null
-        ? spec
-        : MemoryRequests.afterFailures(spec, books.taskState(books.taskOf(id)).failures());
+  private JobSpec specForTask(ProcessId id) {
+    TaskKey task = books.taskOf(id);
+    return MemoryRequests.afterFailures(
+        books.job(task.job()).specOf(task.position()), books.taskState(task).failures());
   }
 
   /**
@@ -218,7 +218,7 @@ final class OrdersWriter {
           case GuestState.Refused refused -> true;
           case GuestState.Ended ended -> true;
         };
-    if (taskState.cancelled()) {
+    if (taskState.cancelled() && !isStopDeferred(guest)) {
       orders.add(stopOrder(task, taskState, guest.id()));
     }
     if (!mayRun(taskState, guest)) {
@@ -235,6 +235,12 @@ final class OrdersWriter {
       orders.add(new Order.Renew(guest.id(), guest.incarnation(), leaseMillis));
       recordGrant(task, taskState, leaseMillis, link.receivedMillis());
     }
+  }
+
+  private boolean isStopDeferred(Report.Guest guest) {
+    return isRunning(guest)
+        && links.pendingOrders(guest.id(), now).stream()
+            .anyMatch(HomeLinks.PendingOrder::defersStop);
   }
 
   private static void addFreezeOrder(TaskState taskState, Report.Guest guest, List<Order> orders) {

@@ -8,6 +8,7 @@ import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.GrantedLeases;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.event.BooksEvent;
@@ -238,7 +239,9 @@ final class ReportReconciler {
     Image resumeImage = lacksImage ? fallbackImage(task, taskState) : taskState.resumeFrom();
     Reason reason =
         NodeReasons.named(
-            taskState.host().node(), NodeReasons.refused(refused.code(), refused.why()));
+            taskState.host().node(),
+            NodeReasons.refused(
+                refused.code(), NodeReasons.refusalText(refused, books.job(task.job()).spec())));
     if (!Objects.equals(resumeImage, taskState.image())) {
       reason = InterruptionReasons.withFallback(reason, resumeImage);
     }
@@ -288,10 +291,13 @@ final class ReportReconciler {
 
   private void onEnded(
       TaskKey task, TaskState taskState, GuestState.Ended reportedState, HostId host) {
-    JobSpec spec = books.job(task.job()).spec();
+    JobSpec spec = books.job(task.job()).specOf(task.position());
     boolean needsFiles = spec.staging() != null && spec.staging().required() != null;
     Exit exit =
         needsFiles ? ExitClassifier.requireFiles(reportedState.exit()) : reportedState.exit();
+    if (exit.cause() == Cause.TIME_LIMIT && spec.timeLimitMillis() > 0) {
+      exit = exit.withReason(ExitReasons.timeLimit(spec.timeLimitMillis()));
+    }
     GuestState.Ended ended =
         new GuestState.Ended(
             exit,
@@ -451,7 +457,9 @@ final class ReportReconciler {
             host,
             ended.ends(),
             // After a migration, use the start time on the first host.
-            taskState.movesCount() > 0 ? taskState.sinceMillis() : localStartMillis(ended),
+            taskState.movesCount() > 0
+                ? now.epochMillis() - links.runMillis(task, taskState, now)
+                : localStartMillis(ended),
             now.epochMillis(),
             hasResultFiles ? ended.files().blob() : null));
   }

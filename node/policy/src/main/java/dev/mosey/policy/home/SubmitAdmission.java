@@ -31,7 +31,7 @@ final class SubmitAdmission {
     JobId existingId = books.jobOfKey(submit.key());
     if (existingId != null) {
       Job existingJob = books.job(existingId.number());
-      if (existingJob != null && !existingJob.spec().asksTheSameAs(submit.spec())) {
+      if (existingJob != null && !existingJob.submittedSpec().asksTheSameAs(submit.spec())) {
         return Decision.refused(
             "key-used",
             "this idempotency key was already used for a different job: " + existingId,
@@ -86,16 +86,7 @@ final class SubmitAdmission {
               + ")",
           "put the command into a script, or its input into a file");
     }
-    if (spec.after().size() > limits.dependenciesMax()) {
-      return Decision.refused(
-          "too-large",
-          "too many dependencies: "
-              + spec.after().size()
-              + " (the limit is "
-              + limits.dependenciesMax()
-              + ")",
-          "group the dependencies behind intermediate jobs");
-    }
+
     if (spec.leaseMillis() != 0 && spec.leaseMillis() < limits.leaseMillisMin()) {
       return Decision.refused(
           "bad-request",
@@ -107,6 +98,22 @@ final class SubmitAdmission {
       return tooMany(
           "the queue of " + books.home() + " is full: " + books.liveTasks() + " tasks",
           "wait until some tasks have finished, or submit on another node");
+    }
+    return validateDependencies(spec);
+  }
+
+  /** Returns a refusal if a dependency is invalid, otherwise null. */
+  Decision validateDependencies(JobSpec spec) {
+    BooksLimits limits = books.limits();
+    if (spec.after().size() > limits.dependenciesMax()) {
+      return Decision.refused(
+          "too-large",
+          "too many dependencies: "
+              + spec.after().size()
+              + " (the limit is "
+              + limits.dependenciesMax()
+              + ")",
+          "group the dependencies behind intermediate jobs");
     }
     return spec.after().stream()
         .map(this::validate)
@@ -126,6 +133,16 @@ final class SubmitAdmission {
     if (dependency.job().home().equals(books.home())
         && dependency.job().number() >= books.nextJob()) {
       return Decision.refused("not-found", "no such job to wait for: " + dependency.job());
+    }
+    Job job =
+        dependency.job().home().equals(books.home()) ? books.job(dependency.job().number()) : null;
+    if (job != null && dependency.task() != null && job.positionOf(dependency.task()) < 0) {
+      return Decision.refused(
+          "not-found",
+          "no such array task to wait for: " + dependency.target(),
+          job.spec().array() == null
+              ? dependency.job() + " is not a job array"
+              : "valid indices: " + job.spec().array());
     }
     return null;
   }

@@ -107,17 +107,25 @@ final class UserQuota {
         + formatLimit(limit, unit);
   }
 
+  /** Returns a refusal if a single task exceeds the user's limits, otherwise null. */
+  Decision checkTaskSize(JobSpec spec) {
+    String oversizeReason = limits.isDisabled() ? null : oversizeReason(spec);
+    return oversizeReason == null
+        ? null
+        : Decision.refused(
+            "user-limit",
+            oversizeReason,
+            "request fewer resources; run 'mosq share' to see the limits");
+  }
+
   /** Returns a refusal if the submission exceeds the user's limits, otherwise null. */
   Decision checkSubmission(JobSpec spec) {
     if (limits.isDisabled()) {
       return null;
     }
-    String oversizeReason = oversizeReason(spec);
-    if (oversizeReason != null) {
-      return Decision.refused(
-          "user-limit",
-          oversizeReason,
-          "request fewer resources; run 'mosq share' to see the limits");
+    Decision refusal = checkTaskSize(spec);
+    if (refusal != null) {
+      return refusal;
     }
     int pendingMax = limits.limitFor(spec.user()).waiting();
     long pendingTasks = totalLoad(spec.user()).waiting();

@@ -3,11 +3,13 @@ package dev.mosey.policy.reason;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -27,6 +29,19 @@ public final class ExitReasons {
       new Reason(Cause.FROM_BACKUP, "restored from a backup; its mosrun client is gone");
 
   private ExitReasons() {}
+
+  /** The task ran longer than this limit. */
+  public static Reason timeLimit(long limitMillis) {
+    String limit;
+    if (limitMillis % 3_600_000 == 0) {
+      limit = limitMillis / 3_600_000 + " h";
+    } else if (limitMillis % 60_000 == 0) {
+      limit = limitMillis / 60_000 + " min";
+    } else {
+      limit = BigDecimal.valueOf(limitMillis, 3).stripTrailingZeros().toPlainString() + " s";
+    }
+    return new Reason(Cause.TIME_LIMIT, "time limit of " + limit + " exceeded");
+  }
 
   /** The host measured more memory than the job requested. */
   public static Reason memoryLimit(double usedMb, double limitMb) {
@@ -135,7 +150,7 @@ public final class ExitReasons {
    *
    * @param failure why the dependency failed, or null
    */
-  public static Reason dependencyFailed(JobId dependency, String failure) {
+  public static Reason dependencyFailed(ProcessId dependency, String failure) {
     String detail = failure == null ? "" : " (" + failure + ")";
     return new Reason(
         Cause.DEPENDENCY_FAILED, JobView.IN_VAIN + dependency + ", which did not succeed" + detail);
@@ -145,5 +160,37 @@ public final class ExitReasons {
   public static Reason dependencyUnknown(JobId dependency) {
     return new Reason(
         Cause.DEPENDENCY_FAILED, JobView.IN_VAIN + dependency + ", which is no longer known");
+  }
+
+  /** A task of an array did not succeed; the other tasks may still be running. */
+  public static Reason dependencyTaskFailed(ProcessId task, String failure) {
+    String detail = failure == null ? "" : " (" + failure + ")";
+    return new Reason(
+        Cause.DEPENDENCY_FAILED,
+        JobView.IN_VAIN
+            + task.jobId()
+            + ", whose task "
+            + task.task()
+            + " did not succeed"
+            + detail);
+  }
+
+  /** The task with the same index in the other array did not succeed, or does not exist. */
+  public static Reason correspondingTaskFailed(JobId dependency) {
+    return new Reason(
+        Cause.DEPENDENCY_FAILED,
+        JobView.IN_VAIN + dependency + ", whose corresponding task did not succeed");
+  }
+
+  /** The job was to run only after a failure. */
+  public static Reason dependencySucceeded(ProcessId dependency) {
+    return new Reason(
+        Cause.DEPENDENCY_FAILED,
+        JobView.IN_VAIN + dependency + ", which succeeded instead of failing");
+  }
+
+  /** The job of a dependency has no task with this index. */
+  public static Reason dependencyTaskUnknown(ProcessId task) {
+    return new Reason(Cause.DEPENDENCY_FAILED, JobView.IN_VAIN + task + ", which does not exist");
   }
 }

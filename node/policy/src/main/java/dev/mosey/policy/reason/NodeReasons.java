@@ -3,9 +3,11 @@ package dev.mosey.policy.reason;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.KeptRoom;
+import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.List;
 import java.util.Objects;
@@ -49,6 +51,15 @@ public final class NodeReasons {
           case UNKNOWN -> Cause.OTHER;
         };
     return new Reason(cause, Objects.requireNonNullElse(text, cause.word()));
+  }
+
+  /** Returns a host's explanation. For a command, hosts report the error without the file name. */
+  public static String refusalText(GuestState.Refused refused, JobSpec spec) {
+    boolean concernsCommand =
+        refused.code() == RefusalCode.NO_COMMAND || refused.code() == RefusalCode.NOT_EXECUTABLE;
+    return concernsCommand && !spec.command().isEmpty()
+        ? spec.command().getFirst() + ": " + refused.why()
+        : refused.why();
   }
 
   /** Puts the node's name before a reason that is shown on its own. */

@@ -2,11 +2,13 @@ package dev.mosey.policy.reason;
 
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Reason;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -49,9 +51,39 @@ public final class PendingReasons {
     return new Reason(Cause.BEGIN_TIME, "scheduled for " + Instant.ofEpochMilli(epochMillis));
   }
 
-  /** This dependency has not finished. */
-  public static Reason dependency(JobId job) {
-    return new Reason(Cause.DEPENDENCY, "waiting for " + job);
+  /** This dependency is not satisfied yet. */
+  public static Reason dependency(After dependency) {
+    String condition =
+        switch (dependency.kind()) {
+          case START -> " to start";
+          case NOT_OK -> " to fail";
+          case OK, ANY, EACH, UNKNOWN -> "";
+        };
+    return new Reason(Cause.DEPENDENCY, "waiting for " + dependency.target() + condition);
+  }
+
+  /** Another job with the same user and name goes first. */
+  public static Reason singleton(JobId blocker) {
+    return new Reason(
+        Cause.DEPENDENCY, "waiting for " + blocker + ", which has the same name (singleton)");
+  }
+
+  /** The other homes have yet to confirm that they have no job with the same user and name. */
+  public static Reason singletonUnchecked(Set<NodeName> unreachable) {
+    Reason checking =
+        new Reason(Cause.DEPENDENCY, "checking for jobs with the same name (singleton)");
+    return unreachable.isEmpty()
+        ? checking
+        : checking.withRemark(
+            unreachable.stream()
+                .map(NodeName::value)
+                .sorted()
+                .collect(Collectors.joining(", ", "no response from ", "")));
+  }
+
+  /** Waiting for capacity will not help; the argument lists the obstacles on the nodes. */
+  public static Reason unschedulable(String obstacles) {
+    return new Reason(Cause.UNSCHEDULABLE, "no node can run it (" + obstacles + ")");
   }
 
   /** The array limits how many of its tasks run at once. */

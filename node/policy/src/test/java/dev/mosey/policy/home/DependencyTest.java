@@ -11,6 +11,7 @@ import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.home.queue.PendingReason;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Run;
@@ -18,7 +19,9 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.After;
+import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.Report.OutputEnds;
@@ -49,7 +52,7 @@ class DependencyTest {
     assertThat(home.place(second, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
     assertThat(home.machine().view().pendingReason(job(second), 0, Map.of(), home.now()))
         .extracting(PendingReason::reason)
-        .isEqualTo(PendingReasons.dependency(new JobId(HOME, first)));
+        .isEqualTo(PendingReasons.dependency(after(After.Kind.OK, first)));
     runToExit(first, 0);
     assertThat(job(second).ready().contains(0)).isTrue();
   }
@@ -136,5 +139,86 @@ class DependencyTest {
                     null, JobFixtures.job().after(after(After.Kind.OK, 5)).spec(), false)))
         .isInstanceOfSatisfying(
             BooksReply.Refused.class, refusal -> assertThat(refusal.message()).contains("alpha.5"));
+  }
+
+  private long submitAfter(After.Kind kind, String id) {
+    return home.submit(JobFixtures.job().after(After.parse(kind, id)).spec());
+  }
+
+  private void report(String id, GuestState state) {
+    home.report(BETA, Report.Guest.of(ProcessId.parse(id), 1, state));
+  }
+
+  private boolean isReady(long job) {
+    return !job(job).ready().isEmpty();
+  }
+
+  @Test
+  void afterNotOkWaitsForWholeArrayAndNeedsOneFailure() {
+    home.place(home.submit(JobFixtures.job().array("1-2").spec()), BETA, 0, 1);
+    long cleanup = submitAfter(After.Kind.NOT_OK, "alpha.1");
+    long afterFirst = submitAfter(After.Kind.NOT_OK, "alpha.1.1");
+    long afterSecond = submitAfter(After.Kind.NOT_OK, "alpha.1.2");
+    report("alpha.1.1", exited(1));
+    assertThat(List.of(cleanup, afterFirst, afterSecond))
+        .map(this::isReady)
+        .containsExactly(false, true, false);
+    report("alpha.1.2", exited(0));
+    assertThat(isReady(cleanup)).isTrue();
+    assertThat(job(afterSecond).exitOf(0).exit().reason())
+        .isEqualTo(ExitReasons.dependencySucceeded(ProcessId.parse("alpha.1.2")));
+  }
+
+  @Test
+  void failedTaskCancelsOnlyItsDependentsAndIsNamed() {
+    home.place(home.submit(JobFixtures.job().array("5-7").spec()), BETA, 0, 1);
+    long afterAll = submitAfter(After.Kind.OK, "alpha.1");
+    long afterOne = submitAfter(After.Kind.OK, "alpha.1.5");
+    report("alpha.1.6", exited(1));
+    report("alpha.1.5", exited(0));
+    assertThat(isReady(afterOne)).isTrue();
+    assertThat(job(afterAll).exitOf(0).exit().reason())
+        .isEqualTo(ExitReasons.dependencyTaskFailed(ProcessId.parse("alpha.1.6"), null));
+    JobSpec afterMissing = JobFixtures.job().after(After.parse(After.Kind.ANY, "alpha.1.8")).spec();
+    assertThat(home.run(new BooksCommand.Submit(null, afterMissing, false)))
+        .isInstanceOf(BooksReply.Refused.class);
+  }
+
+  @Test
+  void afterStartNeedsEveryTaskRunningOrCancelled() {
+    home.place(home.submit(JobFixtures.job().array("1-2").spec()), BETA, 0);
+    long dependent = submitAfter(After.Kind.START, "alpha.1");
+    report("alpha.1.1", new GuestState.Preparing());
+    home.run(new BooksCommand.Cancel(1, List.of(Run.of(1)), "ann"));
+    assertThat(isReady(dependent)).isFalse();
+    report("alpha.1.1", HomeMachineFixture.running());
+    assertThat(isReady(dependent)).isTrue();
+  }
+
+  @Test
+  void followsProgressOfUnfinishedRemoteArray() {
+    JobId remote = JobId.parse("delta.9");
+    ArraySpec array = ArraySpec.parse("1-3");
+    List<Long> jobs =
+        List.of(
+            submitAfter(After.Kind.OK, "delta.9.1"),
+            submitAfter(After.Kind.START, "delta.9.2"),
+            submitAfter(After.Kind.ANY, "delta.9"));
+    home.run(new BooksCommand.DependencyEnded(remote, array, List.of(), List.of(), List.of()));
+    assertThat(jobs).noneMatch(this::isReady);
+    home.run(
+        new BooksCommand.DependencyEnded(
+            remote, array, List.of(Run.of(0)), List.of(), List.of(new Run(0, 1))));
+    assertThat(jobs).map(this::isReady).containsExactly(true, true, false);
+  }
+
+  @Test
+  void retriedJobDoesNotReuseOldOutcomeOfRemoteDependency() {
+    JobId remote = JobId.parse("delta.9");
+    long dependent = submitAfter(After.Kind.OK, "delta.9");
+    home.run(new BooksCommand.DependencyEnded(remote, null, List.of(), List.of(Run.of(0))));
+    home.run(new BooksCommand.Retry(dependent, null, false));
+    assertThat(job(dependent).isEnded()).isFalse();
+    assertThat(home.effects()).contains(new HomeEffect.AskDependency(remote));
   }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
@@ -26,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -72,6 +75,16 @@ class ReasonWordingTest {
           Map.entry(List.class, List.of(List.of(BETA, NodeName.of("gamma")), List.of(BETA))),
           Map.entry(Map.class, List.of(Map.of(), Map.of(BETA, NodeReasons.TASK_FAILED_THERE))),
           Map.entry(JobId.class, List.of(JOB)),
+          Map.entry("limitMillis", List.of(1_500L, 1_800_000L, 7_200_000L)),
+          Map.entry("task", List.of(JOB.process(7))),
+          Map.entry(ProcessId.class, List.of(JOB.process(ProcessId.SINGLE))),
+          Map.entry(Set.class, List.of(Set.of(), Set.of(BETA))),
+          Map.entry(
+              After.class,
+              List.of(
+                  new After(After.Kind.OK, JOB),
+                  new After(After.Kind.START, JOB, 7),
+                  new After(After.Kind.NOT_OK, JOB))),
           Map.entry(JobSpec.class, List.of(JobFixtures.job().spec())),
           Map.entry(Blob.class, List.of(BLOB)),
           Map.entry(Image.class, Arrays.asList(null, new Image(BLOB, "x", BETA, 0, 0, TIME))),

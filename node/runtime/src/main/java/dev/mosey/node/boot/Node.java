@@ -319,7 +319,8 @@ final class Node {
             this::guestBlobsInUse),
         new HomeDependencies.Peers(
             homeFetcher,
-            id -> this.gateway.fetchDependency(id),
+            id -> this.gateway.dependencyApi().fetchOutcome(id),
+            check -> this.gateway.dependencyApi().fetchClaims(check),
             (id, user, after) -> this.gateway.fetchFinishedResults(id, user, after)),
         dependencies.settings().home(),
         new HomeDependencies.Rules(

@@ -12,6 +12,7 @@ import dev.mosey.node.files.daemon.Resumption;
 import dev.mosey.node.gateway.auth.KeyApi;
 import dev.mosey.node.gateway.events.Events;
 import dev.mosey.node.gateway.http.HttpServer;
+import dev.mosey.node.gateway.jobs.DependencyApi;
 import dev.mosey.node.gateway.jobs.DirectoriesApi;
 import dev.mosey.node.gateway.jobs.FileAccessExplainer;
 import dev.mosey.node.gateway.jobs.HistoryTotalsApi;
@@ -38,13 +39,12 @@ import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.query.PeerGateways;
 import dev.mosey.node.gateway.query.TaskUsageHistories;
 import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.submit.SubmitApi;
 import dev.mosey.node.gateway.submit.SubmitDirectoryCheck;
 import dev.mosey.node.gateway.submit.SubmitRules;
+import dev.mosey.node.gateway.submit.UpdateApi;
 import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.host.LinkProbe;
@@ -53,11 +53,9 @@ import dev.mosey.node.schedule.TaskOutcome;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.user.Users;
-import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.FeaturesView;
 import dev.mosey.protocol.id.BooksId;
-import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
@@ -66,7 +64,6 @@ import dev.mosey.protocol.wire.Call;
 import dev.mosey.protocol.wire.CallAnswer;
 import dev.mosey.protocol.wire.Envelope;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -140,6 +137,7 @@ public final class Gateway {
   private final ClusterQueries clusterQueries;
   private final HomeReader reader;
   private final JobsApi jobs;
+  private final DependencyApi dependencyApi;
   private final NodesApi nodes;
   private final LinksApi links;
   private final DirectoriesApi directories;
@@ -213,10 +211,10 @@ public final class Gateway {
             dependencies.clock(),
             blockingExecutor);
     links.register(api);
-    api.add(
-        Route.localGet(
-            "local/dependency/{id}",
-            (request, captures) -> serveDependency(JobId.parse(captures.getFirst()))));
+    this.dependencyApi = new DependencyApi(queries, reader, clusterQueries);
+    dependencyApi.register(api);
+    new UpdateApi(queries, jobs, numbers, clusterQueries, nodes, dependencies.clock())
+        .register(api);
 
     this.server =
         HttpRoutes.createServer(queries, dependencies, clusterQueries, jobs, api, blockingExecutor);
@@ -341,19 +339,9 @@ public final class Gateway {
     return server.bind(host, port, tls);
   }
 
-  /**
-   * Fetches the outcome of a job at another home on which a local job depends. The result is empty
-   * if the job has not finished or its home returns an error.
-   */
-  public CompletionStage<Optional<BooksCommand.DependencyEnded>> fetchDependency(JobId job) {
-    ApiRequest request = ApiRequest.get("/local/dependency/" + job);
-    return clusterQueries
-        .forward(job.home(), request, Duration.ZERO)
-        .thenApply(
-            response ->
-                response.status() == 200
-                    ? Optional.of(Json.parse(response.body(), BooksCommand.DependencyEnded.class))
-                    : Optional.empty());
+  /** Returns the client through which the local home queries jobs at other homes. */
+  public DependencyApi dependencyApi() {
+    return dependencyApi;
   }
 
   /**
@@ -385,17 +373,6 @@ public final class Gateway {
                         new TaskOutcome(
                             job.host() == null ? null : NodeName.of(job.host()),
                             job.ended() == null ? 0 : job.ended().toEpochMilli())));
-  }
-
-  private CompletableFuture<ApiResponse> serveDependency(JobId job) {
-    return reader
-        .dependencyOutcome(job)
-        .thenApply(
-            outcome ->
-                outcome
-                    .map(ApiResponse::ok)
-                    .orElseThrow(
-                        () -> new ApiException(409, "not_ended", job + " has not finished", null)));
   }
 
   /**

@@ -72,6 +72,8 @@ final class EffectRunner {
               reason -> new BooksCommand.ImageDamaged(processId, image.blob(), reason));
       case HomeEffect.CheckInputs(var job, var blobs) -> checkInputs(job, blobs);
       case HomeEffect.AskDependency query -> unresolvedJobs.add(query.job());
+      case HomeEffect.CheckSingleton check ->
+          dependencies.peers().singletons().apply(check).thenAccept(commandSink);
       case HomeEffect.TrustChanged changed ->
           LOG.warn(
               "event=hosts-left-out hosts={}",
@@ -106,7 +108,9 @@ final class EffectRunner {
           if (failure != null) {
             LOG.debug("event=dependency-unknown job={}", job, failure);
           } else if (outcome.isPresent()) {
-            unresolvedJobs.remove(job);
+            if (outcome.get().started() == null) {
+              unresolvedJobs.remove(job);
+            }
             commandSink.accept(outcome.get());
           }
           queriesInFlight.remove(job);

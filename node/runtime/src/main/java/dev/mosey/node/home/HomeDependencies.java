@@ -13,13 +13,17 @@ import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.NodeName;
 import java.time.InstantSource;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -80,10 +84,14 @@ public record HomeDependencies(
    *
    * @param fetcher fetches images from other nodes
    * @param remoteDependencies looks up the outcome of jobs at other homes
+   * @param singletons searches the other homes for jobs that block a singleton job
    * @param results queries hosts for the completed result files of running tasks
    */
   public record Peers(
-      BlobSource fetcher, RemoteDependencies remoteDependencies, FinishedResults results) {}
+      BlobSource fetcher,
+      RemoteDependencies remoteDependencies,
+      Function<HomeEffect.CheckSingleton, CompletionStage<BooksCommand.SingletonClaims>> singletons,
+      FinishedResults results) {}
 
   /**
    * The parameters of the home's state machine.

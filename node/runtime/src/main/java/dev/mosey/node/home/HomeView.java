@@ -10,6 +10,8 @@ import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.SingletonClaim;
 import dev.mosey.policy.home.queue.PendingReason;
 import dev.mosey.policy.home.queue.QueuePosition;
 import dev.mosey.policy.lease.ClockReading;
@@ -464,5 +466,30 @@ public final class HomeView {
     Map<State, Integer> states = view.countByState(job, now);
     return query.states().contains(JobViews.stateOf(states))
         || query.states().stream().anyMatch(state -> !state.isEnd() && states.containsKey(state));
+  }
+
+  /** Returns the figures that {@code mosq why} reports for the whole queue. */
+  public Map<String, Double> queueStatistics() {
+    Map<String, Double> statistics = new TreeMap<>();
+    statistics.put("waiting", (double) pendingTaskCount());
+    statistics.put("startable", (double) queue(Set.of()).heads().size());
+    view.pendingByCause(now)
+        .forEach((cause, count) -> statistics.put("waiting_" + cause.word(), count.doubleValue()));
+    return statistics;
+  }
+
+  /** Returns the nodes that have refused a job, which must be in the job records. */
+  public Map<NodeName, Reason> refusals(long jobNumber) {
+    return view.refusals(books.job(jobNumber), now);
+  }
+
+  /** See {@link BooksView#dependencyProgress}. */
+  public Optional<BooksCommand.DependencyEnded> dependencyProgress(JobId job) {
+    return view.dependencyProgress(job);
+  }
+
+  /** See {@link BooksView#singletonClaims}. */
+  public List<SingletonClaim> singletonClaims(String user, String name) {
+    return view.singletonClaims(user, name);
   }
 }

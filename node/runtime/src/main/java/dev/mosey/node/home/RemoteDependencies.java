@@ -11,9 +11,9 @@ public interface RemoteDependencies {
   /**
    * Queries the job's home.
    *
-   * @return empty if the job has not finished or its home does not respond; the caller retries
-   *     later, as it does after a failure. Both {@code ok} and {@code bad} are empty if the home
-   *     does not know the job
+   * @return the job's progress or final outcome; empty if its home cannot report either yet; the
+   *     caller retries later, as it does after a failure. A final outcome lists no tasks if the
+   *     home does not know the job
    */
   CompletionStage<Optional<DependencyEnded>> find(JobId job);
 }

@@ -167,6 +167,10 @@ public final class TestHome implements AutoCloseable {
                     ? CompletableFuture.completedFuture(blob)
                     : CompletableFuture.failedFuture(new IllegalStateException("blob not found")),
             job -> CompletableFuture.completedFuture(Optional.empty()),
+            check ->
+                CompletableFuture.completedFuture(
+                    new BooksCommand.SingletonClaims(
+                        check.job(), check.name(), List.of(), Set.of(), Set.of())),
             (processId, user, after) -> CompletableFuture.completedFuture(Optional.empty())),
         settings,
         new HomeDependencies.Rules(BooksLimits.DEFAULTS, LeaseRules.DEFAULTS, SafetyRules.SAFE),

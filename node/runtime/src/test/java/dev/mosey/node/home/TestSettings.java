@@ -34,19 +34,25 @@ public record TestSettings(HomeSettings base) {
 
   public static HomeDependencies withFetcher(HomeDependencies dependencies, BlobSource fetcher) {
     Peers peers = dependencies.peers();
-    return withPeers(dependencies, new Peers(fetcher, peers.remoteDependencies(), peers.results()));
+    return withPeers(
+        dependencies,
+        new Peers(fetcher, peers.remoteDependencies(), peers.singletons(), peers.results()));
   }
 
   static HomeDependencies withRemoteDependencies(
       HomeDependencies dependencies, RemoteDependencies remoteDependencies) {
     Peers peers = dependencies.peers();
-    return withPeers(dependencies, new Peers(peers.fetcher(), remoteDependencies, peers.results()));
+    return withPeers(
+        dependencies,
+        new Peers(peers.fetcher(), remoteDependencies, peers.singletons(), peers.results()));
   }
 
   public static HomeDependencies withResults(
       HomeDependencies dependencies, FinishedResults results) {
     Peers peers = dependencies.peers();
-    return withPeers(dependencies, new Peers(peers.fetcher(), peers.remoteDependencies(), results));
+    return withPeers(
+        dependencies,
+        new Peers(peers.fetcher(), peers.remoteDependencies(), peers.singletons(), results));
   }
 
   static HomeDependencies withLimits(HomeDependencies dependencies, BooksLimits limits) {

@@ -120,6 +120,7 @@ final class HomeNode {
                 new BooksCommand.Delivered(
                     processId, incarnation, /* failure= */ null, /* filesDelivered= */ true));
         case HomeEffect.TrustChanged ignored -> {}
+        case HomeEffect.CheckSingleton check -> {}
         case HomeEffect.AskDependency ignored -> {}
         case HomeEffect.QueueChanged ignored -> {}
       }

@@ -17,6 +17,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
@@ -50,6 +51,7 @@ public final class Books {
   private long firstRank;
   private long lastRank = Long.MAX_VALUE / 2;
   private final TreeMap<Long, Job> jobs = new TreeMap<>();
+  private final TreeMap<Integer, Job> jobsByAssignedNumber = new TreeMap<>();
   private final LinkedHashSet<Long> finishedJobs = new LinkedHashSet<>();
   private final LinkedHashMap<String, Long> jobsByKey = new LinkedHashMap<>();
 
@@ -60,7 +62,7 @@ public final class Books {
   public Books(NodeName home, BooksLimits limits) {
     this.home = home;
     this.limits = limits;
-    this.index = new BooksIndex(home, limits);
+    this.index = new BooksIndex(limits);
   }
 
   /** Restores the job records from a snapshot. */
@@ -164,6 +166,8 @@ public final class Books {
         }
       }
       case BooksEvent.Submitted e -> applySubmitted(e);
+      case BooksEvent.Held e when e.tasks() != null && e.why() == null ->
+          updateJob(e.job(), job -> holdPendingTasks(job, e.tasks()));
       case BooksEvent.Held e ->
           updateTasks(
               e.job(), e.tasks(), job -> job.hold(e.why()), task -> task.held(e.why(), e.frozen()));
@@ -191,6 +195,10 @@ public final class Books {
       case BooksEvent.DependencyMet e ->
           updateJob(e.job(), job -> job.markDependencyMet(e.dependency(), e.tasks()));
       case BooksEvent.Retried e -> updateJob(e.job(), job -> applyRetried(job, e));
+      case BooksEvent.Updated e -> updateJob(e.job(), job -> index.replaceSpec(job, e.spec()));
+      case BooksEvent.SingletonChecked e ->
+          updateJob(
+              e.job(), job -> job.setSingletonCheck(new BooksSnapshot.SingletonPart(e.blocker())));
     }
   }
 
@@ -205,6 +213,17 @@ public final class Books {
       jobsByKey.put(e.key(), e.job());
       while (jobsByKey.size() > limits.idempotencyKeysMax()) {
         jobsByKey.pollFirstEntry();
+      }
+    }
+  }
+
+  private void holdPendingTasks(Job job, List<Run> tasks) {
+    for (Run range : job.waiting().intersect(TaskRangeSet.of(tasks)).ranges()) {
+      for (int position = range.from(); position <= range.to(); position++) {
+        TaskState previous = job.taskState(position);
+        TaskState base =
+            previous == null ? TaskState.waiting(position, 0, job.submittedAt()) : previous;
+        replaceTask(job, base.heldByUser());
       }
     }
   }
@@ -280,6 +299,8 @@ public final class Books {
     index.recheckDependents(new JobId(home, job.number()));
     if (job.isEnded()) {
       job.setEndedAt(e.at());
+      job.setSingletonCheck(/* result= */ null); // A retry must wait for its turn again.
+
       finishedJobs.add(job.number());
       evictFinishedJobs();
     }
@@ -293,7 +314,8 @@ public final class Books {
         RecordedExit exit = job.exitOf(position);
         TaskState task = job.taskState(position);
         if (exit != null) {
-          replaceTask(job, TaskState.waiting(position, exit.incarnation(), e.at()));
+          TaskState pending = TaskState.waiting(position, exit.incarnation(), e.at());
+          replaceTask(job, e.attempts() == null ? pending : pending.withAttempts(e.attempts()));
         } else if (e.running() != null && task != null && task.isPlaced()) {
           replaceTask(job, task.withRestartRequested());
         }
@@ -309,9 +331,12 @@ public final class Books {
     Iterator<Long> iterator = finishedJobs.iterator();
     while (excess > 0 && iterator.hasNext()) {
       long jobNumber = iterator.next();
-      if (!index.hasDependents(jobNumber)) {
+      if (!index.hasDependents(new JobId(home, jobNumber))) {
         iterator.remove();
-        jobs.remove(jobNumber);
+        Job job = jobs.remove(jobNumber);
+        if (job.spec().number() != null) {
+          jobsByAssignedNumber.remove(job.spec().number(), job);
+        }
         excess--;
       }
     }
@@ -355,6 +380,9 @@ public final class Books {
 
   private void addJob(Job job) {
     jobs.put(job.number(), job);
+    if (job.spec().number() != null) {
+      jobsByAssignedNumber.put(job.spec().number(), job);
+    }
     index.addJob(job);
   }
 
@@ -453,6 +481,12 @@ public final class Books {
   /** Returns the job, or null if it never existed or has been evicted. */
   public Job job(long jobNumber) {
     return jobs.get(jobNumber);
+  }
+
+  /** Returns the job with the highest {@code spec().number()} that is at most this one, or null. */
+  public Job jobAtOrBelow(int assignedNumber) {
+    Map.Entry<Integer, Job> entry = jobsByAssignedNumber.floorEntry(assignedNumber);
+    return entry == null ? null : entry.getValue();
   }
 
   /** Returns the job that was submitted with this idempotency key, or null. */

@@ -5,10 +5,12 @@ import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.After;
+import dev.mosey.protocol.job.JobSpec;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -22,10 +24,12 @@ import java.util.function.Predicate;
  * dependents and totals.
  */
 public final class BooksIndex {
-  private final NodeName home;
+
   private final QueueOrder queue = new QueueOrder();
   private final Map<NodeName, Set<TaskKey>> tasksByHost = new TreeMap<>();
   private final Map<JobId, Set<Long>> dependents = new HashMap<>();
+  private final Set<JobId> awaitedStarts = new HashSet<>();
+  private final JobsByName jobsByName = new JobsByName();
   private final TreeSet<Long> jobsToRecheck = new TreeSet<>();
   private final TreeSet<Backoff> backoffs =
       new TreeSet<>(
@@ -43,8 +47,8 @@ public final class BooksIndex {
   /** A task that must not start before {@code untilMillis}. */
   private record Backoff(long untilMillis, Job job, int position) {}
 
-  BooksIndex(NodeName home, BooksLimits limits) {
-    this.home = home;
+  BooksIndex(BooksLimits limits) {
+
     this.immediateStarts = new ImmediateStarts(limits.startNow());
     this.usage = new FairShareUsage(limits.shareHalfLifeMillis());
     this.userLoads = new UserLoads(limits.users());
@@ -75,9 +79,11 @@ public final class BooksIndex {
     return userLoads;
   }
 
-  private void updateUsage(Job job, int sign) {
+  private void updateUsage(Job job, TaskState task, int sign) {
     usage.adjustCores(
-        job.spec().user(), sign * Loads.demand(job.spec().resources()), eventTimeMillis);
+        job.spec().user(),
+        sign * Loads.demand(job.specOf(task.position()).resources()),
+        eventTimeMillis);
   }
 
   /** Adds a job to all indexes. */
@@ -85,6 +91,7 @@ public final class BooksIndex {
     updateTotals(job, 1);
     queue.update(job);
     addToSortedJobs(job);
+    jobsByName.update(job);
     job.taskStates().forEach(task -> addTask(job, task));
     registerDependencies(job);
   }
@@ -97,11 +104,38 @@ public final class BooksIndex {
     }
   }
 
+  /** Replaces a job's specification, on which the keys of several indexes depend. */
+  void replaceSpec(Job job, JobSpec spec) {
+    queue.remove(job);
+    jobsByName.remove(job);
+    unregisterDependencies(job);
+    job.update(spec);
+    registerDependencies(job);
+  }
+
+  /** Returns the unfinished jobs by user and name. */
+  public JobsByName jobsByName() {
+    return jobsByName;
+  }
+
+  /** Schedules a dependency check if any job waits for this one to start. */
+  public void onTaskRunning(JobId job) {
+    if (awaitedStarts.contains(job)) {
+      recheckDependents(job);
+    }
+  }
+
+  /** True if a job with unresolved dependencies depends on this one. */
+  public boolean hasDependents(JobId job) {
+    return dependents.containsKey(job);
+  }
+
   /** Must be called after a job is modified. */
   void afterChange(Job job) {
     updateTotals(job, 1);
     queue.update(job);
     addToSortedJobs(job);
+    jobsByName.update(job);
     if (!job.spec().after().isEmpty() && areDependenciesResolved(job)) {
       unregisterDependencies(job);
     }
@@ -134,7 +168,7 @@ public final class BooksIndex {
       backoffs.add(new Backoff(task.notBeforeMillis(), job, task.position()));
     }
     if (task.isPlaced()) {
-      updateUsage(job, 1);
+      updateUsage(job, task, 1);
       tasksByHost
           .computeIfAbsent(task.host().node(), node -> new TreeSet<>())
           .add(new TaskKey(job.number(), task.position()));
@@ -146,7 +180,7 @@ public final class BooksIndex {
       backoffs.remove(new Backoff(task.notBeforeMillis(), job, task.position()));
     }
     if (task != null && task.isPlaced()) {
-      updateUsage(job, -1);
+      updateUsage(job, task, -1);
       Set<TaskKey> hostTasks = tasksByHost.get(task.host().node());
       hostTasks.remove(new TaskKey(job.number(), task.position()));
       if (hostTasks.isEmpty()) {
@@ -172,6 +206,9 @@ public final class BooksIndex {
     if (!areDependenciesResolved(job)) {
       for (After dependency : job.spec().after()) {
         dependents.computeIfAbsent(dependency.job(), jobId -> new TreeSet<>()).add(job.number());
+        if (dependency.kind() == After.Kind.START) {
+          awaitedStarts.add(dependency.job());
+        }
       }
       jobsToRecheck.add(job.number());
     }
@@ -183,12 +220,9 @@ public final class BooksIndex {
       Set<Long> dependentJobs = dependents.get(dependency.job());
       if (dependentJobs != null && dependentJobs.remove(job.number()) && dependentJobs.isEmpty()) {
         dependents.remove(dependency.job());
+        awaitedStarts.remove(dependency.job());
       }
     }
-  }
-
-  boolean hasDependents(long job) {
-    return dependents.containsKey(new JobId(home, job));
   }
 
   /** Schedules a dependency check for the jobs that depend on this one. */

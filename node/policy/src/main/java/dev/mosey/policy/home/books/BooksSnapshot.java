@@ -1,6 +1,7 @@
 package dev.mosey.policy.home.books;
 
 import dev.mosey.protocol.event.BooksEvent.Run;
+import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
 import java.util.Comparator;
@@ -44,7 +45,8 @@ public record BooksSnapshot(
   /**
    * The stored form of a {@link Job}. {@code endings} groups finished tasks by exit, {@code
    * elements} holds the individual task states, {@code met} lists the satisfied tasks per
-   * dependency, and {@code heldFor} is the reason for an automatic hold.
+   * dependency, and {@code heldFor} is the reason for an automatic hold. {@code updates} is null
+   * for a job that is as submitted, and {@code singleton} until its first singleton check.
    */
   public record JobPart(
       long number,
@@ -59,7 +61,9 @@ public record BooksSnapshot(
       List<ExitPart> endings,
       List<TaskState> elements,
       List<List<Run>> met,
-      String heldFor) {
+      String heldFor,
+      UpdatesPart updates,
+      SingletonPart singleton) {
     /** Replaces absent lists with empty ones. */
     public JobPart {
       waiting = waiting == null ? List.of() : List.copyOf(waiting);
@@ -68,6 +72,17 @@ public record BooksSnapshot(
       met = met == null ? List.of() : List.copyOf(met);
     }
   }
+
+  /**
+   * The specifications that updates have replaced: the submitted one, and those of placed tasks.
+   */
+  public record UpdatesPart(JobSpec submitted, List<PlacedSpecPart> placed) {}
+
+  /** Tasks that were placed under an earlier specification. */
+  public record PlacedSpecPart(JobSpec spec, List<Run> tasks) {}
+
+  /** The result of a job's last singleton check; {@code blocker} is null if the job may start. */
+  public record SingletonPart(JobId blocker) {}
 
   /** Tasks that finished with the same exit. */
   public record ExitPart(RecordedExit ending, List<Run> tasks) {

@@ -2,6 +2,7 @@ package dev.mosey.policy.home.books;
 
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent.Run;
+import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.Cause;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -23,7 +25,11 @@ import java.util.TreeMap;
  */
 public final class Job implements ListSortKey {
   private final long number;
-  private final JobSpec spec;
+  private JobSpec spec;
+  // Null until the job is updated.
+  private ReplacedSpecs replacedSpecs;
+  // Null until the first singleton check.
+  private BooksSnapshot.SingletonPart singletonCheck;
   private final String idempotencyKey;
   private final long submittedAt;
   private final List<TaskRangeSet> satisfiedByDependency;
@@ -101,6 +107,9 @@ public final class Job implements ListSortKey {
             satisfiedCopy);
     tasksByExit.forEach((exit, ranges) -> copy.mutableTasksByExit().put(exit, ranges.copy()));
     copy.held = held;
+    copy.replacedSpecs =
+        replacedSpecs == null ? null : ReplacedSpecs.restore(replacedSpecs.snapshot());
+    copy.singletonCheck = singletonCheck;
     copy.holdMessage = holdMessage;
     copy.priority = priority;
     copy.rank = rank;
@@ -126,6 +135,8 @@ public final class Job implements ListSortKey {
             Map.of(),
             new ArrayList<>());
     job.held = part.held();
+    job.replacedSpecs = part.updates() == null ? null : ReplacedSpecs.restore(part.updates());
+    job.singletonCheck = part.singleton();
     job.holdMessage = part.heldFor();
     job.priority = part.priority();
     job.rank = part.rank();
@@ -163,7 +174,9 @@ public final class Job implements ListSortKey {
             .toList(),
         new TreeMap<>(taskStates).values().stream().toList(),
         satisfiedByDependency.stream().map(TaskRangeSet::ranges).toList(),
-        holdMessage);
+        holdMessage,
+        replacedSpecs == null ? null : replacedSpecs.snapshot(),
+        singletonCheck);
   }
 
   @Override
@@ -171,9 +184,83 @@ public final class Job implements ListSortKey {
     return number;
   }
 
-  /** Returns the submitted job spec. */
+  /** Returns the current specification, which applies to the pending tasks. */
   public JobSpec spec() {
     return spec;
+  }
+
+  /** Returns the specification as it was before any update. */
+  public JobSpec submittedSpec() {
+    return replacedSpecs == null ? spec : replacedSpecs.submitted();
+  }
+
+  /** Returns a task's specification. A placed task keeps the allocation that it was placed with. */
+  public JobSpec specOf(int position) {
+    JobSpec placed = replacedSpecs == null ? null : replacedSpecs.byPlacedTask().get(position);
+    return placed == null
+        ? spec
+        : spec.toBuilder()
+            .resources(placed.resources())
+            .timeLimitMillis(placed.timeLimitMillis())
+            .on(placed.on())
+            .not(placed.not())
+            .build();
+  }
+
+  /** Returns the specification of each task that was placed before an update. */
+  Collection<JobSpec> replacedSpecsInUse() {
+    return replacedSpecs == null ? List.of() : replacedSpecs.byPlacedTask().values();
+  }
+
+  /** Replaces the specification. Dependencies that remain stay satisfied. */
+  void update(JobSpec newSpec) {
+    if (replacedSpecs == null) {
+      replacedSpecs = new ReplacedSpecs(spec);
+    }
+    for (TaskState task : taskStates.values()) {
+      if (task.isPlaced()) {
+        replacedSpecs.byPlacedTask().putIfAbsent(task.position(), spec);
+      }
+    }
+    List<TaskRangeSet> previous = List.copyOf(satisfiedByDependency);
+    satisfiedByDependency.clear();
+    for (After dependency : newSpec.after()) {
+      int index = spec.after().indexOf(dependency);
+      satisfiedByDependency.add(index < 0 ? new TaskRangeSet() : previous.get(index).copy());
+    }
+    if (!newSpec.name().equals(spec.name())
+        || !Objects.equals(newSpec.singleton(), spec.singleton())) {
+      singletonCheck = null;
+    }
+    spec = newSpec;
+    refreshReady();
+  }
+
+  /** True for a singleton job whose turn has not come. */
+  public boolean awaitsSingleton() {
+    return Boolean.TRUE.equals(spec.singleton()) && !holdsSingleton();
+  }
+
+  /** True for a singleton job whose turn has come. */
+  public boolean holdsSingleton() {
+    return singletonCheck != null && singletonCheck.blocker() == null;
+  }
+
+  /** Returns the job at another home for which this singleton job waits, or null. */
+  public JobId singletonBlocker() {
+    return singletonCheck == null ? null : singletonCheck.blocker();
+  }
+
+  /** Records the result of a singleton check; null requires a new check. */
+  void setSingletonCheck(BooksSnapshot.SingletonPart result) {
+    singletonCheck = result;
+    refreshReady();
+  }
+
+  private void dropReplacedSpec(int position) {
+    if (replacedSpecs != null) {
+      replacedSpecs.byPlacedTask().remove(position);
+    }
   }
 
   /** Returns the individual task states within a range. */
@@ -398,6 +485,9 @@ public final class Job implements ListSortKey {
     int position = task.position();
     removeFromIndexes(position);
     mutableTaskStates().put(position, task);
+    if (!task.isPlaced()) {
+      dropReplacedSpec(position);
+    }
     switch (task.phase()) {
       case WAITING -> enqueue(task);
       case PLACED -> placedCount++;
@@ -410,6 +500,7 @@ public final class Job implements ListSortKey {
     for (int position = tasks.from(); position <= tasks.to() && !taskStates.isEmpty(); position++) {
       removeFromIndexes(position);
       taskStates.remove(position);
+      dropReplacedSpec(position);
     }
     waiting.remove(tasks);
     if (readyTasks != null) {
@@ -483,6 +574,7 @@ public final class Job implements ListSortKey {
       refreshReady();
     } else if (readyTasks != null
         && !isBlocked
+        && !awaitsSingleton()
         && satisfiedByDependency.stream().allMatch(ranges -> ranges.contains(position))) {
       readyTasks.add(position);
     }
@@ -501,6 +593,10 @@ public final class Job implements ListSortKey {
   }
 
   private void refreshReady() {
+    if (awaitsSingleton()) {
+      readyTasks = new TaskRangeSet();
+      return;
+    }
     boolean areDependenciesMet =
         satisfiedByDependency.stream().allMatch(ranges -> ranges.size() == size());
     if (areDependenciesMet && heldTasks.isEmpty() && delayedTasks.isEmpty()) {

@@ -38,10 +38,10 @@ import java.util.function.UnaryOperator;
  *     the last host may still report an exit
  * @param sinceMillis when the task entered this phase, in epoch milliseconds
  * @param ending the exit, if {@code ENDED}
- * @param why why the task was requeued or its last migration was aborted, or null
+ * @param why why a pending task was requeued or why the last migration was aborted, or null
  * @param losses the nodes lost while running the task, oldest first, at most {@link
  *     #LOSS_HISTORY_MAX}; cleared on release
- * @param held why the task is held individually, or null
+ * @param held why the task is held individually; empty if a user holds it, null if it is not held
  * @param earlier the previous checkpoint at the home, used if {@code checkpoint} is unreadable; or
  *     null
  * @param earlierOf the attempt that created {@code earlier}, or 0
@@ -185,6 +185,9 @@ public record TaskState(
 
   /** Returns why this task is held individually, or null. */
   public Reason holdReason() {
+    if (hasUserHold()) {
+      return PendingReasons.HELD;
+    }
     return Reason.of(hasFreezeRequest() ? Cause.FROZEN : Cause.HOSTS_DIED, held);
   }
 
@@ -225,6 +228,9 @@ public record TaskState(
     builder.phase = Phase.PLACED;
     builder.incarnation = newIncarnation;
     builder.host = newHost;
+    // The list of attempts keeps the reason for the requeue.
+    builder.reason = null;
+    builder.cause = null;
     builder.leaseExpired = false;
     builder.notBeforeMillis = 0;
     builder.frozenBy = null;
@@ -410,6 +416,24 @@ public record TaskState(
     return builder.build();
   }
 
+  TaskState withAttempts(List<BooksEvent.PastAttempt> pastAttempts) {
+    Builder builder = new Builder(this);
+    for (BooksEvent.PastAttempt past : pastAttempts) {
+      Attempt attempt =
+          new Attempt(
+              past.host(),
+              past.incarnation(),
+              past.startedAt(),
+              past.endedAt(),
+              past.why(),
+              /* interruption= */ null,
+              /* resumedFromMillis= */ null,
+              past.cause());
+      builder.attempts = appendBounded(builder.attempts, attempt, ATTEMPT_HISTORY_MAX);
+    }
+    return builder.build();
+  }
+
   TaskState withCancelRequested() {
     Builder builder = new Builder(this);
     builder.cancelled = true;
@@ -445,6 +469,14 @@ public record TaskState(
     return builder.build();
   }
 
+  private boolean hasUserHold() {
+    return held != null && held.isEmpty();
+  }
+
+  TaskState heldByUser() {
+    return held("", /* frozenBy= */ null);
+  }
+
   TaskState held(String reason, FrozenBy frozenBy) {
     Builder builder = new Builder(this);
     builder.holdReason = reason;
@@ -470,7 +502,9 @@ public record TaskState(
     Builder builder = new Builder(this);
     builder.losses =
         losses.stream().filter(loss -> loss.incarnation() != clearedIncarnation).toList();
-    builder.holdReason = hasFreezeRequest() ? PendingReasons.FROZEN.text() : null;
+    if (!hasUserHold()) {
+      builder.holdReason = hasFreezeRequest() ? PendingReasons.FROZEN.text() : null;
+    }
     return builder.build();
   }
 

@@ -3,6 +3,7 @@ package dev.mosey.policy.home.books;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.UserLoad;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
@@ -29,7 +30,13 @@ public final class UserLoads {
       return;
     }
     UserLoad pendingLoad = new UserLoad(0, job.waiting().size(), 0, 0);
-    UserLoad load = runningLoad(job.spec(), job.placedCount()).plus(pendingLoad);
+    Collection<JobSpec> replacedSpecs = job.replacedSpecsInUse();
+    UserLoad load =
+        replacedSpecs.stream()
+            .map(spec -> runningLoad(spec, 1))
+            .reduce(
+                runningLoad(job.spec(), job.placedCount() - replacedSpecs.size()), UserLoad::plus)
+            .plus(pendingLoad);
     loadsByUser.compute(
         job.spec().user(),
         (user, existing) -> {

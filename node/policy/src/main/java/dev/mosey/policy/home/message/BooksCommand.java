@@ -1,5 +1,6 @@
 package dev.mosey.policy.home.message;
 
+import dev.mosey.protocol.event.BooksEvent.PastAttempt;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;
@@ -9,6 +10,7 @@ import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.Report;
 import java.util.List;
 import java.util.Set;
@@ -47,10 +49,15 @@ public sealed interface BooksCommand {
   /**
    * Cancels tasks.
    *
-   * @param waitingOnly true to cancel only pending tasks
+   * @param waitingOnly true to cancel only tasks that are not on a host
    */
-  record Cancel(long job, List<Run> tasks, String user, boolean waitingOnly)
+  record Cancel(long job, List<Run> tasks, String user, boolean waitingOnly, TaskFilter filter)
       implements BooksCommand {
+    /** Cancels tasks without a filter. */
+    public Cancel(long job, List<Run> tasks, String user, boolean waitingOnly) {
+      this(job, tasks, user, waitingOnly, TaskFilter.ANY);
+    }
+
     /** Cancels both pending and running tasks. */
     public Cancel(long job, List<Run> tasks, String user) {
       this(job, tasks, user, false);
@@ -58,10 +65,47 @@ public sealed interface BooksCommand {
   }
 
   /** Holds a job's pending tasks until released. Running tasks continue. */
-  record Hold(long job) implements BooksCommand {}
+  record Hold(long job, List<Run> tasks) implements BooksCommand {
+    /** Holds the whole job. */
+    public Hold(long job) {
+      this(job, /* tasks= */ null);
+    }
+  }
 
-  /** Releases a held job. */
-  record Release(long job) implements BooksCommand {}
+  /** Releases held tasks. */
+  record Release(long job, List<Run> tasks) implements BooksCommand {
+    /** Releases the whole job. */
+    public Release(long job) {
+      this(job, /* tasks= */ null);
+    }
+  }
+
+  /**
+   * Changes an unfinished job.
+   *
+   * @param base the specification from which {@code spec} was derived; the command is refused if
+   *     another update has replaced it
+   * @param priority the new priority, or null to keep the job's place in the queue
+   * @param needsPendingTasks true if some of the changes cannot apply to running tasks
+   */
+  record Update(long job, JobSpec base, JobSpec spec, Integer priority, boolean needsPendingTasks)
+      implements BooksCommand {}
+
+  /**
+   * Answers {@link HomeEffect.CheckSingleton}.
+   *
+   * @param name the job name that was searched for
+   * @param claims the claims at each of the other homes that answered
+   * @param unreachable the members that did not answer
+   * @param departed the former members, which were not asked
+   */
+  record SingletonClaims(
+      long job,
+      String name,
+      List<SingletonClaim> claims,
+      Set<NodeName> unreachable,
+      Set<NodeName> departed)
+      implements BooksCommand {}
 
   /** Changes a job's priority. Lower values start sooner. */
   record Prioritise(long job, int priority) implements BooksCommand {}
@@ -80,9 +124,20 @@ public sealed interface BooksCommand {
    *
    * @param failedOnly true to requeue only failed and lost tasks
    * @param includeRunning true to also terminate and requeue running tasks
+   * @param attempts the attempts so far if a single finished task is selected, otherwise null
    */
-  record Retry(long job, List<Run> tasks, boolean failedOnly, boolean includeRunning)
+  record Retry(
+      long job,
+      List<Run> tasks,
+      boolean failedOnly,
+      boolean includeRunning,
+      List<PastAttempt> attempts)
       implements BooksCommand {
+    /** Creates a retry that keeps no earlier attempts. */
+    public Retry(long job, List<Run> tasks, boolean failedOnly, boolean includeRunning) {
+      this(job, tasks, failedOnly, includeRunning, /* attempts= */ null);
+    }
+
     /** Creates a retry that leaves running tasks alone. */
     public Retry(long job, List<Run> tasks, boolean failedOnly) {
       this(job, tasks, failedOnly, false);
@@ -93,8 +148,32 @@ public sealed interface BooksCommand {
    * Sends a signal to running tasks.
    *
    * @param requestId a unique ID with which hosts deduplicate repeated orders
+   * @param step the only job step to signal, or null
+   * @param cancelledBy if not null, the tasks are also cancelled in the name of this user
    */
-  record Signal(long job, List<Run> tasks, int signal, String requestId) implements BooksCommand {}
+  record Signal(
+      long job,
+      List<Run> tasks,
+      int signal,
+      String requestId,
+      TaskFilter filter,
+      SignalTarget target,
+      Integer step,
+      String cancelledBy)
+      implements BooksCommand {
+    /** Signals all processes of the tasks. */
+    public Signal(long job, List<Run> tasks, int signal, String requestId) {
+      this(
+          job,
+          tasks,
+          signal,
+          requestId,
+          TaskFilter.ANY,
+          SignalTarget.ALL,
+          /* step= */ null,
+          /* cancelledBy= */ null);
+    }
+  }
 
   /**
    * Checkpoints running tasks and keeps them frozen until {@link Thaw}. Tasks that cannot be
@@ -127,8 +206,8 @@ public sealed interface BooksCommand {
   record NoHostFitsImage(long job, List<Run> tasks, String reason) implements BooksCommand {}
 
   /**
-   * Lists all nodes that are eligible for a job. If every one has refused the command, the pending
-   * tasks fail with exit code 127 (not found) or 126 (not executable).
+   * Lists all nodes that are eligible for a job. If none can start the command, the pending tasks
+   * fail with exit code 127 (not found) or 126 (not executable).
    */
   record NoHostLeft(long job, Set<NodeName> candidates) implements BooksCommand {
     /** Copies the set. */
@@ -182,17 +261,24 @@ public sealed interface BooksCommand {
 
   /**
    * Reports the outcome of a dependency, obtained from another home or from the local history. Sent
-   * repeatedly until it covers all tasks. If both lists are empty, the job is unknown, and
-   * dependents that require its success are cancelled.
+   * repeatedly until it covers all tasks. If a final outcome lists no tasks, the job is unknown,
+   * and dependents that require its success are cancelled.
    *
    * <p>Homes exchange this record as JSON, so its component names must not change.
    *
    * @param array the job's array indices, or null for a single task
    * @param ok the positions of the successful tasks
    * @param bad the positions of the tasks that finished unsuccessfully
+   * @param started the positions of the tasks that have started or finished; null if the outcome is
+   *     final
    */
-  record DependencyEnded(JobId job, ArraySpec array, List<Run> ok, List<Run> bad)
+  record DependencyEnded(JobId job, ArraySpec array, List<Run> ok, List<Run> bad, List<Run> started)
       implements BooksCommand {
+    /** Creates the final outcome of a job. */
+    public DependencyEnded(JobId job, ArraySpec array, List<Run> ok, List<Run> bad) {
+      this(job, array, ok, bad, /* started= */ null);
+    }
+
     /** Copies the lists. */
     public DependencyEnded {
       ok = List.copyOf(ok);

@@ -60,6 +60,12 @@ public sealed interface HomeEffect {
   record AskDependency(JobId job) implements HomeEffect {}
 
   /**
+   * Asks the other homes once for their jobs with this user and name. The result is always reported
+   * as {@link BooksCommand.SingletonClaims}.
+   */
+  record CheckSingleton(long job, String user, String name) implements HomeEffect {}
+
+  /**
    * Notifies the operator that the set of excluded hosts has changed.
    *
    * @param excluded the hosts that are excluded or only receive probe tasks, with the reasons

@@ -80,12 +80,13 @@ final class FreezeApi {
         .findArraySpec(id.job())
         .thenCompose(
             array -> {
+              List<Run> tasks = id.positions(array.orElse(null));
               if (id.isWholeJob() && array.isPresent() || id.first() != id.last()) {
                 throw ApiException.badRequest(
                     idText + " refers to more than one task",
                     "specify one array task, such as " + id.job() + "." + array.get().indexAt(0));
               }
-              List<Run> tasks = id.positions(array.orElse(null));
+
               return findTask(id, idText)
                   .thenCombine(
                       lastCheckpointFailure(id),

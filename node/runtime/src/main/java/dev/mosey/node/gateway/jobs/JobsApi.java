@@ -1,9 +1,9 @@
 package dev.mosey.node.gateway.jobs;
 
-import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
 import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 import static dev.mosey.policy.right.Permission.OWNER;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobQueries;
@@ -30,25 +30,22 @@ import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.api.WhyView;
-import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.LongFunction;
 
 /**
- * Serves the job routes: listing, lookup, queue actions, waiting, output and explanations. A
- * request for a job of another home is forwarded to that home.
+ * Serves the job routes: listing, lookup, waiting, output and explanations. A request for a job of
+ * another home is forwarded to that home.
  */
 public final class JobsApi {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
-  private static final int SIGNAL_MAX = 64;
+
   private static final int OUTPUT_BYTES_MAX = 32 * 1024;
 
   /** The query parameters that job listings accept. */
@@ -90,45 +87,6 @@ public final class JobsApi {
                    "cpu_seconds": {"type": "number"}},
                  "required": ["keys", "jobs", "tasks", "failed", "cpu_seconds"]}}},
            "required": ["items"]}
-          """);
-
-  private static final Schema CANCEL_REQUEST =
-      new Schema(
-          """
-          {"type": "object",
-           "properties": {
-             "waiting_only": {"description": "Cancel only pending tasks", "type": "boolean"}},
-           "additionalProperties": false}
-          """);
-
-  private static final Schema PRIORITY_REQUEST =
-      new Schema(
-          """
-          {"type": "object",
-           "properties": {"priority": {"description": "Lower values run first", "type": "integer"}},
-           "required": ["priority"],
-           "additionalProperties": false}
-          """);
-
-  private static final Schema RETRY_REQUEST =
-      new Schema(
-          """
-          {"type": "object",
-           "properties": {
-             "failed_only": {
-               "description": "For a job array, retry only the tasks that did not succeed",
-               "type": "boolean"},
-             "running": {"description": "Also kill and retry running tasks", "type": "boolean"}},
-           "additionalProperties": false}
-          """);
-
-  private static final Schema SIGNAL_REQUEST =
-      new Schema(
-          """
-          {"type": "object",
-           "properties": {"signal": {"description": "Signal number", "type": "integer"}},
-           "required": ["signal"],
-           "additionalProperties": false}
           """);
 
   private static final Schema ELEMENTS_RESPONSE =
@@ -181,7 +139,7 @@ public final class JobsApi {
     migrationExplainer.register(api);
     fileAccessExplainer.register(api);
     registerListings(api);
-    registerActions(api);
+    new JobControlApi(this, reader).register(api);
     registerLookups(api);
   }
 
@@ -213,41 +171,6 @@ public final class JobsApi {
     api.add(
         Route.localGet(
             "local/why", (request, captures) -> reader.explainQueue().thenApply(ApiResponse::ok)));
-  }
-
-  private void registerActions(Api api) {
-    api.add(Route.delete("jobs/{id}", OWNER, routeToHome(this::cancel)).response(JOB));
-    api.add(
-        Route.post("jobs/{id}/cancel", OWNER, routeToHome(this::cancel))
-            .request(CANCEL_REQUEST)
-            .response(JOB));
-    api.add(
-        Route.post("jobs/{id}/hold", OWNER, executeAtHome(BooksCommand.Hold::new)).response(JOB));
-    api.add(
-        Route.post("jobs/{id}/release", OWNER, executeAtHome(BooksCommand.Release::new))
-            .response(JOB));
-    api.add(
-        Route.post("jobs/{id}/run", ADMINISTRATOR, executeAtHome(BooksCommand.RunNow::new))
-            .response(JOB));
-    api.add(
-        Route.post("jobs/{id}/advance", OWNER, executeAtHome(BooksCommand.MoveToFront::new))
-            .response(JOB));
-    api.add(
-        Route.post("jobs/{id}/retard", OWNER, executeAtHome(BooksCommand.MoveToBack::new))
-            .response(JOB));
-    api.add(
-        Route.post("jobs/{id}/priority", OWNER, routeToHome(this::prioritise))
-            .request(PRIORITY_REQUEST)
-            .response(JOB)
-            .accessRule(AccessRule.PRIORITY));
-    api.add(
-        Route.post("jobs/{id}/retry", OWNER, routeToHome(this::retry))
-            .request(RETRY_REQUEST)
-            .response(JOB));
-    api.add(
-        Route.post("jobs/{id}/signal", OWNER, routeToHome(this::signal))
-            .request(SIGNAL_REQUEST)
-            .response(JOB));
   }
 
   private void registerLookups(Api api) {
@@ -283,12 +206,8 @@ public final class JobsApi {
             .transfer(Transfer.RAW_OUTPUT));
   }
 
-  /** Returns the handler for a command whose only argument is the job's number. */
-  private Route.Handler executeAtHome(LongFunction<BooksCommand> command) {
-    return routeToHome((request, id) -> execute(id, command.apply(id.job().number())));
-  }
-
-  private Route.Handler routeToHome(
+  /** Returns a handler that runs at the home of the job in the path. */
+  public Route.Handler routeToHome(
       BiFunction<ApiRequest, TaskSelection, CompletableFuture<ApiResponse>> localHandler) {
     return (request, captures) -> {
       TaskSelection id = TaskSelection.parse(captures.getFirst());
@@ -413,10 +332,13 @@ public final class JobsApi {
   }
 
   private CompletableFuture<ApiResponse> show(TaskSelection id) {
-    return requireJob(id).thenApply(ApiResponse::ok);
+    return requireJob(id)
+        .thenCompose(migrationExplainer::withLedgerDowntimes)
+        .thenApply(ApiResponse::ok);
   }
 
-  private CompletableFuture<JobView> requireJob(TaskSelection id) {
+  /** Looks up a local job or the first selected task, and fails with 404 if there is none. */
+  public CompletableFuture<JobView> requireJob(TaskSelection id) {
     return reader.find(id.job(), id.first()).thenApply(job -> job.orElseThrow(() -> noSuchJob(id)));
   }
 
@@ -443,103 +365,9 @@ public final class JobsApi {
         "run 'mosq listall' to see active jobs, or 'mosq history' for finished ones");
   }
 
-  private CompletableFuture<ApiResponse> cancel(ApiRequest request, TaskSelection id) {
-    boolean waitingOnly =
-        request.body().length > 0
-            && Boolean.TRUE.equals(request.parseBody(RequestBody.Cancel.class).waitingOnly());
-    return positions(id)
-        .thenCompose(
-            ranges ->
-                execute(
-                    id,
-                    new BooksCommand.Cancel(
-                        id.job().number(), ranges.orElse(null), request.user(), waitingOnly)));
-  }
-
-  private CompletableFuture<ApiResponse> prioritise(ApiRequest request, TaskSelection id) {
-    int priority =
-        requireInRange(
-            request.parseBody(RequestBody.Priority.class).priority(), "priority", 0, 1_000_000);
-    return execute(id, new BooksCommand.Prioritise(id.job().number(), priority));
-  }
-
-  private static int requireInRange(Integer value, String name, int min, int max) {
-    String hint = "send a JSON object such as {\"" + name + "\": 15}";
-    if (value == null) {
-      throw ApiException.badRequest("missing field '" + name + "'", hint);
-    }
-    if (value < min || value > max) {
-      throw ApiException.badRequest(
-          "invalid " + name + " " + value + ": expected a number from " + min + " to " + max, hint);
-    }
-    return value;
-  }
-
-  private CompletableFuture<ApiResponse> retry(ApiRequest request, TaskSelection id) {
-    RequestBody.Retry options =
-        request.body().length > 0
-            ? request.parseBody(RequestBody.Retry.class)
-            : new RequestBody.Retry(false, false);
-    boolean failedOnly = Boolean.TRUE.equals(options.failedOnly());
-    boolean includeRunning = Boolean.TRUE.equals(options.running());
-    return positions(id)
-        .thenCompose(
-            ranges ->
-                execute(
-                    id,
-                    new BooksCommand.Retry(
-                        id.job().number(), ranges.orElse(null), failedOnly, includeRunning)));
-  }
-
-  private CompletableFuture<ApiResponse> signal(ApiRequest request, TaskSelection id) {
-    int signal =
-        requireInRange(
-            request.parseBody(RequestBody.Signal.class).signal(), "signal", 1, SIGNAL_MAX);
-    String requestId =
-        request.idempotencyKey() == null
-            ? java.util.UUID.randomUUID().toString()
-            : request.idempotencyKey();
-    return positions(id)
-        .thenCompose(
-            ranges ->
-                execute(
-                    id,
-                    new BooksCommand.Signal(
-                        id.job().number(), ranges.orElse(null), signal, requestId)));
-  }
-
-  private CompletableFuture<Optional<List<Run>>> positions(TaskSelection id) {
-    return reader
-        .findArraySpec(id.job())
-        .thenApply(array -> Optional.ofNullable(id.positions(array.orElse(null))));
-  }
-
-  private CompletableFuture<ApiResponse> execute(TaskSelection id, BooksCommand command) {
-    return askHome(command).thenCompose(reply -> toResponse(id, reply));
-  }
-
   /** Sends a command to the local home, which replies after syncing to disk. */
   public CompletableFuture<BooksReply> askHome(BooksCommand command) {
     return queries.ask(queries.actors().home(), replyTo -> new Home.Request(command, replyTo));
-  }
-
-  private CompletableFuture<ApiResponse> toResponse(TaskSelection id, BooksReply reply) {
-    return switch (reply) {
-      case BooksReply.Refused refusal -> throw toApiException(refusal);
-      case BooksReply.Done done ->
-          reader
-              .find(id.job(), id.first())
-              .thenApply(
-                  job ->
-                      ApiResponse.ok(
-                          job.<Object>map(view -> view).orElse(Map.of("id", id.job().toString()))));
-      case BooksReply.Accepted accepted ->
-          CompletableFuture.completedFuture(
-              ApiResponse.created(Map.of("id", accepted.id().toString())));
-      case BooksReply.Placed placed ->
-          CompletableFuture.completedFuture(
-              ApiResponse.ok(Map.of("placed", placed.assignments().size())));
-    };
   }
 
   /** Converts a refusal by the home to an API error. */
@@ -548,7 +376,7 @@ public final class JobsApi {
         switch (refusal.code()) {
           case "not-found" -> 404;
           case "bad-request" -> 400;
-          case "ended", "not-running", "not-frozen" -> 409;
+          case "ended", "not-running", "not-frozen", "not-pending", "conflict" -> 409;
           case "too-large" -> 413;
           case "not-open", "closing", "busy", "too-many" -> 503;
           default -> 422;
@@ -607,9 +435,22 @@ public final class JobsApi {
                         explanation.orElseThrow(() -> noSuchJob(id)),
                         job.orElseThrow(() -> noSuchJob(id)))
                     .thenCombine(
-                        fileAccessExplainer.remark(job.orElseThrow()), TaskExplainer::withRemark))
+                        fileAccessExplainer.remark(job.orElseThrow()), TaskExplainer::withRemark)
+                    .thenCombine(failedTasksRemark(job.orElseThrow()), TaskExplainer::withRemark))
         .thenCompose(future -> future)
         .thenApply(ApiResponse::ok);
+  }
+
+  private CompletableFuture<Optional<String>> failedTasksRemark(JobView job) {
+    boolean hasFailures =
+        job.array() != null
+            && job.tasks() != null
+            && (job.tasks().containsKey("failed") || job.tasks().containsKey("lost"));
+    return hasFailures
+        ? reader
+            .tasksByState(job)
+            .thenApply(tasks -> TaskExplainer.nameFailedTasks(ArraySpec.parse(job.array()), tasks))
+        : CompletableFuture.completedFuture(Optional.empty());
   }
 
   /** Explains for every home why the head of its queue is pending. */
@@ -653,13 +494,8 @@ public final class JobsApi {
   public static final class RequestBody {
     private RequestBody() {}
 
-    record Cancel(Boolean waitingOnly) {}
-
-    /** The body of a request to change a job's priority. */
+    /** The priority in any request that may change it. The access check reads only this field. */
+    @JsonIgnoreProperties(ignoreUnknown = true)
     public record Priority(Integer priority) {}
-
-    record Retry(Boolean failedOnly, Boolean running) {}
-
-    record Signal(Integer signal) {}
   }
 }

@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.jobs;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.TaskExplainer;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -30,6 +32,9 @@ import java.util.function.Function;
 final class MigrationExplainer {
   private static final int NODES_MAX = 8;
   private static final int LEDGER_ENTRIES_MAX = 32;
+
+  /** How long a job lookup waits for the ledgers of former hosts. */
+  private static final long LOOKUP_DELAY_MILLIS_MAX = 300;
 
   private final ActorQueries queries;
   private final ClusterQueries clusterQueries;
@@ -50,21 +55,45 @@ final class MigrationExplainer {
   /** Returns the explanation with the migration details added. */
   CompletableFuture<WhyView> addMigrationDetails(WhyView explanation, JobView job) {
     List<MoveView> moves = explanation.moves() == null ? List.of() : explanation.moves();
-    List<CompletableFuture<List<MoveView>>> ledgers =
-        moves.stream()
-            .map(MoveView::from)
-            .distinct()
-            .limit(NODES_MAX)
-            .map(source -> fetchLedger(NodeName.of(source), explanation.id()))
-            .toList();
-    return ClusterQueries.allOf(ledgers)
+    return fetchLedgers(moves, explanation.id())
         .thenCombine(
             fetchStayReason(job),
             (entries, stayResponse) ->
-                TaskExplainer.withMigrationDetails(
-                    explanation,
-                    entries.stream().flatMap(List::stream).toList(),
-                    stayResponse.orNull()));
+                TaskExplainer.withMigrationDetails(explanation, entries, stayResponse.orNull()));
+  }
+
+  /**
+   * Takes each migration's downtime from its ledger entry. The home knows the downtime only up to
+   * its commit, whereas the source measures all of it.
+   */
+  CompletableFuture<JobView> withLedgerDowntimes(JobView job) {
+    if (job.moves() == null || job.moves().isEmpty()) {
+      return CompletableFuture.completedFuture(job);
+    }
+    return fetchLedgers(job.moves(), job.id())
+        .thenApply(
+            entries -> {
+              ObjectNode json = Json.MAPPER.valueToTree(job);
+              List<MoveView> matches = TaskExplainer.matchToLedger(job.moves(), entries);
+              for (int i = 0; i < matches.size(); i++) {
+                ((ObjectNode) json.get("moves").get(i))
+                    .put("pause_seconds", matches.get(i).pauseSeconds());
+              }
+              return Json.MAPPER.convertValue(json, JobView.class);
+            })
+        .exceptionally(failure -> job)
+        .completeOnTimeout(job, LOOKUP_DELAY_MILLIS_MAX, TimeUnit.MILLISECONDS);
+  }
+
+  private CompletableFuture<List<MoveView>> fetchLedgers(List<MoveView> moves, String id) {
+    return ClusterQueries.allOf(
+            moves.stream()
+                .map(MoveView::from)
+                .distinct()
+                .limit(NODES_MAX)
+                .map(source -> fetchLedger(NodeName.of(source), id))
+                .toList())
+        .thenApply(ledgers -> ledgers.stream().flatMap(List::stream).toList());
   }
 
   /** Wraps a nullable reason, so that the response is always a JSON object. */

@@ -30,7 +30,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -44,6 +43,7 @@ public final class HomeReader implements JobReader {
   private static final String HISTORY_CURSOR_PREFIX = "h:";
 
   private final ActorQueries queries;
+  private final QueueOutlook outlook;
   private final JobHistory history;
   private final OutputStore output;
   private final Executor blockingExecutor;
@@ -51,6 +51,7 @@ public final class HomeReader implements JobReader {
   public HomeReader(
       ActorQueries queries, JobHistory history, OutputStore output, Executor blockingExecutor) {
     this.queries = queries;
+    this.outlook = new QueueOutlook(queries);
     this.history = history;
     this.output = output;
     this.blockingExecutor = blockingExecutor;
@@ -79,7 +80,8 @@ public final class HomeReader implements JobReader {
                     : history
                         .find(processId, lookup.pendingHistory(), id -> lookup.wholeJob())
                         .or(lookup::task),
-            blockingExecutor);
+            blockingExecutor)
+        .thenCompose(outlook::correct);
   }
 
   /**
@@ -147,6 +149,7 @@ public final class HomeReader implements JobReader {
     query.validateCursor();
     return queries
         .queryHome(view -> view.list(query))
+        .thenCompose(outlook::correct)
         .thenCompose(
             activePage -> {
               int remaining = query.limit() - activePage.items().size();
@@ -343,15 +346,7 @@ public final class HomeReader implements JobReader {
   public CompletableFuture<List<WhyView>> explainQueue() {
     record QueueSummary(Optional<ProcessId> head, Map<String, Double> statistics) {}
     return queries
-        .queryHome(
-            view ->
-                new QueueSummary(
-                    view.firstInQueue(),
-                    Map.of(
-                        "waiting",
-                        (double) view.pendingTaskCount(),
-                        "startable",
-                        (double) view.queue(Set.of()).heads().size())))
+        .queryHome(view -> new QueueSummary(view.firstInQueue(), view.queueStatistics()))
         .thenCompose(
             queue ->
                 queue.head().isEmpty()

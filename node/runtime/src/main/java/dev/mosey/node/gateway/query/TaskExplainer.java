@@ -3,6 +3,7 @@ package dev.mosey.node.gateway.query;
 import static java.time.temporal.ChronoUnit.SECONDS;
 
 import dev.mosey.node.home.HomeView;
+import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.policy.home.queue.PendingReason;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
@@ -13,6 +14,7 @@ import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.api.WhyView.OfHome;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.load.LoadReport;
@@ -39,6 +41,8 @@ public final class TaskExplainer {
 
   /** The number of per-node results that fit into one response between nodes. */
   private static final int NODES_MAX = 200;
+
+  private static final int FAILED_RANGES_MAX = 10;
 
   private static final Map<Cause, String> LEGACY_REASON_CODES =
       Map.of(
@@ -125,7 +129,7 @@ public final class TaskExplainer {
   }
 
   /** Replaces each migration with its ledger entry. Keeps the home's record if no entry matches. */
-  private static List<MoveView> matchToLedger(List<MoveView> moves, List<MoveView> ledgerEntries) {
+  public static List<MoveView> matchToLedger(List<MoveView> moves, List<MoveView> ledgerEntries) {
     return moves.stream()
         .map(
             move ->
@@ -214,6 +218,11 @@ public final class TaskExplainer {
     if (nodes.stream().anyMatch(Candidate::could)) {
       return "a node has free capacity";
     }
+    List<Candidate> suitable = nodes.stream().filter(node -> !node.lasting()).toList();
+    if (!suitable.isEmpty()
+        && suitable.stream().allMatch(node -> node.cause() == Cause.NODE_CLOSED)) {
+      return "no suitable node is accepting tasks";
+    }
     if (nodes.isEmpty() || !nodes.stream().allMatch(Candidate::lasting)) {
       return "no suitable node has free capacity" + describeReservation(nodes);
     }
@@ -249,6 +258,29 @@ public final class TaskExplainer {
   /** A restarted task keeps the reason for its interruption, which its note puts in context. */
   private static boolean isReasonInNote(JobView job) {
     return "running".equals(job.state()) && job.note() != null && job.note().contains(job.reason());
+  }
+
+  /**
+   * Lists the first indices of an array's failed and lost tasks, e.g. {@code failed tasks: 3,7-9}.
+   */
+  public static Optional<String> nameFailedTasks(
+      ArraySpec array, Map<JobView.State, TaskRangeSet> tasks) {
+    TaskRangeSet failed = new TaskRangeSet();
+    for (JobView.State state : List.of(JobView.State.FAILED, JobView.State.LOST)) {
+      tasks.getOrDefault(state, new TaskRangeSet()).ranges().forEach(failed::add);
+    }
+    if (failed.isEmpty()) {
+      return Optional.empty();
+    }
+    List<String> ranges =
+        failed.ranges().stream()
+            .flatMap(range -> array.indices(range.from(), range.to()).stream())
+            .limit(FAILED_RANGES_MAX + 1)
+            .toList();
+    return Optional.of(
+        (failed.size() == 1 ? "failed task: " : "failed tasks: ")
+            + ranges.stream().limit(FAILED_RANGES_MAX).collect(Collectors.joining(","))
+            + (ranges.size() > FAILED_RANGES_MAX ? ",... (" + failed.size() + " in all)" : ""));
   }
 
   private static String describeFailedTasks(Map<String, Long> tasksByState) {
@@ -327,7 +359,7 @@ public final class TaskExplainer {
     String summary =
         (pendingCount == 1 ? "1 task pending on " : pendingCount + " tasks pending on ")
             + homeOf(head)
-            + ": "
+            + describeCauses(statistics)
             + head.summary()
             + describeObstacle(head.nodes());
     return new WhyView(
@@ -340,6 +372,33 @@ public final class TaskExplainer {
         /* recoverySeconds= */ null,
         statistics,
         /* stays= */ null);
+  }
+
+  /** Breaks the pending tasks down, so that the first job is not blamed for all of them. */
+  private static String describeCauses(Map<String, Double> statistics) {
+    List<String> parts = new ArrayList<>();
+    for (Cause cause : Cause.values()) {
+      Double count = statistics.get("waiting_" + cause.word());
+      if (count != null) {
+        parts.add(Math.round(count) + " " + pendingLabel(cause));
+      }
+    }
+    return parts.size() < 2 ? ": " : " (" + String.join(", ", parts) + "); ";
+  }
+
+  private static String pendingLabel(Cause cause) {
+    return switch (cause) {
+      case QUEUED -> "waiting for a node";
+      case ARRAY_LIMIT -> "at their array's limit";
+      case USER_LIMIT -> "at their user's limit";
+      case DEPENDENCY -> "waiting for other jobs";
+      case BEGIN_TIME -> "scheduled for later";
+      case RETRY_DELAY -> "waiting for a retry";
+      case FROZEN -> "frozen";
+      case HOSTS_DIED -> "held after node failures";
+      case FROM_BACKUP -> "held after a restore";
+      default -> "held";
+    };
   }
 
   private static String homeOf(WhyView head) {

@@ -134,7 +134,7 @@ public final class SubmitApi {
         .orElseGet(() -> submit(request, submission));
   }
 
-  private static List<String> dependencies(SubmitRequest submission) {
+  static List<String> dependencies(SubmitRequest submission) {
     return Stream.of(
             submission.after(),
             submission.afterAny(),

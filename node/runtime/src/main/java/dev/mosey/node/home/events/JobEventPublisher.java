@@ -71,6 +71,13 @@ public final class JobEventPublisher {
       case BooksEvent.Opened e -> {}
       case BooksEvent.Checkpointed e -> {}
       case BooksEvent.DependencyMet e -> {}
+      case BooksEvent.SingletonChecked e -> {}
+      case BooksEvent.Updated e -> {
+        EventBuilder builder = new EventBuilder("job-changed", e.job(), e.spec(), e.at());
+        builder.count = e.spec().tasks();
+        builder.reason = "updated";
+        builder.emit();
+      }
     }
   }
 

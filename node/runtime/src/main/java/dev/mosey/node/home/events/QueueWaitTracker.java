@@ -46,6 +46,9 @@ public final class QueueWaitTracker {
     switch (event) {
       case BooksEvent.Placed e -> onPlaced(job, e);
       case BooksEvent.Released e -> unblock(job, e.tasks(), e.at());
+      case BooksEvent.SingletonChecked e -> unblock(job, /* tasks= */ null, wallClock.getAsLong());
+      case BooksEvent.Updated e when job.ready().isEmpty() || job.spec().beginMillis() > e.at() ->
+          unblock(job, /* tasks= */ null, e.at());
       case BooksEvent.DependencyMet e -> unblock(job, e.tasks(), wallClock.getAsLong());
       case BooksEvent.Cleared e when job.heldTasks().contains(e.task()) ->
           unblock(job, List.of(Run.of(e.task())), e.at());

@@ -62,6 +62,8 @@ public final class TaskLogEntries {
           case BooksEvent.Submitted e -> null;
           case BooksEvent.Released e -> null;
           case BooksEvent.Ordered e -> null;
+          case BooksEvent.Updated e -> null;
+          case BooksEvent.SingletonChecked e -> null;
           case BooksEvent.Cleared e -> null;
           case BooksEvent.Checkpointed e -> null;
           case BooksEvent.CancelAsked e -> null;

@@ -131,7 +131,7 @@ public final class JobViews {
     if (recordedExit != null) {
       builder.exit(recordedExit.exit(), recordedExit.incarnation());
     } else if (startMillis > 0) {
-      builder.runMillis(now.epochMillis() - startMillis);
+      builder.runMillis(view.runMillis(job, position, now));
       if (isSuspended) {
         builder.frozenBy(FrozenBy.OWNER);
       }

@@ -24,6 +24,7 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
@@ -242,7 +243,12 @@ class BooksSerializerTest {
   @Test
   void coversEveryEventType() {
     Set<Class<?>> examples =
-        Stream.of(firstReleaseEvents(), poisonTaskEvents(), imageLostEvents(), retryDelayEvents())
+        Stream.of(
+                firstReleaseEvents(),
+                poisonTaskEvents(),
+                imageLostEvents(),
+                retryDelayEvents(),
+                updateEvents())
             .flatMap(List::stream)
             .map(Object::getClass)
             .collect(Collectors.toSet());
@@ -283,6 +289,49 @@ class BooksSerializerTest {
     assertThat(
             serializer.fromBinary(loadGolden("books-record-7", restartEvents()), "books-record/1"))
         .isEqualTo(new BooksRecord(restartEvents()));
+  }
+
+  private static List<BooksEvent> updateEvents() {
+    JobSpec submitted =
+        firstReleaseEvents().stream()
+            .filter(BooksEvent.Submitted.class::isInstance)
+            .map(event -> ((BooksEvent.Submitted) event).spec())
+            .findFirst()
+            .orElseThrow();
+    JobSpec updated =
+        submitted.toBuilder()
+            .singleton(true)
+            .after(
+                List.of(
+                    After.parse(After.Kind.NOT_OK, "beta.2.3"),
+                    After.parse(After.Kind.START, "beta.4")))
+            .build();
+    NodeName beta = NodeName.of("beta");
+    return List.of(
+        new BooksEvent.Submitted(1, submitted, null, false, 1),
+        new BooksEvent.Placed(1, List.of(Run.of(0)), new HostId(beta, 1), 1, 2),
+        new BooksEvent.Updated(1, updated, 3),
+        new BooksEvent.SingletonChecked(1, new JobId(beta, 5)),
+        new BooksEvent.SingletonChecked(1, null),
+        new BooksEvent.Held(1, 4, List.of(Run.of(1)), null),
+        new BooksEvent.Retried(
+            1,
+            List.of(Run.of(0)),
+            5,
+            null,
+            List.of(new BooksEvent.PastAttempt(beta, 1, 2, 3, "failed", Cause.FAILED))));
+  }
+
+  @Test
+  void storesUpdatedJobs() throws IOException {
+    assertThat(
+            serializer.fromBinary(loadGolden("books-record-8", updateEvents()), "books-record/1"))
+        .isEqualTo(new BooksRecord(updateEvents()));
+    Books books = new Books(NodeName.of("alpha"), BooksLimits.DEFAULTS);
+    updateEvents().forEach(books::apply);
+    byte[] bytes = serializer.toBinary(new HomeSnapshot(books.snapshot(), List.of()));
+    HomeSnapshot decoded = (HomeSnapshot) serializer.fromBinary(bytes, "books-snapshot/1");
+    assertThat(Books.restore(decoded.books(), BooksLimits.DEFAULTS)).isEqualTo(books);
   }
 
   @Test

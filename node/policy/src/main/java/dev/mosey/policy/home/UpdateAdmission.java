@@ -1,0 +1,102 @@
+package dev.mosey.policy.home;
+
+import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.Decision;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.protocol.event.BooksEvent;
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.job.After;
+import dev.mosey.protocol.job.JobSpec;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/** Validates a change to an unfinished job against the job's state and the home's limits. */
+final class UpdateAdmission {
+  private final Books books;
+  private final HomeLinks links;
+  private final ClockReading now;
+
+  UpdateAdmission(Books books, HomeLinks links, ClockReading now) {
+    this.books = books;
+    this.links = links;
+    this.now = now;
+  }
+
+  Decision decide(Job job, BooksCommand.Update update) {
+    List<BooksEvent> events = new ArrayList<>();
+    if (!update.spec().equals(job.spec())) {
+      Decision refusal = validate(job, update);
+      if (refusal != null) {
+        return refusal;
+      }
+      events.add(new BooksEvent.Updated(job.number(), update.spec(), now.epochMillis()));
+    }
+    // A job that starts regardless of load got that right for its earlier request only.
+    boolean losesImmediateStart =
+        job.runsNow()
+            && (!update.spec().resources().equals(job.spec().resources())
+                || !Objects.equals(update.spec().array(), job.spec().array())
+                || update.spec().beginMillis() != job.spec().beginMillis());
+    if (losesImmediateStart || (update.priority() != null && update.priority() != job.priority())) {
+      events.add(
+          new BooksEvent.Ordered(
+              job.number(),
+              Objects.requireNonNullElse(update.priority(), job.spec().priority()),
+              job.number()));
+    }
+    int tasks = update.needsPendingTasks() ? job.waiting().size() : job.size() - job.endedCount();
+    return Decision.done(events.isEmpty() ? 0 : tasks, events);
+  }
+
+  private Decision validate(Job job, BooksCommand.Update update) {
+    JobId id = new JobId(books.home(), job.number());
+    if (!update.base().equals(job.spec())) {
+      return Decision.refused(
+          "conflict", id + " was changed by another request at the same time", "try again");
+    }
+    if (!update.needsPendingTasks()) {
+      return null;
+    }
+    if (job.waiting().isEmpty()) {
+      return Decision.refused(
+          "not-pending",
+          id + " has started, and this change applies only to pending tasks",
+          "a running job can change only its name, priority, array limit and comment");
+    }
+    Decision refusal = new SubmitAdmission(books, links, now).validateDependencies(update.spec());
+    if (refusal != null) {
+      return refusal;
+    }
+    if (waitsFor(update.spec(), id)) {
+      return Decision.refused(
+          "bad-request", "circular dependency: " + id + " would wait for itself");
+    }
+    return new UserQuota(books, links).checkTaskSize(update.spec());
+  }
+
+  /** True if the specification depends on the job, directly or through other jobs of this home. */
+  private boolean waitsFor(JobSpec spec, JobId target) {
+    Deque<After> remaining = new ArrayDeque<>(spec.after());
+    Set<JobId> visited = new HashSet<>();
+    while (!remaining.isEmpty()) {
+      JobId id = remaining.pop().job();
+      if (id.equals(target)) {
+        return true;
+      }
+      Job job = id.home().equals(books.home()) && visited.add(id) ? books.job(id.number()) : null;
+      for (int i = 0; job != null && !job.isEnded() && i < job.spec().after().size(); i++) {
+        if (!job.isDependencyMet(i)) {
+          remaining.add(job.dependency(i));
+        }
+      }
+    }
+    return false;
+  }
+}

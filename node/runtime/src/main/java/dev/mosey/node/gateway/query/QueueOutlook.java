@@ -1,0 +1,142 @@
+package dev.mosey.node.gateway.query;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mosey.node.home.HomeView;
+import dev.mosey.node.schedule.SchedulerView;
+import dev.mosey.policy.reason.PendingReasons;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.api.Page;
+import dev.mosey.protocol.api.WhyView.Candidate;
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.json.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/**
+ * Corrects the views of queued jobs that no node can run. The home does not know the nodes' sizes
+ * and labels, so it gives every queued job a position and an estimated start time.
+ */
+final class QueueOutlook {
+  private static final int OBSTACLES_MAX = 3;
+
+  /** A busy scheduler must not stall lookups, which then keep the home's view. */
+  private static final Duration SCHEDULER_TIMEOUT = Duration.ofSeconds(2);
+
+  private record Demand(JobSpec spec, Map<NodeName, Reason> refusals) {
+    /** Returns the values that decide where the job can run, which many jobs share. */
+    List<Object> constraints() {
+      return Arrays.asList(spec.resources(), spec.on(), spec.not(), spec.origin(), refusals);
+    }
+  }
+
+  private final ActorQueries queries;
+
+  QueueOutlook(ActorQueries queries) {
+    this.queries = queries;
+  }
+
+  CompletableFuture<Optional<JobView>> correct(Optional<JobView> job) {
+    return correct(job.stream().toList()).thenApply(jobs -> jobs.stream().findFirst());
+  }
+
+  CompletableFuture<Page<JobView>> correct(Page<JobView> page) {
+    return correct(page.items()).thenApply(page::withItems);
+  }
+
+  private CompletableFuture<List<JobView>> correct(List<JobView> jobs) {
+    List<String> ids =
+        jobs.stream().filter(QueueOutlook::isExpectedToStart).map(JobView::job).distinct().toList();
+    if (ids.isEmpty()) {
+      return CompletableFuture.completedFuture(jobs);
+    }
+    return queries
+        .queryHome(home -> demands(home, ids))
+        .thenCompose(
+            demands ->
+                queries
+                    .withTimeout(SCHEDULER_TIMEOUT)
+                    .queryScheduler(scheduler -> reasons(scheduler, demands)))
+        .exceptionally(failure -> Map.of())
+        .thenApply(
+            reasons -> jobs.stream().map(job -> withReason(job, reasons.get(job.job()))).toList());
+  }
+
+  private static boolean isExpectedToStart(JobView job) {
+    return job.cause() == Cause.QUEUED || job.starts() != null;
+  }
+
+  private static Map<String, Demand> demands(HomeView home, List<String> ids) {
+    Map<String, Demand> demands = new HashMap<>();
+    for (String id : ids) {
+      long number = JobId.parse(id).number();
+      home.spec(number).ifPresent(spec -> demands.put(id, new Demand(spec, home.refusals(number))));
+    }
+    return demands;
+  }
+
+  private static Map<String, Reason> reasons(SchedulerView scheduler, Map<String, Demand> demands) {
+    Map<List<Object>, Optional<Reason>> byConstraints = new HashMap<>();
+    Map<String, Reason> reasons = new HashMap<>();
+    demands.forEach(
+        (id, demand) ->
+            byConstraints
+                .computeIfAbsent(
+                    demand.constraints(),
+                    key ->
+                        unschedulable(
+                            scheduler.candidates(
+                                /* job= */ null,
+                                demand.spec(),
+                                demand.refusals(),
+                                /* requirements= */ null)))
+                .ifPresent(reason -> reasons.put(id, reason)));
+    return reasons;
+  }
+
+  private static Optional<Reason> unschedulable(List<Candidate> nodes) {
+    if (nodes.isEmpty() || !nodes.stream().allMatch(Candidate::lasting)) {
+      return Optional.empty();
+    }
+    // The nodes that the job itself excludes matter only if there are no others.
+    List<Candidate> allowed =
+        nodes.stream().filter(node -> node.cause() != Cause.NODE_EXCLUDED).toList();
+    Map<String, List<String>> nodesByObstacle = new LinkedHashMap<>();
+    for (Candidate node : allowed.isEmpty() ? nodes : allowed) {
+      nodesByObstacle.computeIfAbsent(node.why(), key -> new ArrayList<>()).add(node.node());
+    }
+    return Optional.of(
+        PendingReasons.unschedulable(
+            nodesByObstacle.entrySet().stream()
+                .limit(OBSTACLES_MAX)
+                .map(entry -> abbreviate(entry.getValue()) + ": " + entry.getKey())
+                .collect(Collectors.joining("; "))));
+  }
+
+  private static String abbreviate(List<String> nodes) {
+    return nodes.getFirst() + (nodes.size() == 1 ? "" : " and " + (nodes.size() - 1) + " more");
+  }
+
+  private static JobView withReason(JobView job, Reason reason) {
+    if (reason == null || !isExpectedToStart(job)) {
+      return job;
+    }
+    ObjectNode json = Json.MAPPER.valueToTree(job);
+    json.remove("starts");
+    if (job.cause() == Cause.QUEUED) {
+      json.put("reason", reason.text()).put("cause", reason.cause().word());
+    }
+    return Json.MAPPER.convertValue(json, JobView.class);
+  }
+}

@@ -1,0 +1,221 @@
+package dev.mosey.node.gateway.submit;
+
+import static dev.mosey.policy.right.Permission.OWNER;
+
+import dev.mosey.node.gateway.jobs.ControlReplies;
+import dev.mosey.node.gateway.jobs.JobsApi;
+import dev.mosey.node.gateway.nodes.NodesApi;
+import dev.mosey.node.gateway.query.ActorQueries;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.JobNumbers;
+import dev.mosey.node.gateway.query.TaskSelection;
+import dev.mosey.node.gateway.route.AccessRule;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.After;
+import dev.mosey.protocol.job.JobSpec;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Serves the route that changes an unfinished job. The job's home validates and stores the change.
+ */
+public final class UpdateApi {
+  /** The number of jobs that are searched for a dependency cycle that spans several homes. */
+  private static final int CYCLE_SEARCH_MAX = 200;
+
+  private final ActorQueries queries;
+  private final JobsApi jobs;
+  private final JobNumbers numbers;
+  private final ClusterQueries clusterQueries;
+  private final NodesApi nodes;
+  private final InstantSource clock;
+
+  public UpdateApi(
+      ActorQueries queries,
+      JobsApi jobs,
+      JobNumbers numbers,
+      ClusterQueries clusterQueries,
+      NodesApi nodes,
+      InstantSource clock) {
+    this.queries = queries;
+    this.jobs = jobs;
+    this.numbers = numbers;
+    this.clusterQueries = clusterQueries;
+    this.nodes = nodes;
+    this.clock = clock;
+  }
+
+  public void register(Api api) {
+    api.add(
+        Route.post("jobs/{id}/update", OWNER, this::route)
+            .request(JobChanges.schema())
+            .response(ControlReplies.SCHEMA)
+            .accessRule(AccessRule.PRIORITY));
+  }
+
+  private CompletableFuture<ApiResponse> route(ApiRequest request, List<String> captures) {
+    JobId job = TaskSelection.parse(captures.getFirst()).job();
+    return jobs.routeToHome(this::update)
+        .handle(request, captures)
+        .thenCompose(
+            response ->
+                response.status() == 404 && !clusterQueries.isSelf(job.home())
+                    ? explainNotFound(job, request, response)
+                    : CompletableFuture.completedFuture(response));
+  }
+
+  /**
+   * An older home lacks the route, and its 404 would read as "no such job". A home with the route
+   * answers a GET with 405.
+   */
+  private CompletableFuture<ApiResponse> explainNotFound(
+      JobId job, ApiRequest request, ApiResponse response) {
+    return clusterQueries
+        .forward(job.home(), ApiRequest.get(request.target()), Duration.ZERO)
+        .thenApply(
+            probe -> {
+              if (probe.status() == 404) {
+                throw ApiException.refused(
+                    "cannot update " + job + ": " + job.home() + " runs an older version of Mosey",
+                    "upgrade that node, or cancel the job and submit it again");
+              }
+              return response;
+            });
+  }
+
+  private CompletableFuture<ApiResponse> update(ApiRequest request, TaskSelection id) {
+    if (!id.isWholeJob()) {
+      throw ApiException.badRequest(
+          "single array tasks cannot be updated",
+          "specify the whole job to update its pending tasks: " + id.job());
+    }
+    return numbers
+        .resolveDependencies(request, SubmitApi.dependencies(new JobChanges(request).values()))
+        .orElseGet(() -> CompletableFuture.completedFuture(request))
+        .thenCompose(
+            resolved ->
+                currentSpec(id).thenCompose(base -> update(id, base, new JobChanges(resolved))));
+  }
+
+  private CompletableFuture<JobSpec> currentSpec(TaskSelection id) {
+    return jobs.requireJob(id)
+        .thenCompose(job -> queries.queryHome(view -> view.spec(id.job().number())))
+        .thenApply(
+            spec ->
+                spec.orElseThrow(
+                    () ->
+                        new ApiException(
+                            409, "ended", id.job() + " has already finished", /* hint= */ null)));
+  }
+
+  private CompletableFuture<ApiResponse> update(
+      TaskSelection id, JobSpec base, JobChanges changes) {
+    JobSpec spec = changes.applyTo(base, clock.instant());
+    List<JobId> added =
+        spec.after().stream()
+            .filter(dependency -> !base.after().contains(dependency))
+            .map(After::job)
+            .toList();
+    BooksCommand command =
+        new BooksCommand.Update(
+            id.job().number(),
+            base,
+            spec,
+            changes.values().priority(),
+            changes.needsPendingTasks());
+    return checkDependencies(id.job(), added)
+        .thenCompose(ignored -> jobs.askHome(command))
+        .thenApply(ControlReplies::changedTasks)
+        .thenCompose(
+            count ->
+                jobs.requireJob(id)
+                    .thenApply(
+                        job ->
+                            ControlReplies.body(
+                                job,
+                                count,
+                                ControlReplies.updated(
+                                    count, job, changes.fields(), changes.needsPendingTasks()))))
+        .thenCombine(
+            warning(base, spec),
+            (body, warning) ->
+                ApiResponse.ok(warning.map(text -> body.put("warning", text)).orElse(body)));
+  }
+
+  /** Rejects new dependencies that do not exist, because they would cancel the job, and cycles. */
+  private CompletableFuture<Void> checkDependencies(JobId job, List<JobId> added) {
+    return ClusterQueries.allOf(
+            added.stream()
+                .map(
+                    id ->
+                        jobs.find(id.process(ProcessId.SINGLE))
+                            .thenApply(
+                                view ->
+                                    view.orElseThrow(
+                                        () ->
+                                            ApiException.refused(
+                                                "no such job to wait for: " + id))))
+                .toList())
+        .thenCompose(views -> checkCycle(job, views, new HashSet<>(added)));
+  }
+
+  private CompletableFuture<Void> checkCycle(JobId job, List<JobView> level, Set<JobId> visited) {
+    List<CompletableFuture<Optional<JobView>>> lookups = new ArrayList<>();
+    for (JobView view : level) {
+      if (view.after() == null || !Set.of("waiting", "held").contains(view.state())) {
+        continue;
+      }
+      for (String text : view.after()) {
+        JobId id = ProcessId.parse(text).jobId();
+        if (id.equals(job)) {
+          throw ApiException.badRequest(
+              "circular dependency: " + view.id() + " already waits for " + job);
+        }
+        if (visited.size() < CYCLE_SEARCH_MAX && visited.add(id)) {
+          lookups.add(jobs.find(id.process(ProcessId.SINGLE)));
+        }
+      }
+    }
+    return lookups.isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : ClusterQueries.allOf(lookups)
+            .thenCompose(
+                views ->
+                    checkCycle(job, views.stream().flatMap(Optional::stream).toList(), visited));
+  }
+
+  private CompletableFuture<Optional<String>> warning(JobSpec base, JobSpec spec) {
+    // A job that names its nodes may have been accepted without the directory check.
+    boolean hasUncheckedNodes =
+        spec.origin() == null
+            && spec.staging() == null
+            && !base.on().isEmpty()
+            && (spec.on().isEmpty() || !base.on().containsAll(spec.on()));
+    Optional<String> directoryWarning =
+        hasUncheckedNodes
+            ? Optional.of("the job uses whatever its host has under " + spec.cwd())
+            : Optional.empty();
+    return nodes
+        .unschedulableReason(spec)
+        .exceptionally(failure -> Optional.empty())
+        .thenApply(
+            reason ->
+                reason
+                    .map(text -> "no node can currently run this job: " + text)
+                    .or(() -> directoryWarning));
+  }
+}

@@ -42,7 +42,17 @@ public final class GenerateDocs {
   /** Returns the Slurm-compatible commands in {@code share/slurm/bin}. */
   static List<Command<?>> slurmPrograms() {
     List<Command<?>> programs = new ArrayList<>();
-    for (String name : List.of("sbatch", "squeue", "scancel", "sacct", "scontrol", "sinfo")) {
+    for (String name :
+        List.of(
+            "sbatch",
+            "squeue",
+            "scancel",
+            "sacct",
+            "scontrol",
+            "sinfo",
+            "sshare",
+            "sacctmgr",
+            "seff")) {
       programs.add(Tools.find(name));
     }
     programs.add(SrunManual.command());

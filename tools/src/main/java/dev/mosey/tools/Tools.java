@@ -19,11 +19,14 @@ import dev.mosey.tools.run.Mosrun;
 import dev.mosey.tools.run.Native;
 import dev.mosey.tools.service.Mosixd;
 import dev.mosey.tools.slurm.Sacct;
+import dev.mosey.tools.slurm.Sacctmgr;
 import dev.mosey.tools.slurm.Sbatch;
 import dev.mosey.tools.slurm.Scancel;
 import dev.mosey.tools.slurm.Scontrol;
+import dev.mosey.tools.slurm.Seff;
 import dev.mosey.tools.slurm.Sinfo;
 import dev.mosey.tools.slurm.Squeue;
+import dev.mosey.tools.slurm.Sshare;
 import java.util.List;
 
 /** The registry of command-line tools. */
@@ -93,6 +96,9 @@ public final class Tools {
       case "sacct" -> Sacct.command();
       case "scontrol" -> Scontrol.command();
       case "sinfo" -> Sinfo.command();
+      case "sshare" -> Sshare.command();
+      case "sacctmgr" -> Sacctmgr.command();
+      case "seff" -> Seff.command();
       default -> null;
     };
   }

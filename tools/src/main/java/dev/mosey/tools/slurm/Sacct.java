@@ -1,241 +1,261 @@
 package dev.mosey.tools.slurm;
 
+import static dev.mosey.tools.slurm.option.SlurmOption.flag;
+import static dev.mosey.tools.slurm.option.SlurmOption.ignored;
+import static dev.mosey.tools.slurm.option.SlurmOption.rejected;
+import static dev.mosey.tools.slurm.option.SlurmOption.satisfied;
+import static dev.mosey.tools.slurm.option.SlurmOption.value;
+
 import dev.mosey.protocol.option.Command;
-import dev.mosey.protocol.option.Failure;
-import dev.mosey.protocol.option.Option;
-import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
-import dev.mosey.tools.slurm.SlurmFields.Column;
-import dev.mosey.tools.slurm.SlurmJob.State;
-import dev.mosey.tools.slurm.option.Partitions;
-import dev.mosey.tools.slurm.option.SlurmArguments;
-import java.time.DateTimeException;
+import dev.mosey.tools.slurm.field.AccountingFields;
+import dev.mosey.tools.slurm.format.AccountingTable;
+import dev.mosey.tools.slurm.format.TimeFormat;
+import dev.mosey.tools.slurm.job.AccountingFilter;
+import dev.mosey.tools.slurm.job.JobCriteria;
+import dev.mosey.tools.slurm.job.JobLookup;
+import dev.mosey.tools.slurm.job.JobReference;
+import dev.mosey.tools.slurm.job.JobState;
+import dev.mosey.tools.slurm.job.SlurmJob;
+import dev.mosey.tools.slurm.job.UserDirectory;
+import dev.mosey.tools.slurm.option.OptionTable;
+import dev.mosey.tools.slurm.option.OptionValues;
+import dev.mosey.tools.slurm.option.SlurmCommand;
 import java.time.Instant;
-import java.time.LocalDate;
-import java.time.LocalDateTime;
-import java.time.zone.ZoneRules;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.function.Consumer;
 
 /** Implements the Slurm-compatible {@code sacct} command, which shows job accounting data. */
 public final class Sacct {
-  private static final SlurmArguments PARSER =
-      new SlurmArguments(
-          "sacct",
-          /* stopsAtOperand= */ false,
-          "j,jobs: u,user: uid: name: s,state: S,starttime: E,endtime: o,format: X,allocations"
-              + " n,noheader p,parsable P,parsable2 delimiter: a,allusers M,clusters: L,allclusters"
-              + " A,accounts: r,partition: q,qos: D,duplicates l,long b,brief T,truncate"
-              + " N,nodelist: v,verbose units: noconvert completion h,help usage V,version");
-
   private static final String DEFAULT_FORMAT =
       "JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode";
   private static final String BRIEF_FORMAT = "JobID,State,ExitCode";
-  private static final Pattern FIELD = Pattern.compile("(\\w+)(?:%(-?)(\\d+))?");
+  private static final String LONG_FORMAT =
+      """
+      JobID JobIDRaw JobName Partition MaxVMSize MaxVMSizeNode MaxVMSizeTask AveVMSize MaxRSS
+      MaxRSSNode MaxRSSTask AveRSS MaxPages MaxPagesNode MaxPagesTask AvePages MinCPU MinCPUNode
+      MinCPUTask AveCPU NTasks AllocCPUS Elapsed State ExitCode AveCPUFreq ReqCPUFreqMin
+      ReqCPUFreqMax ReqCPUFreqGov ReqMem ConsumedEnergy MaxDiskRead MaxDiskReadNode MaxDiskReadTask
+      AveDiskRead MaxDiskWrite MaxDiskWriteNode MaxDiskWriteTask AveDiskWrite ReqTRES AllocTRES
+      TRESUsageInAve TRESUsageInMax TRESUsageInMaxNode TRESUsageInMaxTask TRESUsageInMin
+      TRESUsageInMinNode TRESUsageInMinTask TRESUsageInTot TRESUsageOutMax TRESUsageOutMaxNode
+      TRESUsageOutMaxTask TRESUsageOutAve TRESUsageOutTot
+      """;
+  private static final int HELP_COLUMN_WIDTH = 19;
 
-  /** Column widths that differ from the default. */
-  private static final Map<String, Integer> WIDTHS =
-      Map.of("jobid", 12, "jobidraw", 12, "exitcode", 8, "submit", 19, "start", 19, "end", 19);
+  static final OptionTable OPTIONS =
+      OptionTable.of(
+          "sacct",
+          List.of(
+              value(
+                      "-j, --jobs",
+                      "LIST",
+                      "Show the jobs with these IDs, by default regardless of user and time.")
+                  .accumulating(),
+              value("-u, --user, --uid", "LIST", "Show these users' jobs (default: your own).")
+                  .accumulating(),
+              flag("-a, --allusers", "Show the jobs of all users."),
+              value(
+                      "-g, --group, --gid",
+                      "LIST",
+                      "Show only jobs of users with these primary groups.")
+                  .accumulating(),
+              value("--name", "LIST", "Show only jobs with these names.").accumulating(),
+              value("-r, --partition", "LIST", "Show only jobs submitted to these partitions.")
+                  .accumulating(),
+              value("-A, --account, --accounts", "LIST", "Show only jobs with these accounts.")
+                  .accumulating(),
+              value("-q, --qos", "LIST", "Show only jobs with these QOS names.").accumulating(),
+              value("-W, --wckey, --wckeys", "LIST", "Show only jobs with these keys.")
+                  .accumulating(),
+              value("-N, --nodelist", "NODES", "Show only jobs that last ran on these nodes."),
+              value("-C, --constraints", "LIST", "Show only jobs that name all of these labels.")
+                  .accumulating(),
+              value("-R, --reason", "LIST", "Show only jobs with these reason codes.")
+                  .accumulating(),
+              value("-I, --ncpus", "MIN[-MAX]", "Show only jobs with this many cores."),
+              value("-i, --nnodes", "MIN[-MAX]", "Show only jobs with this many nodes."),
+              value(
+                  "-k, --timelimit-min",
+                  "TIME",
+                  "Show only jobs with this time limit, or at least this one with -K."),
+              value("-K, --timelimit-max", "TIME", "Show only jobs with at most this time limit."),
+              value(
+                      "-s, --state",
+                      "LIST",
+                      "Show only jobs in these states: PD, R, S, CD, CA, F, TO, OOM, NF or their"
+                          + " long names. With --endtime, select by the state during the period.")
+                  .accumulating(),
+              value(
+                  "-S, --starttime",
+                  "TIME",
+                  "Start the reporting period at TIME, e.g. now-2days, 08:30, 2030-01-31 or"
+                      + " 2030-01-31T08:30 (default: midnight)."),
+              value("-E, --endtime", "TIME", "End the reporting period at TIME (default: now)."),
+              flag("-T, --truncate", "Cut run times to the reporting period."),
+              flag("--array", "Print one row for each pending array task."),
+              value(
+                      "-o, --format, --fields",
+                      "LIST",
+                      "Choose the columns, each as FIELD or FIELD%[-]WIDTH.")
+                  .accumulating()
+                  .env("SACCT_FORMAT"),
+              flag("-b, --brief", "Show JobID, State and ExitCode."),
+              flag("-l, --long", "Show Slurm's long list of fields."),
+              flag("-e, --helpformat", "List the fields for --format."),
+              value("--units", "UNIT", "Print sizes in K, M, G, T or P."),
+              flag("--noconvert", "Print requested memory in MB and used memory in KB."),
+              value("--delimiter", "TEXT", "Use TEXT instead of '|' with -p or -P."),
+              ClusterOptions.CLUSTERS,
+              satisfied("-X, --allocations"),
+              satisfied("-L, --allclusters"),
+              satisfied("--federation").env("SACCT_FEDERATION"),
+              satisfied("--local").env("SACCT_LOCAL"),
+              satisfied("--use-local-uid"),
+              satisfied("--whole-hetjob[=]"),
+              flag(
+                  "-D, --duplicates",
+                  "Also show a job's most recent earlier attempts, as REQUEUED."),
+              flag("-c, --completion", "Show only finished jobs."),
+              ignored("-v, --verbose"),
+              rejected("-x, --associations=", "Mosey has no association IDs"),
+              rejected("-B, --batch-script", "the job history keeps no scripts"),
+              rejected("--env-vars", "the job history keeps no environments"),
+              rejected("-f, --file=", "Mosey cannot read Slurm's completion logs"),
+              rejected("-F, --flags=", "Mosey records no scheduling flags")),
+          AccountingTable.OPTIONS,
+          ClusterOptions.structuredOutput("mosq history"));
 
-  private static final int DEFAULT_WIDTH = 10;
+  private final OptionValues values;
+  private final AccountingTable table;
+  private final AccountingFields fields;
+  private final AccountingFilter filter;
+  private final JobCriteria criteria;
+  private final JobLookup lookup;
 
-  private Sacct() {}
+  private Sacct(CommandContext context, OptionValues values) {
+    this.values = values;
+    table = new AccountingTable(context.out(), values, AccountingFields.CATALOG, format(values));
+    fields = new AccountingFields(context.caller(), values);
+    filter = new AccountingFilter(values, Instant.now(), context.caller().zone());
+    criteria = JobCriteria.of(context, withDefaultUser(context, values));
+    lookup = new JobLookup(context);
+  }
 
   public static Command<CommandContext> command() {
-    return SlurmTool.of("sacct", "Show job accounting data (Slurm-compatible)", PARSER, Sacct::run)
-        .details(
+    return SlurmCommand.of(
+            OPTIONS,
+            "Show job accounting data (Slurm-compatible)",
+            Sacct::run,
             "sacct lists current and finished jobs, by default your own since midnight. Finished"
-                + " jobs are available for as long as the job history keeps them. Mosey has no job"
-                + " steps, so the output is always like that of Slurm's 'sacct -X'.",
-            "Fields for --format: JobID, JobIDRaw, JobName, User, Partition, Cluster, State,"
-                + " Reason, ExitCode, DerivedExitCode, Submit, Start, End, Elapsed, ElapsedRaw,"
-                + " Timelimit, NodeList, NNodes, AllocNodes, NCPUS, AllocCPUS, ReqCPUS, ReqMem,"
-                + " MaxRSS, TotalCPU, CPUTime, CPUTimeRaw, Priority and WorkDir. Other fields, such"
-                + " as Account and QOS, are empty.",
-            "Accepted but ignored: --accounts, --allclusters, --allocations (-X), --clusters,"
-                + " --completion, --duplicates, --long, --noconvert, --nodelist, --qos, --truncate,"
-                + " --units and --verbose.",
-            SlurmTool.COMMON_HELP)
-        .options(options())
+                + " jobs are available for as long as the job history keeps them. Job steps have no"
+                + " rows of their own: the job's row holds their CPU time and memory, and '-j"
+                + " ID.batch' prints that row as the batch step.",
+            "If a node that may have matching unfinished jobs is unreachable, sacct lists the other"
+                + " jobs and exits with status 3.",
+            "--helpformat lists the fields, which may be abbreviated. Those that Mosey does not"
+                + " measure, such as disk traffic and energy, are empty.",
+            TimeFormat.HELP)
         .examples(
-            "sacct -X -P -o JobID,State -j 17384729102",
+            "sacct -X -P -o JobID,State -j 1234",
             "sacct -S now-1day",
             "sacct -a -s FAILED,TIMEOUT");
   }
 
-  private static Option[] options() {
-    return new Option[] {
-      Option.value(
-          "-j, --jobs", "LIST", "Show the jobs with these IDs, regardless of user and time."),
-      Option.value("-u, --user", "USER", "Show this user's jobs (default: your own). Also --uid."),
-      Option.flag("-a, --allusers", "Show the jobs of all users."),
-      Option.value("--name", "LIST", "Show only jobs with these names."),
-      Option.value("-r, --partition", "LIST", "Show only jobs submitted to these partitions."),
-      Option.value(
-          "-s, --state",
-          "LIST",
-          "Show only jobs in these states: PD, R, S, CD, CA, F, TO, OOM, NF or their long names."),
-      Option.value(
-          "-S, --starttime",
-          "TIME",
-          "Start the reporting period at TIME, e.g. now-2days, 08:30, 2030-01-31 or"
-              + " 2030-01-31T08:30 (default: midnight)."),
-      Option.value("-E, --endtime", "TIME", "End the reporting period at TIME (default: now)."),
-      Option.value("-o, --format", "LIST", "Choose the columns, each as FIELD or FIELD%WIDTH."),
-      Option.flag("-b, --brief", "Show only JobID, State and ExitCode."),
-      Option.flag("-n, --noheader", "Omit the header."),
-      Option.flag("-p, --parsable", "End each field with '|'."),
-      Option.flag(
-          "-P, --parsable2", "Separate the fields with '|', with none at the end of the line."),
-      Option.value("--delimiter", "TEXT", "Use TEXT instead of '|' with -p or -P.")
-    };
-  }
-
-  private static int run(CommandContext context, SlurmArguments.Result arguments) {
-    boolean parsable = arguments.has("parsable") || arguments.has("parsable2");
-    List<Column> columns = columns(arguments, parsable);
-    List<String> names = columns.stream().map(Column::name).toList();
-    String delimiter = arguments.has("delimiter") ? arguments.text("delimiter") : "|";
-    if (!arguments.has("noheader")) {
-      printRow(
-          context,
-          arguments,
-          columns.stream().map(column -> column.fit(column.header(), "")).toList(),
-          delimiter);
-      if (!parsable) {
-        printRow(
-            context,
-            arguments,
-            columns.stream().map(column -> "-".repeat(column.width())).toList(),
-            delimiter);
-      }
-    }
-    SlurmJobs jobs =
-        new SlurmJobs(context, SlurmFields.needsTaskDetails(names) || names.contains("state"));
-    Set<State> states =
-        Squeue.parseStates(arguments.has("state") ? arguments.text("state") : "all");
-    SlurmFields fields = new SlurmFields(context.caller().zone(), /* accounting= */ true);
-    List<SlurmJob> candidates =
-        arguments.has("jobs")
-            ? jobs.fetchByIds(List.of(arguments.text("jobs")))
-            : jobs.fetchByQuery(query(context, arguments));
-    for (SlurmJob job : candidates) {
-      boolean matchesName =
-          !arguments.has("name") || List.of(arguments.text("name").split(",")).contains(job.name());
-      boolean matchesFilters =
-          matchesName && Partitions.matches(arguments.text("partition"), job.json());
-      if (matchesFilters && states.contains(job.state())) {
-        List<String> cells =
-            columns.stream()
-                .map(column -> column.fit(fields.format(job, column.name()), "+"))
-                .toList();
-        printRow(context, arguments, cells, delimiter);
-      }
+  private static int run(CommandContext context, OptionValues values) {
+    if (values.has("helpformat")) {
+      AccountingTable.printNames(context.out(), AccountingFields.CATALOG, HELP_COLUMN_WIDTH);
+    } else {
+      ClusterOptions.noteOtherCluster(context, values);
+      ClusterOptions.noteOperands(context, values, "separate the IDs after --jobs with commas");
+      new Sacct(context, values).list(context);
     }
     return 0;
   }
 
-  private static void printRow(
-      CommandContext context,
-      SlurmArguments.Result arguments,
-      List<String> cells,
-      String delimiter) {
-    boolean parsable = arguments.has("parsable") || arguments.has("parsable2");
-    String line = String.join(parsable ? delimiter : " ", cells);
-    context.out().println(line + (arguments.has("parsable") ? delimiter : parsable ? "" : " "));
-  }
-
-  private static String query(CommandContext context, SlurmArguments.Result arguments) {
-    StringBuilder query = new StringBuilder("&");
-    String user = arguments.has("user") ? arguments.text("user") : arguments.text("uid");
-    boolean allUsers = arguments.has("allusers") || user != null && user.isEmpty();
-    Pages.addParameter(
-        query, "user", allUsers ? null : user == null ? context.caller().variable("USER") : user);
-    Pages.addParameter(query, "ended", "true");
-    ZoneRules zone = context.caller().zone();
-    Instant now = Instant.now();
-    String since = arguments.has("starttime") ? arguments.text("starttime") : "00:00";
-    Pages.addParameter(query, "since", parseTime("--starttime", since, now, zone).toString());
-    if (arguments.has("endtime") && !arguments.text("endtime").equals("now")) {
-      Pages.addParameter(
-          query, "until", parseTime("--endtime", arguments.text("endtime"), now, zone).toString());
+  private static String format(OptionValues values) {
+    String presets =
+        (values.has("brief") ? "," + BRIEF_FORMAT : "")
+            + (values.has("long") ? "," + LONG_FORMAT : "");
+    if (presets.isEmpty()) {
+      return values.text("format", DEFAULT_FORMAT);
     }
-    return query.substring(0, query.length() - 1);
+    return (values.isFromEnvironment("format") ? "" : values.text("format", "")) + presets;
   }
 
-  /**
-   * Parses a time such as {@code now-2days}, {@code 08:30} (today) or {@code 2030-01-31[T08:30]}.
-   */
-  static Instant parseTime(String option, String text, Instant now, ZoneRules zone) {
-    try {
-      LocalDateTime localNow = LocalDateTime.ofInstant(now, zone.getOffset(now));
-      Matcher relativeTime = Pattern.compile("now(?:-(\\d+)(\\w*?)s?)?").matcher(text);
-      if (relativeTime.matches()) {
-        long count = relativeTime.group(1) == null ? 0 : Long.parseLong(relativeTime.group(1));
-        long unitSeconds =
-            switch (relativeTime.group(2) == null ? "" : relativeTime.group(2)) {
-              case "minute" -> 60;
-              case "hour" -> 3600;
-              case "day" -> 86_400;
-              case "week" -> 604_800;
-              default -> 1;
-            };
-        return now.minusSeconds(count * unitSeconds);
+  private static OptionValues withDefaultUser(CommandContext context, OptionValues values) {
+    if (values.has("allusers") || (values.has("user") && values.text("user").matches("|-1"))) {
+      return values.without("user");
+    }
+    return values.has("user") || values.has("jobs")
+        ? values
+        : values.with("user", UserDirectory.currentUser(context.caller()));
+  }
+
+  private void list(CommandContext context) {
+    List<JobReference> jobs = new ArrayList<>();
+    List<JobReference> batchSteps = new ArrayList<>();
+    for (JobReference reference : JobReference.parseAll(List.of(values.text("jobs", "")))) {
+      if (reference.step() == null || reference.step().equals("extern")) {
+        jobs.add(reference);
+      } else if (reference.step().equals("batch")) {
+        batchSteps.add(reference);
+      } else {
+        context.printNote(
+            "step " + reference.text() + " has no record of its own; showing its job");
+        jobs.add(reference);
       }
-      LocalDateTime dateTime =
-          text.equals("midnight") || text.equals("today")
-              ? localNow.toLocalDate().atStartOfDay()
-              : text.indexOf('-') < 0
-                  ? LocalDateTime.parse(localNow.toLocalDate() + "T" + text)
-                  : text.indexOf('T') < 0
-                      ? LocalDate.parse(text).atStartOfDay()
-                      : LocalDateTime.parse(text);
-      return dateTime.toInstant(zone.getOffset(dateTime));
-    } catch (DateTimeException e) {
-      throw Failure.usage(
-          "invalid time '" + text + "' for " + option,
-          "use a time such as now-2days, 08:30 or 2030-01-31T08:30");
     }
+    List<JobLookup.Match> matches =
+        values.has("jobs") ? lookup.find(jobs) : lookup.list(criteria, filter.start());
+    table.printHeader();
+    print(matches, row -> table.printRow(field -> fields.format(row, field)));
+    print(
+        lookup.find(batchSteps),
+        row ->
+            table.printRow(
+                field ->
+                    switch (field) {
+                      case "JobID", "JobIDRaw" -> fields.format(row, field) + ".batch";
+                      case "JobName" -> "batch";
+                      default -> fields.format(row, field);
+                    }));
+    lookup.noteMissingHistory();
+    lookup.requireComplete();
   }
 
-  private static List<Column> columns(SlurmArguments.Result arguments, boolean parsable) {
-    String format =
-        arguments.has("format")
-            ? arguments.text("format")
-            : arguments.has("brief") ? BRIEF_FORMAT : DEFAULT_FORMAT;
-    List<Column> columns = new ArrayList<>();
-    for (String fieldSpec : format.split(",")) {
-      Matcher field = FIELD.matcher(fieldSpec.strip());
-      if (!field.matches()) {
-        throw Failure.usage(
-            "invalid field '" + fieldSpec + "' in --format",
-            "use field names such as JobID,State,ExitCode");
-      }
-      String name = SlurmFields.normalizeName(field.group(1));
-      int width =
-          field.group(3) == null
-              ? WIDTHS.getOrDefault(name, DEFAULT_WIDTH)
-              : Integer.parseInt(field.group(3));
-      boolean rightAligned = !"-".equals(field.group(2)) && !name.startsWith("jobid");
-      columns.add(
-          new Column(name, header(name, field.group(1)), parsable ? 0 : width, rightAligned, ""));
-    }
-    return columns;
+  /** Prints in the order of submission, without holding all tasks of an array in memory. */
+  private void print(List<JobLookup.Match> matches, Consumer<SlurmJob> printer) {
+    Consumer<SlurmJob> rows =
+        row -> {
+          if (values.has("duplicates")) {
+            row.earlierAttempts().forEach(attempt -> printIfSelected(attempt, printer));
+          }
+          printIfSelected(row, printer);
+        };
+    Set<JobState> states = values.has("duplicates") ? JobState.ALL : filter.currentStates();
+    matches.stream()
+        .filter(match -> criteria.matchesJob(match.job()) && filter.isInPeriod(match.job()))
+        .sorted(
+            Comparator.comparing(
+                match -> Objects.requireNonNullElse(match.job().submitted(), Instant.MAX)))
+        .forEach(match -> lookup.forEachRow(match, states, JobLookup.Detail.FULL, rows));
   }
 
-  /** Returns a column header with Slurm's capitalization. */
-  private static String header(String name, String originalName) {
-    return switch (name) {
-      case "jobid" -> "JobID";
-      case "jobidraw" -> "JobIDRaw";
-      case "state" -> "State";
-      case "exitcode" -> "ExitCode";
-      case "jobname" -> "JobName";
-      default -> originalName;
-    };
+  private void printIfSelected(SlurmJob row, Consumer<SlurmJob> printer) {
+    if (!criteria.matchesNode(row)
+        || !filter.matches(row)
+        || (values.has("completion") && !row.state().isTerminal())) {
+      return;
+    }
+    if (values.has("array") && row.isGroup()) {
+      row.forEachTask(printer);
+    } else {
+      printer.accept(values.has("truncate") ? filter.truncate(row, Instant.now()) : row);
+    }
   }
 }

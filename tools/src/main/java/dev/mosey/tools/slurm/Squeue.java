@@ -1,249 +1,232 @@
 package dev.mosey.tools.slurm;
 
+import static dev.mosey.tools.slurm.option.SlurmOption.flag;
+import static dev.mosey.tools.slurm.option.SlurmOption.ignored;
+import static dev.mosey.tools.slurm.option.SlurmOption.optional;
+import static dev.mosey.tools.slurm.option.SlurmOption.rejected;
+import static dev.mosey.tools.slurm.option.SlurmOption.satisfied;
+import static dev.mosey.tools.slurm.option.SlurmOption.value;
+
 import dev.mosey.protocol.option.Command;
-import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
-import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
-import dev.mosey.tools.slurm.SlurmFields.Column;
-import dev.mosey.tools.slurm.SlurmJob.State;
+import dev.mosey.tools.slurm.field.QueueFields;
+import dev.mosey.tools.slurm.format.LineFormat;
+import dev.mosey.tools.slurm.format.RowOrder;
+import dev.mosey.tools.slurm.format.TimeFormat;
+import dev.mosey.tools.slurm.job.JobCriteria;
+import dev.mosey.tools.slurm.job.JobLookup;
+import dev.mosey.tools.slurm.job.JobReference;
+import dev.mosey.tools.slurm.job.JobState;
+import dev.mosey.tools.slurm.job.SlurmJob;
+import dev.mosey.tools.slurm.option.OptionTable;
+import dev.mosey.tools.slurm.option.OptionValues;
 import dev.mosey.tools.slurm.option.Partitions;
-import dev.mosey.tools.slurm.option.SlurmArguments;
+import dev.mosey.tools.slurm.option.SlurmCommand;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Implements the Slurm-compatible {@code squeue} command, which lists the queue. */
 public final class Squeue {
   /** How long finished jobs remain listed when {@code --states} selects them. */
   static final Duration MIN_JOB_AGE = Duration.ofHours(1);
 
-  private static final SlurmArguments PARSER =
-      new SlurmArguments(
-          "squeue",
-          /* stopsAtOperand= */ false,
-          "j,jobs:: u,user: me n,name: t,states: o,format: O,Format: h,noheader l,long r,array"
-              + " w,nodelist: p,partition: A,account: q,qos: M,clusters: S,sort: a,all v,verbose"
-              + " i,iterate: help usage V,version noconvert hide federation local sibling");
+  /**
+   * How long the ID of a finished job otherwise stays valid, as by default in Slurm. Cromwell
+   * considers a job alive for as long as {@code squeue -j} succeeds.
+   */
+  private static final Duration VALID_ID_AGE = Duration.ofMinutes(5);
 
   private static final String DEFAULT_FORMAT = "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R";
   private static final String LONG_FORMAT = "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R";
-  private static final Pattern FORMAT_SPECIFIER = Pattern.compile("%(\\.?)(\\d*)([a-zA-Z])([^%]*)");
-  private static final Pattern NAMED_FIELD =
-      Pattern.compile("([A-Za-z_]+)(?::([-.]?)(\\d*)([^,]*))?,?");
-  private static final int NAMED_FIELD_WIDTH = 20;
+  private static final String START_FORMAT = "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R";
 
-  /** Maps each {@code -o} letter to its field name and column header. */
-  private static final Map<Character, String> FIELDS_BY_LETTER =
-      Map.ofEntries(
-          Map.entry('i', "jobarrayid JOBID"),
-          Map.entry('A', "jobid JOBID"),
-          Map.entry('F', "arrayjobid ARRAY_JOB_ID"),
-          Map.entry('K', "arraytaskid ARRAY_TASK_ID"),
-          Map.entry('j', "name NAME"),
-          Map.entry('u', "username USER"),
-          Map.entry('t', "statecompact ST"),
-          Map.entry('T', "state STATE"),
-          Map.entry('M', "timeused TIME"),
-          Map.entry('l', "timelimit TIME_LIMIT"),
-          Map.entry('L', "timeleft TIME_LEFT"),
-          Map.entry('D', "numnodes NODES"),
-          Map.entry('C', "numcpus CPUS"),
-          Map.entry('R', "reasonlist NODELIST(REASON)"),
-          Map.entry('N', "nodelist NODELIST"),
-          Map.entry('r', "reason REASON"),
-          Map.entry('P', "partition PARTITION"),
-          Map.entry('a', "account ACCOUNT"),
-          Map.entry('q', "qos QOS"),
-          Map.entry('k', "comment COMMENT"),
-          Map.entry('S', "starttime START_TIME"),
-          Map.entry('e', "endtime END_TIME"),
-          Map.entry('V', "submittime SUBMIT_TIME"),
-          Map.entry('Z', "workdir WORK_DIR"),
-          Map.entry('o', "command COMMAND"),
-          Map.entry('m', "minmemory MIN_MEMORY"),
-          Map.entry('Q', "priority PRIORITY"),
-          Map.entry('p', "priority PRIORITY"),
-          Map.entry('B', "exechost EXEC_HOST"));
+  static final OptionTable OPTIONS =
+      OptionTable.of(
+          "squeue",
+          List.of(
+              optional("-j, --jobs", "LIST", "List only the jobs with these IDs.").accumulating(),
+              value("-u, --user, --users", "LIST", "List only these users' jobs.")
+                  .env("SQUEUE_USERS")
+                  .overriding("me"),
+              flag("--me", "List only your jobs.").overriding("user"),
+              value("-n, --name", "LIST", "List only jobs with these names.").env("SQUEUE_NAMES"),
+              value(
+                      "-p, --partition, --partitions",
+                      "LIST",
+                      "List only jobs submitted to these partitions.")
+                  .env("SQUEUE_PARTITION"),
+              value(
+                      "-t, --states",
+                      "LIST",
+                      "List only jobs in these states: PD, R, S, CD, CA, F, TO, OOM, NF, their long"
+                          + " names, or all (default: PD,R,S).")
+                  .env("SQUEUE_STATES"),
+              value("-w, --nodelist, --nodes", "NODES", "List only jobs on these nodes."),
+              value("-A, --account, --accounts", "LIST", "List only jobs with these accounts.")
+                  .env("SQUEUE_ACCOUNT"),
+              value("-q, --qos", "LIST", "List only jobs with these QOS names.").env("SQUEUE_QOS"),
+              value("-R, --reservation", "NAME", "List only jobs submitted with this reservation."),
+              value("-L, --licenses", "LIST", "List only jobs that request these named resources.")
+                  .env("SQUEUE_LICENSES"),
+              flag("-r, --array", "Print one row for each pending array task.").env("SQUEUE_ARRAY"),
+              flag("-P, --priority", "List a pending job once for each of its partitions.")
+                  .env("SQUEUE_PRIORITY"),
+              flag("--start", "List pending jobs with their expected start times."),
+              value(
+                      "-S, --sort",
+                      "LIST",
+                      "Sort by these fields; a minus sign reverses one (default: P,t,-p).")
+                  .env("SQUEUE_SORT"),
+              value(
+                      "-O, --Format",
+                      "LIST",
+                      "Choose the columns by name, e.g. JobID:12,State,TimeUsed.")
+                  .env("SQUEUE_FORMAT2")
+                  .overriding("format"),
+              value(
+                      "-o, --format",
+                      "FORMAT",
+                      "Choose the columns as %[.][WIDTH]LETTER; a dot aligns right.")
+                  .env("SQUEUE_FORMAT")
+                  .overriding("Format"),
+              flag("-l, --long", "Show the full state name and the time limit."),
+              flag("-h, --noheader", "Omit the header line."),
+              flag("--noconvert", "Print memory in MB instead of the largest fitting unit."),
+              ClusterOptions.ITERATE,
+              ClusterOptions.CLUSTERS,
+              satisfied("-a, --all").env("SQUEUE_ALL"),
+              satisfied("--array-unique"),
+              satisfied("--federation").env("SQUEUE_FEDERATION"),
+              satisfied("--hide"),
+              satisfied("--local").env("SQUEUE_LOCAL"),
+              satisfied("--only-job-state"),
+              satisfied("--sibling").env("SQUEUE_SIBLING"),
+              ignored("-v, --verbose"),
+              rejected("-s, --steps[=]", "Mosey keeps no records of job steps")),
+          ClusterOptions.structuredOutput("mosq listall"));
 
-  private Squeue() {}
+  private final CommandContext context;
+  private final OptionValues values;
+  private final LineFormat format;
+  private final RowOrder order;
+  private final Set<JobState> states;
+  private final List<JobReference> references;
+  private final JobCriteria criteria;
+
+  private Squeue(CommandContext context, OptionValues values) {
+    this.context = context;
+    this.values = values;
+    boolean showsStart = values.has("start");
+    String preset = showsStart ? START_FORMAT : values.has("long") ? LONG_FORMAT : DEFAULT_FORMAT;
+    boolean overridesVariable =
+        !preset.equals(DEFAULT_FORMAT)
+            && (values.isFromEnvironment("format") || values.isFromEnvironment("Format"));
+    format =
+        LineFormat.of(
+            overridesVariable ? values.without("format", "Format") : values,
+            QueueFields.TABLE,
+            preset,
+            /* upperCaseSuffix= */ "");
+    order = new RowOrder(values.text("sort", showsStart ? "S" : "P,t,-p"), QueueFields.TABLE);
+    states = JobState.parseList(values.text("states", showsStart ? "PD" : "PD,R,S"));
+    // The value of --jobs is optional, so IDs in a separate argument arrive as operands.
+    references =
+        JobReference.parseAll(
+            Stream.concat(Stream.of(values.text("jobs", "")), values.operands().stream()).toList());
+    // batchtools passes --user=$USER, which is empty in many containers.
+    criteria =
+        JobCriteria.of(context, "".equals(values.text("user")) ? values.with("me", "") : values);
+    criteria.resolveNodes(context);
+  }
 
   public static Command<CommandContext> command() {
-    return SlurmTool.of("squeue", "List jobs in the queue (Slurm-compatible)", PARSER, Squeue::run)
-        .details(
-            "squeue lists the pending, running and suspended jobs of all users in the cluster."
-                + " Finished jobs are listed for one hour if --states selects them; use sacct for"
-                + " older jobs. The pending tasks of an array share one row.",
-            "Fields for --format: %i job ID, %A numeric job ID, %F array job ID, %K array task ID,"
-                + " %j name, %u user, %t and %T state, %r reason, %R node or reason, %N and %B"
-                + " node, %P partition, %M time used, %l time limit, %L time left, %V submit time,"
-                + " %S start time, %e end time, %D node count, %C cores, %m memory, %p and %Q"
-                + " priority, %Z working directory, %o command. %a, %k and %q print (null), and"
-                + " other fields print N/A.",
-            "Accepted but ignored: --account, --all, --array, --clusters, --federation, --hide,"
-                + " --iterate, --local, --noconvert, --nodelist, --qos, --sibling, --sort and"
-                + " --verbose.",
-            SlurmTool.COMMON_HELP)
-        .operands(
-            Operand.any(
-                "JOB", Values.ANY, "Another job ID for --jobs; ignored without that option."))
-        .options(options())
-        .examples("squeue --me", "squeue -j 17384729102 -l", "squeue -h -t all -o '%i %t'");
+    return SlurmCommand.of(
+            OPTIONS,
+            "List jobs in the queue (Slurm-compatible)",
+            Squeue::run,
+            "squeue lists the pending, running and suspended jobs of all users in the cluster. The"
+                + " pending tasks of an array share one row; tasks that a node has accepted but not"
+                + " yet started are CONFIGURING. Priorities are Mosey's: lower values start"
+                + " sooner.",
+            "Finished jobs are listed for one hour if --states selects them. Otherwise a single job"
+                + " ID is invalid five minutes after its job has finished. Use sacct for older"
+                + " jobs.",
+            "If a node that may have matching jobs is unreachable, squeue lists the other jobs and"
+                + " exits with status 3.",
+            QueueFields.TABLE.describe(),
+            TimeFormat.HELP)
+        .operands(Operand.any("JOB", Values.ANY, "A job ID, as for --jobs."))
+        .examples("squeue --me", "squeue -j 1234 -l", "squeue -h -t all -o '%i %t'");
   }
 
-  private static Option[] options() {
-    return new Option[] {
-      Option.value("-j, --jobs", "LIST", "List only the jobs with these IDs."),
-      Option.value("-u, --user", "LIST", "List only these users' jobs."),
-      Option.flag("--me", "List only your jobs."),
-      Option.value("-n, --name", "LIST", "List only jobs with these names."),
-      Option.value("-p, --partition", "LIST", "List only jobs submitted to these partitions."),
-      Option.value(
-          "-t, --states",
-          "LIST",
-          "List only jobs in these states: PD, R, S, CD, CA, F, TO, OOM, NF, their long names, or"
-              + " all (default: PD,R,S)."),
-      Option.value(
-          "-o, --format", "FORMAT", "Choose the columns as %[.][WIDTH]LETTER; a dot aligns right."),
-      Option.value(
-          "-O, --Format", "LIST", "Choose the columns by name, e.g. JobID:12,State,TimeUsed."),
-      Option.flag("-l, --long", "Show the full state name and the time limit."),
-      Option.flag("-h, --noheader", "Omit the header line.")
-    };
+  private static int run(CommandContext context, OptionValues values) {
+    ClusterOptions.noteOtherCluster(context, values);
+    return ClusterOptions.repeat(context, values, new Squeue(context, values)::list);
   }
 
-  private static int run(CommandContext context, SlurmArguments.Result arguments) {
-    List<Column> columns = columns(arguments);
-    List<String> names = columns.stream().map(Column::name).toList();
-    Set<State> states = parseStates(arguments.text("states"));
-    SlurmJobs jobs = new SlurmJobs(context, SlurmFields.needsTaskDetails(names));
-    // The value of --jobs is optional, so ids in a separate argument arrive as operands.
-    List<String> ids =
-        arguments.has("jobs") ? new ArrayList<>(arguments.operands()) : new ArrayList<>();
-    ids.add(arguments.has("jobs") ? arguments.text("jobs") : "");
-    boolean byId = !String.join("", ids).isEmpty();
-    List<SlurmJob> candidates =
-        byId ? jobs.fetchByIds(ids) : jobs.fetchByQuery(query(context, arguments, states));
-    if (byId && candidates.isEmpty()) {
-      throw Failure.refused("Invalid job id specified", /* hint= */ null);
+  private void list() {
+    JobLookup lookup = new JobLookup(context);
+    QueueFields fields = new QueueFields(context.caller(), values, lookup);
+    boolean needsDetails =
+        values.has("nodelist")
+            || QueueFields.needTaskDetails(format.fields())
+            || QueueFields.needTaskDetails(order.fields());
+    List<SlurmJob> rows = new ArrayList<>();
+    for (JobLookup.Match match : findJobs(lookup)) {
+      lookup.forEachRow(
+          match,
+          states,
+          needsDetails ? JobLookup.Detail.FULL : JobLookup.Detail.STATE,
+          row -> addRow(row, rows));
     }
-    if (!arguments.has("noheader")) {
-      printRow(context, columns.stream().map(column -> column.fit(column.header(), "")).toList());
-    }
-    SlurmFields fields = new SlurmFields(context.caller().zone(), /* accounting= */ false);
-    for (SlurmJob job : candidates) {
-      if (states.contains(job.state()) && matchesFilters(arguments, job, context)) {
-        printRow(
-            context,
-            columns.stream()
-                .map(column -> column.fit(fields.format(job, column.name()), ""))
-                .toList());
+    ClusterOptions.printHeader(context, values, format);
+    Consumer<SlurmJob> printer =
+        row -> context.out().println(format.line(field -> fields.format(row, field)));
+    order
+        .sort(rows, fields::sortKey)
+        .forEach(values.has("array") ? row -> row.forEachTask(printer) : printer);
+    lookup.requireComplete();
+  }
+
+  private List<JobLookup.Match> findJobs(JobLookup lookup) {
+    boolean listsFinished = states.stream().anyMatch(JobState::isTerminal);
+    Instant since = Instant.now().minus(listsFinished ? MIN_JOB_AGE : VALID_ID_AGE);
+    if (references.isEmpty()) {
+      List<JobLookup.Match> matches = lookup.list(criteria, listsFinished ? since : null);
+      if (listsFinished) {
+        lookup.noteMissingHistory();
       }
+      return matches;
     }
-    return 0;
+    List<JobLookup.Match> matches =
+        lookup.find(references).stream()
+            .filter(match -> match.job().ended() == null || match.job().ended().isAfter(since))
+            .toList();
+    // Slurm reports an unknown ID only if it is the only one, and Parsl relies on that.
+    if (matches.isEmpty() && references.size() == 1) {
+      throw lookup.unknownJob();
+    }
+    return matches.stream().filter(match -> criteria.matchesJob(match.job())).toList();
   }
 
-  private static void printRow(CommandContext context, List<String> cells) {
-    context.out().println(String.join("", cells).stripTrailing());
-  }
-
-  private static String query(
-      CommandContext context, SlurmArguments.Result arguments, Set<State> states) {
-    StringBuilder query = new StringBuilder("&");
-    String user = user(context, arguments);
-    Pages.addParameter(query, "user", user == null || user.contains(",") ? null : user);
-    if (states.stream().anyMatch(State::isTerminal)) {
-      Pages.addParameter(query, "ended", "true");
-      Pages.addParameter(query, "since", Instant.now().minus(MIN_JOB_AGE).toString());
+  private void addRow(SlurmJob row, List<SlurmJob> rows) {
+    if (!criteria.matchesNode(row)) {
+      return;
     }
-    return query.substring(0, query.length() - 1);
-  }
-
-  private static String user(CommandContext context, SlurmArguments.Result arguments) {
-    return arguments.has("me") ? context.caller().variable("USER") : arguments.text("user");
-  }
-
-  private static boolean matchesFilters(
-      SlurmArguments.Result arguments, SlurmJob job, CommandContext context) {
-    String user = user(context, arguments);
-    boolean matchesName =
-        !arguments.has("name") || List.of(arguments.text("name").split(",")).contains(job.name());
-    return matchesName
-        && Partitions.matches(arguments.text("partition"), job.json())
-        && (user == null || List.of(user.split(",")).contains(job.json().text("user")));
-  }
-
-  /**
-   * Parses a state list such as {@code PD,running} or {@code all}. Null selects unfinished jobs.
-   */
-  static Set<State> parseStates(String stateList) {
-    if (stateList == null) {
-      return EnumSet.range(State.PD, State.CG);
+    if (values.has("priority") && row.state() == JobState.PD) {
+      Stream.of(Partitions.ofJob(row.json()).split(","))
+          .map(row::withPartition)
+          .filter(criteria::matchesJob)
+          .forEach(rows::add);
+    } else {
+      rows.add(row);
     }
-    if (stateList.equalsIgnoreCase("all")) {
-      return EnumSet.allOf(State.class);
-    }
-    Set<State> states = EnumSet.noneOf(State.class);
-    for (String stateName : stateList.toUpperCase(Locale.ROOT).split(",")) {
-      for (State state : State.values()) {
-        if (state.name().equals(stateName) || state.longName().equals(stateName)) {
-          states.add(state);
-        }
-      }
-    }
-    return states;
-  }
-
-  private static List<Column> columns(SlurmArguments.Result arguments) {
-    List<Column> columns = new ArrayList<>();
-    if (arguments.has("Format")) {
-      Matcher namedField = NAMED_FIELD.matcher(arguments.text("Format"));
-      while (namedField.find()) {
-        String name = SlurmFields.normalizeName(namedField.group(1));
-        boolean hasWidth = namedField.group(3) != null && !namedField.group(3).isEmpty();
-        columns.add(
-            new Column(
-                name,
-                namedField.group(1).toUpperCase(Locale.ROOT),
-                hasWidth
-                    ? Integer.parseInt(namedField.group(3))
-                    : namedField.group(2) == null ? NAMED_FIELD_WIDTH : 0,
-                ".".equals(namedField.group(2)),
-                namedField.group(4) == null ? "" : namedField.group(4)));
-      }
-      return columns;
-    }
-    String format =
-        arguments.has("format")
-            ? arguments.text("format")
-            : arguments.has("long") ? LONG_FORMAT : DEFAULT_FORMAT;
-    Matcher specifier = FORMAT_SPECIFIER.matcher(format);
-    while (specifier.find()) {
-      String[] field =
-          FIELDS_BY_LETTER.getOrDefault(specifier.group(3).charAt(0), "none N/A").split(" ");
-      int width = specifier.group(2).isEmpty() ? 0 : Integer.parseInt(specifier.group(2));
-      columns.add(
-          new Column(field[0], field[1], width, !specifier.group(1).isEmpty(), specifier.group(4)));
-    }
-    if (columns.isEmpty()) {
-      throw Failure.usage(
-          "invalid value '" + format + "' for --format: no fields found",
-          "write each field as % and one of these letters: "
-              + FIELDS_BY_LETTER.keySet().stream()
-                  .sorted()
-                  .map(String::valueOf)
-                  .collect(Collectors.joining(" ")));
-    }
-    return columns;
   }
 }

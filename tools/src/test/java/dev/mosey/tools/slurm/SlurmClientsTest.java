@@ -90,11 +90,11 @@ class SlurmClientsTest extends ToolTestBase {
         .isEqualTo(
             """
             17804355691 PD
-            16804355691 F
-            18804355691_[4-9] PD
             18804355691_0 CD
             18804355691_1 CD
             18804355691_2 CD
+            16804355691 F
+            18804355691_[4-9] PD
             18804355691_3 R
             """);
     // With a queue configured, Nextflow queries only that partition.
@@ -192,8 +192,8 @@ class SlurmClientsTest extends ToolTestBase {
     String states =
         """
         JobID|State
-        18804355691_[4-9]|PENDING
         18804355691_3|RUNNING
+        18804355691_[4-9]|PENDING
         16804355691|NODE_FAIL
         """;
     assertThat(result).isEqualTo(new CliResult(0, states, ""));
@@ -204,7 +204,7 @@ class SlurmClientsTest extends ToolTestBase {
     assertThat(node.requests().getLast().body()).isEqualTo("{\"running\":true}");
     assertThat(run("scancel", "18804355691_3").status()).isZero();
     assertThat(run("scancel", "--signal", "USR1", "18804355691_[4-9]").status()).isZero();
-    assertThat(node.requests().getLast().body()).isEqualTo("{\"signal\":10}");
+    assertThat(node.requests().getLast().body()).isEqualTo("{\"signal\":10,\"target\":\"steps\"}");
   }
 
   @Test
@@ -212,10 +212,10 @@ class SlurmClientsTest extends ToolTestBase {
     assertThat(cli.run("sinfo").out())
         .isEqualTo(
             """
-            PARTITION AVAIL TIMELIMIT  NODES  STATE  NODELIST
-            mosey*    up    infinite   1      idle   alpha
-            mosey*    up    infinite   1      mix    beta
-            main      up    infinite   1      mix    beta
+            PARTITION AVAIL  TIMELIMIT  NODES  STATE NODELIST
+            mosey*       up   infinite      1    mix beta
+            mosey*       up   infinite      1   idle alpha
+            main         up   infinite      1    mix beta
             """);
     assertThat(cli.run("sinfo -h -p main -o %R:%D").out()).isEqualTo("main:1\n");
     // Toil selects a partition by these columns.
@@ -223,13 +223,42 @@ class SlurmClientsTest extends ToolTestBase {
         .endsWith("\nmain (null) infinite 1 4 N/A\n");
     assertThat(cli.run("sinfo -h -n alpha -o %n:%c").out()).isEqualTo("alpha:4\n");
     assertThat(cli.run("scontrol show partition main").out())
-        .isEqualTo(
-            "PartitionName=main Default=NO MaxTime=UNLIMITED State=UP TotalNodes=1 Nodes=beta\n");
+        .startsWith("PartitionName=main\n")
+        .contains(
+            " Default=NO ",
+            " MaxTime=UNLIMITED ",
+            "\n   Nodes=beta\n",
+            " State=UP TotalCPUs=4 TotalNodes=1 ");
     String jobInPartition = job(17, "a", "running").replace("}", ",\"partition\":\"main\"}");
     node.on("GET /jobs?scope=cluster*", page(jobInPartition, job(16, "b", "running")));
     assertThat(cli.run("squeue -h -o %i:%P").out())
         .isEqualTo("17804355691:main\n16804355691:mosey\n");
     assertThat(cli.run("squeue -h -p main -o %j").out()).isEqualTo("a\n");
+  }
+
+  @Test
+  void supportsBatchtools() {
+    node.on("GET /jobs?scope=cluster&user=ann&*", page(ARRAY));
+    assertThat(
+            cli.run("squeue --user=ann --states=PD,CF,RF,RH,RQ,SE --noheader --format=%i -r")
+                .out()
+                .lines())
+        .hasSize(6)
+        .startsWith("18804355691_4")
+        .endsWith("18804355691_9");
+    assertThat(cli.run("squeue --user= --states=R,S,CG,RS,SI,SO,ST --noheader --format=%i -r"))
+        .isEqualTo(new CliResult(0, "18804355691_3\n", ""));
+  }
+
+  @Test
+  void passesSnakemakesAccountCheck() {
+    node.on("GET /shares", page());
+    String manager = "sacctmgr -n -s list user ann format=account%256";
+    String share = "sshare -U --format Account%256 --noheader";
+    assertThat(List.of(cli.run(manager), cli.run(share))).containsOnly(new CliResult(0, "", ""));
+    cli.withEnv("MOSEY_ACCOUNTS", "lab");
+    assertThat(List.of(cli.run(manager), cli.run(share)))
+        .containsOnly(new CliResult(0, " ".repeat(253) + "lab \n", ""));
   }
 
   @Test

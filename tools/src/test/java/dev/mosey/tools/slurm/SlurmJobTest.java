@@ -3,6 +3,8 @@ package dev.mosey.tools.slurm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.slurm.job.JobState;
+import dev.mosey.tools.slurm.job.SlurmJob;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,8 +25,8 @@ class SlurmJobTest {
     ",                  used 200 MB of 30 MB,              OOM",
     ",                  time limit: not found on any host, F",
   })
-  void derivesStateOfFailedJobFromCause(String cause, String reason, SlurmJob.State state) {
+  void derivesStateOfFailedJobFromCause(String cause, String reason, JobState state) {
     JsonValue job = new JsonValue.Members().put("cause", cause).put("reason", reason);
-    assertThat(new SlurmJob(job, null, "failed").state()).isEqualTo(state);
+    assertThat(new SlurmJob(job, null, /* isGroup= */ false, "failed").state()).isEqualTo(state);
   }
 }

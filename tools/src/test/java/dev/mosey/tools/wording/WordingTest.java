@@ -41,7 +41,16 @@ class WordingTest {
 
   /** {@link Tools#names} omits these tools. */
   private static final List<String> SLURM_TOOLS =
-      List.of("sbatch", "squeue", "scancel", "sacct", "scontrol", "sinfo");
+      List.of(
+          "sbatch",
+          "squeue",
+          "scancel",
+          "sacct",
+          "scontrol",
+          "sinfo",
+          "sshare",
+          "sacctmgr",
+          "seff");
 
   @TempDir Path home;
 

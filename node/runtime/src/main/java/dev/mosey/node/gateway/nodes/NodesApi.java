@@ -43,6 +43,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -261,6 +262,8 @@ public final class NodesApi {
     boolean isUp = isSelf || node.reachable();
     BooksId books =
         isSelf ? localIdentity.books() : node.hello() == null ? null : node.hello().books();
+    Map<String, Double> resources =
+        isSelf ? dependencies.features().resources() : node.resources().withoutLabels().amounts();
     return new NodeView(
         node.name().value(),
         isUp ? "up" : "away",
@@ -292,9 +295,19 @@ public final class NodesApi {
         isSelf ? loads.ages() : null,
         localState.excludedHosts().get(node.name()),
         isSelf ? dependencies.features().labels() : node.resources().labels(),
-        isSelf ? dependencies.features().resources() : node.resources().withoutLabels().amounts(),
+        resources,
         isUp && report != null ? Mode.explain(report.mode()) : null,
-        isSelf ? localState.marginFactor() : null);
+        isSelf ? localState.marginFactor() : null,
+        isUp && report != null ? allocated(report, resources) : null);
+  }
+
+  private static Map<String, Double> allocated(LoadReport report, Map<String, Double> namedTotals) {
+    Map<String, Double> amounts = new TreeMap<>(namedTotals);
+    amounts.putIfAbsent(Resources.CORES, (double) report.slots());
+    amounts.putIfAbsent(Resources.MEMORY_MB, (double) report.memoryTotalMb());
+    amounts.replaceAll((name, total) -> total - report.free().get(name));
+    amounts.values().removeIf(amount -> amount <= 0 || report.running() == 0);
+    return amounts;
   }
 
   private CompletableFuture<ApiResponse> findBestNodes(ApiRequest request) {

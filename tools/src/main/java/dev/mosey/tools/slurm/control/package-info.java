@@ -1,0 +1,2 @@
+/** The subcommands of scontrol. */
+package dev.mosey.tools.slurm.control;

@@ -1,0 +1,266 @@
+package dev.mosey.tools.slurm.job;
+
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.option.Failure;
+import dev.mosey.tools.client.Pages;
+import dev.mosey.tools.client.Request;
+import dev.mosey.tools.client.Response;
+import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JsonValue;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Fetches jobs for one run of a Slurm command, and expands arrays into rows as Slurm does. The
+ * lookup remembers which homes did not answer; commands must end with {@link #requireComplete}.
+ */
+public final class JobLookup {
+  private static final int IDS_PER_REQUEST = 100;
+  private static final int NOT_FOUND = 404;
+  private static final int SERVER_ERROR = 500;
+
+  private final CommandContext context;
+  private final Set<String> unreachableHomes = new TreeSet<>();
+  private final Set<String> idleHomes = new TreeSet<>();
+  private final Map<String, String> slurmIds = new HashMap<>();
+
+  /**
+   * A job, array or single task that a query found.
+   *
+   * @param tasks the requested tasks of an array, or null for all
+   */
+  public record Match(SlurmJob job, TaskIndices tasks) {
+    /** Returns a reference to the requested tasks. */
+    public JobReference reference() {
+      return new JobReference(job.id(), job.json().text("id"), tasks, /* step= */ null);
+    }
+  }
+
+  /** How much of each started array task is needed. */
+  public enum Detail {
+    /** Only the state and the array's settings, which rarely requires fetching the task. */
+    STATE,
+    FULL
+  }
+
+  public JobLookup(CommandContext context) {
+    this.context = context;
+  }
+
+  /** Returns the unfinished jobs, plus those that ended since a time unless that is null. */
+  public List<Match> list(JobCriteria criteria, Instant since) {
+    StringBuilder query = new StringBuilder("/jobs?scope=cluster&");
+    criteria.addUserTo(query);
+    if (since != null) {
+      Pages.addParameter(query, "ended", "true");
+      Pages.addParameter(query, "since", since.toString());
+      criteria.addNameTo(query);
+    }
+    // A job that finishes between two pages appears in both.
+    Map<String, Match> matches = new LinkedHashMap<>();
+    fetch(
+        query.substring(0, query.length() - 1),
+        job -> {
+          if (criteria.matchesJob(job)) {
+            matches.put(job.json().text("id"), new Match(job, /* tasks= */ null));
+          }
+        });
+    return List.copyOf(matches.values());
+  }
+
+  /** Returns each referenced job once, omitting unknown ones. */
+  public List<Match> find(List<JobReference> references) {
+    Set<String> wholeJobs = new HashSet<>();
+    Map<String, TaskIndices> tasksByJob = new HashMap<>();
+    for (JobReference reference : references) {
+      if (reference.tasks() == null) {
+        wholeJobs.add(reference.job());
+      } else {
+        tasksByJob
+            .computeIfAbsent(reference.job(), job -> new TaskIndices())
+            .addAll(reference.tasks());
+      }
+    }
+    Map<String, Match> matches = new LinkedHashMap<>();
+    for (SlurmJob job :
+        fetchByIds(references.stream().map(JobReference::job).distinct().toList())) {
+      String id = job.json().text("id");
+      List<String> aliases = job.aliases();
+      if (!Collections.disjoint(wholeJobs, aliases)) {
+        matches.put(id, new Match(job, /* tasks= */ null));
+      } else if (job.json().has("tasks")) {
+        TaskIndices tasks = new TaskIndices();
+        aliases.stream().map(tasksByJob::get).filter(Objects::nonNull).forEach(tasks::addAll);
+        TaskIndices existing = tasks.intersect(TaskIndices.parse(job.json().text("array")));
+        if (!existing.isEmpty()) {
+          matches.put(id, new Match(job, existing));
+        }
+      }
+    }
+    return List.copyOf(matches.values());
+  }
+
+  /** Converts a Mosey ID to Slurm's notation, or returns it unchanged if its home cannot say. */
+  public String describe(String id) {
+    // A separate lookup keeps an unreachable home from making this listing incomplete.
+    return slurmIds.computeIfAbsent(
+        id,
+        key ->
+            new JobLookup(context)
+                .fetchByIds(List.of(id)).stream()
+                    .findFirst()
+                    .map(job -> job.id() + (job.json().has("tasks") ? "_*" : ""))
+                    .orElse(id));
+  }
+
+  /** Passes on the rows of a match that are in the given states. Other tasks are never fetched. */
+  public void forEachRow(
+      Match match, Set<JobState> states, Detail detail, Consumer<SlurmJob> consumer) {
+    Consumer<SlurmJob> rows =
+        row -> {
+          if (states.contains(row.state())) {
+            consumer.accept(row);
+          }
+        };
+    JsonValue array = match.job().json();
+    if (!array.has("tasks")) {
+      rows.accept(match.job());
+      return;
+    }
+    Map<String, TaskIndices> groups = new TreeMap<>();
+    TaskIndices toFetch = new TaskIndices();
+    Map<String, TaskIndices> tasksByState = fetchTaskStates(match);
+    tasksByState.forEach(
+        (state, tasks) -> {
+          SlurmJob group = new SlurmJob(array, tasks.toString(), /* isGroup= */ true, state);
+          // Only a failed task itself shows whether it exceeded a limit.
+          boolean isFailed = state.equals("failed");
+          if (Collections.disjoint(
+              states,
+              isFailed ? Set.of(JobState.F, JobState.TO, JobState.OOM) : Set.of(group.state()))) {
+            return;
+          }
+          if (group.state() == JobState.PD) {
+            groups.put(state, tasks);
+          } else if (isFailed || detail == Detail.FULL) {
+            toFetch.addAll(tasks);
+          } else {
+            group.forEachTask(rows);
+          }
+        });
+    fetchTasks(match, toFetch, rows);
+    groups.forEach((state, tasks) -> rows.accept(group(match, array, tasks, state)));
+  }
+
+  private static SlurmJob group(Match match, JsonValue array, TaskIndices tasks, String state) {
+    String text = tasks.toString();
+    if (match.tasks() != null) {
+      return new SlurmJob(array, text, /* isGroup= */ !text.matches("\\d+"), state);
+    }
+    int throttle = match.job().throttle();
+    return new SlurmJob(
+        array, throttle == 0 ? text : text + "%" + throttle, /* isGroup= */ true, state);
+  }
+
+  private void fetchTasks(Match match, TaskIndices tasks, Consumer<SlurmJob> rows) {
+    String prefix = match.job().json().text("id") + ".";
+    while (!tasks.isEmpty()) {
+      fetchByIds(tasks.take(IDS_PER_REQUEST).stream().map(index -> prefix + index).toList())
+          .forEach(rows);
+    }
+  }
+
+  private Map<String, TaskIndices> fetchTaskStates(Match match) {
+    String id = match.job().json().text("id");
+    Map<String, TaskIndices> tasksByState = new LinkedHashMap<>();
+    String pageQuery = "";
+    while (pageQuery != null) {
+      Response response =
+          context.client().execute(Request.get("/jobs/" + id + "/elements" + pageQuery));
+      if (response.status() >= SERVER_ERROR) {
+        unreachableHomes.add(ProcessId.parse(id).home().value());
+        break;
+      } else if (response.status() == NOT_FOUND) {
+        break;
+      }
+      JsonValue page = response.json();
+      for (JsonValue range : page.get("items").items()) {
+        TaskIndices tasks = TaskIndices.parse(range.text("tasks"));
+        tasksByState
+            .computeIfAbsent(range.text("state"), state -> new TaskIndices())
+            .addAll(match.tasks() == null ? tasks : tasks.intersect(match.tasks()));
+      }
+      pageQuery = page.has("next") ? "?after=" + page.text("next") : null;
+    }
+    tasksByState.values().removeIf(TaskIndices::isEmpty);
+    return tasksByState;
+  }
+
+  private List<SlurmJob> fetchByIds(List<String> ids) {
+    List<SlurmJob> jobs = new ArrayList<>();
+    for (int start = 0; start < ids.size(); start += IDS_PER_REQUEST) {
+      List<String> batch = ids.subList(start, Math.min(ids.size(), start + IDS_PER_REQUEST));
+      fetch("/jobs?ids=" + Pages.encode(String.join(",", batch)), jobs::add);
+    }
+    return jobs;
+  }
+
+  private void fetch(String path, Consumer<SlurmJob> consumer) {
+    Pages.forEachPage(
+        context.client(),
+        path,
+        Long.MAX_VALUE,
+        page -> {
+          for (String home : page.texts("incomplete")) {
+            (page.texts("idle").contains(home) ? idleHomes : unreachableHomes).add(home);
+          }
+          page.get("items").items().forEach(job -> consumer.accept(SlurmJob.of(job)));
+        });
+  }
+
+  /** True if every home that may have relevant jobs has answered so far. */
+  public boolean isComplete() {
+    return unreachableHomes.isEmpty();
+  }
+
+  /** Notes the unreachable homes of which only finished jobs are missing. */
+  public void noteMissingHistory() {
+    idleHomes.forEach(
+        home ->
+            context.printNote("node " + home + " is unreachable; its finished jobs are not shown"));
+  }
+
+  /**
+   * Fails if a home that may have relevant jobs did not answer. Workflow tools would take a job
+   * that is missing from a successful listing for a finished one.
+   */
+  public void requireComplete() {
+    if (!isComplete()) {
+      throw new Failure(
+          Failure.UNREACHED,
+          "away",
+          "error: "
+              + String.join(", ", unreachableHomes)
+              + (unreachableHomes.size() == 1 ? " is" : " are")
+              + " unreachable; jobs submitted there are left out, and may still be active",
+          "try again when the node is back; 'mosctl status' shows its state");
+    }
+  }
+
+  /** Returns the error for an unknown job, after ruling out an unreachable home. */
+  public Failure unknownJob() {
+    requireComplete();
+    return Failure.refused("slurm_load_jobs error: Invalid job id specified", /* hint= */ null);
+  }
+}

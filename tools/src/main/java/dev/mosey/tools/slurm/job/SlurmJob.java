@@ -1,0 +1,333 @@
+package dev.mosey.tools.slurm.job;
+
+import dev.mosey.protocol.id.JobNumber;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Resources;
+import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.Units;
+import dev.mosey.tools.slurm.option.Partitions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * One row of Slurm-style output: a job, an array task, or a group of tasks that have not started.
+ *
+ * @param json the job or task as returned by the API; the array if the task was not fetched
+ * @param tasks the array indices, such as {@code 3} or {@code 4-9,12%2}; null if not an array
+ * @param isGroup true if the row stands for a group of tasks, which may have just one member
+ * @param moseyState the name of the state in Mosey
+ */
+public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String moseyState) {
+  /** Creates the row of a job or task that was fetched. */
+  public static SlurmJob of(JsonValue json) {
+    return new SlurmJob(
+        json, json.text("task"), /* isGroup= */ false, json.text("state", "unknown"));
+  }
+
+  /** Passes on one row for each task of a group, or else this row. */
+  public void forEachTask(Consumer<SlurmJob> consumer) {
+    if (isGroup) {
+      TaskIndices.parse(tasks).stream()
+          .forEach(
+              index ->
+                  consumer.accept(
+                      new SlurmJob(
+                          json, Integer.toString(index), /* isGroup= */ false, moseyState)));
+    } else {
+      consumer.accept(this);
+    }
+  }
+
+  public SlurmJob withPartition(String partition) {
+    return withFields(Map.of("partition", partition));
+  }
+
+  SlurmJob withFields(Map<String, ?> fields) {
+    JsonValue.Members copy = new JsonValue.Members(new LinkedHashMap<>(json.members()));
+    fields.forEach(copy::put);
+    return new SlurmJob(copy, tasks, isGroup, moseyState);
+  }
+
+  /** Returns a REQUEUED row for each earlier attempt that the home remembers. */
+  public List<SlurmJob> earlierAttempts() {
+    List<SlurmJob> rows = new ArrayList<>();
+    for (JsonValue attempt : json.get("attempts").items()) {
+      Map<String, JsonValue> fields = new LinkedHashMap<>(json.members());
+      fields
+          .keySet()
+          .removeAll(List.of("started", "exit", "run_seconds", "cpu_seconds", "rss_bytes"));
+      fields.putAll(attempt.members());
+      rows.add(new SlurmJob(new JsonValue.Members(fields), tasks, isGroup, "requeued"));
+    }
+    return rows;
+  }
+
+  /** Returns every ID by which a user can name this job or task. */
+  public List<String> aliases() {
+    return List.of(json.text("id"), number(), longNumber(json.text("id")));
+  }
+
+  public JobState state() {
+    return switch (moseyState) {
+      case "waiting", "held" -> JobState.PD;
+      // A host prefetches more array tasks than it has slots.
+      case "starting" -> tasks == null ? JobState.R : JobState.CF;
+      case "frozen" -> JobState.S;
+      case "done" -> JobState.CD;
+      case "cancelled" -> JobState.CA;
+      case "requeued" -> JobState.RQ;
+      case "lost" -> JobState.NF;
+      case "failed" -> failedState();
+      // This includes "unknown": a task on an unreachable host is assumed to be running.
+      default -> JobState.R;
+    };
+  }
+
+  private JobState failedState() {
+    Cause cause = new JobText(json).cause();
+    if (cause == Cause.TIME_LIMIT) {
+      return JobState.TO;
+    }
+    return cause == Cause.MEMORY_LIMIT || cause == Cause.OUT_OF_MEMORY ? JobState.OOM : JobState.F;
+  }
+
+  public boolean isHeld() {
+    return moseyState.equals("held");
+  }
+
+  /** Returns the Slurm-style ID, such as {@code 1234_3} or {@code 1234_[4-9]}. */
+  public String id() {
+    return tasks == null
+        ? arrayNumber()
+        : arrayNumber() + "_" + (isGroup ? "[" + tasks + "]" : tasks);
+  }
+
+  /** Returns a reference to exactly the tasks of this row. */
+  public JobReference reference() {
+    return new JobReference(
+        id(), json.text("job"), tasks == null ? null : TaskIndices.parse(tasks), /* step= */ null);
+  }
+
+  /** Returns the number of the whole job or array. */
+  public String arrayNumber() {
+    return json.has("job_number") ? json.text("job_number") : longNumber(json.text("job"));
+  }
+
+  /** Returns the task's own number. Tasks that have not started use the number of their array. */
+  public String number() {
+    if (!json.has("task")) {
+      return arrayNumber();
+    }
+    return json.has("number") ? json.text("number") : longNumber(json.text("id"));
+  }
+
+  /** Returns the number that older nodes issue for an ID. It resolves for every job. */
+  private static String longNumber(String id) {
+    return Long.toString(JobNumber.of(ProcessId.parse(id)));
+  }
+
+  public String name() {
+    String name = json.text("name", "");
+    List<String> command = json.texts("command");
+    return !name.isEmpty() || command.isEmpty()
+        ? name
+        : command.getFirst().substring(command.getFirst().lastIndexOf('/') + 1);
+  }
+
+  public String user() {
+    return json.text("user", "");
+  }
+
+  /** Returns a value that sbatch recorded, such as the account. */
+  public String setting(String name, String defaultValue) {
+    String value = json.get("slurm").text(name, "");
+    return value.isEmpty() ? defaultValue : value;
+  }
+
+  /** Returns Slurm's reason code for a pending or failed job. */
+  public String reason() {
+    return switch (state()) {
+      case PD -> pendingReason();
+      case TO -> "TimeLimit";
+      case F -> "NonZeroExitCode";
+      case OOM -> "OutOfMemory";
+      case NF -> "NodeDown";
+      case CA ->
+          new JobText(json).cause() == Cause.DEPENDENCY_FAILED
+              ? "DependencyNeverSatisfied"
+              : "None";
+      default -> "None";
+    };
+  }
+
+  private String pendingReason() {
+    Cause cause = Objects.requireNonNullElse(new JobText(json).cause(), Cause.OTHER);
+    if (isHeld()) {
+      return cause == Cause.HOSTS_DIED ? "JobHoldMaxRequeue" : "JobHeldUser";
+    }
+    return switch (cause) {
+      case BEGIN_TIME, RETRY_DELAY -> "BeginTime";
+      case DEPENDENCY -> "Dependency";
+      case ARRAY_LIMIT -> "JobArrayTaskLimit";
+      case USER_LIMIT -> "AssociationResourceLimit";
+      case UNSCHEDULABLE, NODE_UNSUITABLE -> "BadConstraints";
+      case NODE_CLOSED, NODE_EXCLUDED, NODE_FAILING, NO_DIRECTORY, NO_USER, NO_SPACE ->
+          "ReqNodeNotAvail";
+      case OTHER -> inferPendingReason();
+      default -> "Resources";
+    };
+  }
+
+  /** Homes report no cause for some rows, such as an array that also has running tasks. */
+  private String inferPendingReason() {
+    JobText job = new JobText(json);
+    long placedCount = job.count("running") + job.count("starting") + job.count("moving");
+    if (throttle() > 0 && placedCount >= throttle()) {
+      return "JobArrayTaskLimit";
+    }
+    if (json.has("begin") && eligible().isAfter(Instant.now())) {
+      return "BeginTime";
+    }
+    boolean isBlocked =
+        json.has("dependencies")
+            ? json.get("dependencies").items().stream().anyMatch(other -> !other.isTrue("met"))
+            : placedCount == 0 && json.has("after");
+    return isBlocked ? "Dependency" : "Resources";
+  }
+
+  /** Returns the array's limit on running tasks, or 0 if there is none. */
+  public int throttle() {
+    String array = json.text("array", "");
+    return array.contains("%") ? Integer.parseInt(array.substring(array.indexOf('%') + 1)) : 0;
+  }
+
+  /** Returns the data of the row's own run. An array's totals do not describe any one task. */
+  private JsonValue run() {
+    return json.has("tasks") || state() == JobState.PD ? JsonValue.Literal.NULL : json;
+  }
+
+  public Instant submitted() {
+    return Units.parseInstant(json.text("submitted"));
+  }
+
+  /** Returns the earliest permitted start. */
+  public Instant eligible() {
+    return json.has("begin") ? Units.parseInstant(json.text("begin")) : submitted();
+  }
+
+  /** Returns the start, or null. As in Slurm, a job that ended while pending starts at its end. */
+  public Instant started() {
+    return run().has("started") ? Units.parseInstant(json.text("started")) : ended();
+  }
+
+  public Instant ended() {
+    return state().isTerminal() || state() == JobState.RQ
+        ? Units.parseInstant(json.text("ended"))
+        : null;
+  }
+
+  /** Returns the actual or estimated start, or null. */
+  public Instant expectedStart() {
+    if (state() != JobState.PD || isHeld()) {
+      return started();
+    }
+    return Units.parseInstant(
+        json.text(json.has("begin") && eligible().isAfter(Instant.now()) ? "begin" : "starts"));
+  }
+
+  /** Returns the actual end or the end of the time limit, or null. */
+  public Instant expectedEnd() {
+    return state().isTerminal() || expectedStart() == null || limitSeconds() == null
+        ? ended()
+        : expectedStart().plusSeconds(limitSeconds());
+  }
+
+  /** Returns the time limit, or null if there is none. */
+  public Long limitSeconds() {
+    return json.has("time_limit_seconds") ? (Long) (long) json.number("time_limit_seconds") : null;
+  }
+
+  public long elapsedSeconds() {
+    return (long) runSeconds();
+  }
+
+  public double runSeconds() {
+    return run().has("started") ? new JobText(json).runSeconds(Instant.now()) : 0;
+  }
+
+  /** Returns how long the job has been pending since the given time, which may be null. */
+  public long pendingSecondsSince(Instant since) {
+    Instant end = started() == null ? Instant.now() : started();
+    return since == null ? 0 : Math.max(0, Duration.between(since, end).toSeconds());
+  }
+
+  public double cpuSeconds() {
+    return run().has("cpu_seconds") ? json.number("cpu_seconds") : 0;
+  }
+
+  /** Returns the peak memory of a finished task, or else the current memory; 0 if unknown. */
+  public long peakBytes() {
+    return (long) run().number("rss_bytes");
+  }
+
+  public long cores() {
+    return Math.max(1, (long) Math.ceil(json.get("resources").number(Resources.CORES)));
+  }
+
+  /** Returns the requested memory, or 0 if the job requested none. */
+  public long memoryMb() {
+    return (long) json.get("resources").number(Resources.MEMORY_MB);
+  }
+
+  /** Returns the requested resources other than cores and memory. */
+  public Map<String, Long> genericResources() {
+    Map<String, Long> amounts = new TreeMap<>();
+    JsonValue resources = json.get("resources");
+    for (String name : resources.members().keySet()) {
+      if (!name.equals(Resources.CORES) && !name.equals(Resources.MEMORY_MB)) {
+        amounts.put(name, (long) Math.ceil(resources.number(name)));
+      }
+    }
+    return amounts;
+  }
+
+  public int exitCode() {
+    return (int) run().get("exit").number("code");
+  }
+
+  public int exitSignal() {
+    return (int) run().get("exit").number("signal");
+  }
+
+  /** Returns the current or last node, or the empty string. */
+  public String host() {
+    return run().text("host", "");
+  }
+
+  /** Returns the labels that the job requires, apart from its partition; empty if none. */
+  public String features() {
+    List<String> labels = new ArrayList<>(json.texts("where"));
+    labels.removeAll(List.of(Resources.MOVES_ANY, Partitions.ofJob(json).replace(',', '|')));
+    return setting("constraint", String.join("&", labels));
+  }
+
+  /** Returns the file of stdin, stdout or stderr; empty if the output is kept only in the log. */
+  public String file(String stream) {
+    String fallback =
+        switch (stream) {
+          case "stdin" -> setting("input", "/dev/null");
+          case "stderr" -> json.has("slurm") ? json.text("stdout_file", "") : "";
+          default -> "";
+        };
+    return json.text(stream + "_file", fallback);
+  }
+}

@@ -1,0 +1,2 @@
+/** Presents nodes in Slurm's terms. */
+package dev.mosey.tools.slurm.node;

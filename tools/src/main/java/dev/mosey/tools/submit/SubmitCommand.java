@@ -359,7 +359,7 @@ public final class SubmitCommand {
     try {
       return arguments.number(PRIORITY, 0, PRIORITY_MAX);
     } catch (Failure failure) {
-      if (!arguments.text(PRIORITY).matches("[A-Za-z].*")) {
+      if (!arguments.text(PRIORITY).matches("[A-Za-z].+")) {
         throw failure;
       }
       throw Failure.usage(

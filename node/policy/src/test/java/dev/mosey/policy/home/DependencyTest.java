@@ -20,6 +20,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Report;
@@ -220,5 +221,15 @@ class DependencyTest {
     home.run(new BooksCommand.Retry(dependent, null, false));
     assertThat(job(dependent).isEnded()).isFalse();
     assertThat(home.effects()).contains(new HomeEffect.AskDependency(remote));
+  }
+
+  @Test
+  void storesCancelledDependentArrayAsRange() {
+    long first = home.submit(JobFixtures.job().spec());
+    long array =
+        home.submit(JobFixtures.job().array("1-100").after(after(After.Kind.OK, first)).spec());
+    runToExit(first, 1);
+    assertThat(job(array).taskStates()).isEmpty();
+    assertThat(job(array).exitOf(99).exit().cause()).isEqualTo(Cause.DEPENDENCY_FAILED);
   }
 }

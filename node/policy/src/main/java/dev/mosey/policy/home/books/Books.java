@@ -285,7 +285,9 @@ public final class Books {
     for (Run range : e.tasks()) {
       Collection<TaskState> taskStates = job.taskStatesIn(range);
       taskStates.forEach(task -> index.removeTask(job, task));
-      if (isPlainExit && taskStates.stream().allMatch(task -> task.movesCount() == 0)) {
+      boolean isUntouchedRange = range.size() > 1 && taskStates.isEmpty();
+      if (isUntouchedRange
+          || (isPlainExit && taskStates.stream().allMatch(task -> task.movesCount() == 0))) {
         job.finishRange(range, exit);
         continue;
       }

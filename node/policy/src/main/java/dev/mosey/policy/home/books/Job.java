@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * The record of one job. Tasks in the same state are stored as ranges, and only tasks that differ
@@ -268,6 +269,12 @@ public final class Job implements ListSortKey {
     if (range.size() == 1) {
       TaskState task = taskState(range.from());
       return task == null ? List.of() : List.of(task);
+    }
+    if (range.size() < taskStates.size()) {
+      return IntStream.rangeClosed(range.from(), range.to())
+          .mapToObj(taskStates::get)
+          .filter(Objects::nonNull)
+          .toList();
     }
     List<TaskState> result = new ArrayList<>();
     for (TaskState task : taskStates()) {

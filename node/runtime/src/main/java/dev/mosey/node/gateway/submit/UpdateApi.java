@@ -125,6 +125,9 @@ public final class UpdateApi {
   private CompletableFuture<ApiResponse> update(
       TaskSelection id, JobSpec base, JobChanges changes) {
     JobSpec spec = changes.applyTo(base, clock.instant());
+    if (changes.needsPendingTasks()) {
+      spec = NodeRequirements.withChargedCores(spec, clusterQueries.nodes());
+    }
     List<JobId> added =
         spec.after().stream()
             .filter(dependency -> !base.after().contains(dependency))

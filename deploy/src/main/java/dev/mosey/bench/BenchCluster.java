@@ -56,6 +56,12 @@ final class BenchCluster implements AutoCloseable {
         Map.of("MOSD_LOAD_CORES", "1", "MOSD_SPEED", "1", "MOSD_SLOTS", "16"));
   }
 
+  /** Starts one node that reports this many cores, whatever the machine has. */
+  static BenchCluster withOneNode(Path distribution, int cores) throws IOException {
+    String count = Integer.toString(cores);
+    return new BenchCluster(distribution, 1, Map.of("MOSD_LOAD_CORES", count, "MOSD_SLOTS", count));
+  }
+
   private BenchCluster(Path distribution, int nodeCount, Map<String, String> settings)
       throws IOException {
     directory = Files.createTempDirectory("mosey-bench-");

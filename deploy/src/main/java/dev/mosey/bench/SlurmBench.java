@@ -18,8 +18,9 @@ import java.util.Optional;
  * slurm.sh}.
  */
 final class SlurmBench {
-  private static final String NAME = "slurm";
-  private static final int NODES = 3;
+  static final String NAME = "slurm";
+  private static final String BASELINE = "baseline: Slurm, ";
+private static final int NODES = 3;
   private static final int CORES = Runtime.getRuntime().availableProcessors();
 
   private static final Map<String, String> SUITE_LABELS =
@@ -36,9 +37,13 @@ final class SlurmBench {
   private SlurmBench(BenchCluster cluster, Path distribution) throws IOException {
     this.cluster = cluster;
     this.distribution = distribution;
-    this.script = Files.createTempFile(cluster.directory(), "slurm-", ".sh");
-    try (InputStream in = SlurmBench.class.getResourceAsStream("slurm.sh")) {
-      Files.write(script, in.readAllBytes());
+    this.script = extract("slurm.sh", cluster);
+  }
+
+  /** Copies a script from the class path to the cluster's directory. */
+  static Path extract(String resource, BenchCluster cluster) throws IOException {
+    try (InputStream in = SlurmBench.class.getResourceAsStream(resource)) {
+      return Files.write(cluster.directory().resolve(resource), in.readAllBytes());
     }
   }
 
@@ -57,7 +62,9 @@ final class SlurmBench {
     } finally {
       slurm.ifPresent(SlurmCluster::close);
     }
-    if (slurm.isEmpty() && SlurmCluster.unavailableReason() != null) {
+    if (slurm.isPresent()) {
+bench.results.addAll(SlurmConformance.run(distribution));
+} else if ( SlurmCluster.unavailableReason() != null) {
       bench.results.add(
           BenchResult.absent(NAME, "baseline: Slurm (" + SlurmCluster.unavailableReason() + ")"));
     }
@@ -73,11 +80,11 @@ final class SlurmBench {
     Map<String, Measurements> times = new LinkedHashMap<>();
     int differenceCount = 0;
     for (int round = 0; round < rounds; round++) {
-      List<String> moseyLines = runTimed("", times, moseyCommand(suite));
+      List<String> moseyLines = runTimed("", times, moseyCommand(cluster, distribution, "bash", script.toString(), suite));
       if (slurm.isPresent()) {
         List<String> slurmLines =
             runTimed(
-                "baseline: Slurm, ",
+                BASELINE,
                 times,
                 slurm.get().clientCommand("bash", script.toString(), suite));
         differenceCount += countDifferences(suite, moseyLines, slurmLines);
@@ -88,15 +95,18 @@ final class SlurmBench {
             results.add(
                 new BenchResult(
                     NAME, labelPrefix + SUITE_LABELS.get(suite), samples.median(), "s", rounds)));
-    if (slurm.isPresent()) {
-      results.add(
+    if (slurm.isPresent() && suite.equals("make")) {
+double ratio = times.get("").median() / times.get(BASELINE).median();
+results.add(new BenchResult(NAME, "make: time relative to Slurm", ratio, "x", "< 1", rounds));
+}
+if (slurm.isPresent()) { results.add(
           new BenchResult(NAME, suite + ": lines that differ", differenceCount, "", "< 1", rounds));
     }
   }
 
-  private ProcessBuilder moseyCommand(String suite) {
-    ProcessBuilder builder = cluster.shell.builder("bash", script.toString(), suite);
-    String binDirectory = distribution.resolve("share/slurm/bin").toString();
+  static ProcessBuilder moseyCommand(BenchCluster cluster, Path distribution, String... command) {
+ProcessBuilder builder = cluster.shell.builder(command);
+String binDirectory = distribution.resolve("share/slurm/bin").toString();
     builder.environment().merge("PATH", binDirectory, (path, prefix) -> prefix + ":" + path);
     return builder.redirectInput(Path.of("/dev/null").toFile());
   }
@@ -121,7 +131,7 @@ final class SlurmBench {
     return out.lines().toList();
   }
 
-  private static int countDifferences(
+  static int countDifferences(
       String suite, List<String> moseyLines, List<String> slurmLines) {
     int differenceCount = 0;
     for (int line = 0; line < Math.max(moseyLines.size(), slurmLines.size()); line++) {

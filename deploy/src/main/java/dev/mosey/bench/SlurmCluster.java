@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -50,7 +51,11 @@ final class SlurmCluster {
 
   /** Starts a cluster with the given cores per node, or returns empty if Slurm is unavailable. */
   static Optional<SlurmCluster> start(Path directory, int nodes, int cores) throws IOException {
-    if (unavailableReason() != null) {
+return start(directory, IntStream.rangeClosed(1, nodes).mapToObj(i -> "n" + i).toList(), cores);
+}
+
+static Optional<SlurmCluster> start(Path directory, List<String> nodes, int cores) throws IOException {
+if (unavailableReason() != null) {
       return Optional.empty();
     }
     SlurmCluster slurm = new SlurmCluster(directory);
@@ -63,7 +68,7 @@ final class SlurmCluster {
     return Optional.of(slurm);
   }
 
-  private void startDaemons(int nodes, int cores) throws IOException {
+  private void startDaemons(List<String> nodes, int cores) throws IOException {
     for (String name : List.of("munge", "state", "spool")) {
       Files.createDirectories(directory.resolve(name));
     }
@@ -94,21 +99,21 @@ final class SlurmCluster {
     await("munged", () -> Files.exists(munge.resolve("sock")));
     startDaemon("slurmctld", "slurmctld", "-D", "-i");
     await("slurmctld", () -> runAndCapture("scontrol", "ping").contains("is UP"));
-    for (int node = 1; node <= nodes; node++) {
-      Files.createDirectories(directory.resolve("spool/n" + node));
-      startDaemon("slurmd-" + node, "slurmd", "-D", "-N", "n" + node);
+    for (String node : nodes) {
+      Files.createDirectories(directory.resolve("spool/" + node));
+      startDaemon("slurmd-" + node, "slurmd", "-D", "-N", node);
     }
     await(
         "the Slurm nodes",
         () ->
             runAndCapture("sinfo", "-h", "-N", "-o", "%t").lines().filter("idle"::equals).count()
-                == nodes);
+                == nodes.size());
   }
 
-  private String slurmConfig(int nodes, int cores) throws IOException {
-    int port = findFreePortRange(nodes + 1);
+  private String slurmConfig(List<String> nodes, int cores) throws IOException {
+    int port = findFreePortRange(nodes.size() + 1);
     return """
-    ClusterName=bench
+    ClusterName=mosey
     SlurmctldHost=localhost(127.0.0.1)
     SlurmUser=root
     SlurmdUser=root
@@ -134,10 +139,11 @@ final class SlurmCluster {
     MpiDefault=none
     ReturnToService=2
     SlurmdParameters=config_overrides
-    NodeName=n[1-%3$d] NodeHostname=localhost NodeAddr=127.0.0.1 Port=[%4$d-%5$d] CPUs=%6$d
-    PartitionName=main Nodes=ALL Default=YES MaxTime=INFINITE State=UP
+    NodeName=DEFAULT RealMemory=4000
+    NodeName=%3$s NodeHostname=localhost NodeAddr=127.0.0.1 Port=[%4$d-%5$d] CPUs=%6$d
+    PartitionName=mosey Nodes=ALL Default=YES MaxTime=INFINITE State=UP
     """
-        .formatted(directory, port, nodes, port + 1, port + nodes, cores);
+        .formatted(directory, port, String.join(",", nodes), port + 1, port + nodes.size(), cores);
   }
 
   /** Returns the first port of a range of consecutive ports that are currently free. */

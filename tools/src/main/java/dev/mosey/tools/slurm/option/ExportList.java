@@ -21,7 +21,8 @@ public record ExportList(boolean isAll, List<String> names, Map<String, String> 
 
   /** Approximates a login environment, including the definition of the {@code module} command. */
   private static final Pattern LOGIN_VARIABLE =
-      Pattern.compile("PATH|HOME|USER|LOGNAME|SHELL|LANG|MODULEPATH|MODULESHOME|MODULES_CMD|LMOD_(CMD|DIR|PKG)|BASH_FUNC_(module|_module_raw|ml)(%%|\\(\\))");
+      Pattern.compile("PATH|HOME|USER|LOGNAME|SHELL|LANG|MODULEPATH|MODULESHOME"
++ "|MODULES_CMD|LMOD_(CMD|DIR|PKG)|BASH_FUNC_(module|_module_raw|ml)(%%|\\(\\))");
 
   public static ExportList parse(String text) {
     boolean isAll = false;

@@ -16,8 +16,10 @@ public final class JobVariables {
   /** The variables that describe a job or step, unlike a user's own, such as SLURM_TMPDIR. */
   private static final Pattern JOB_VARIABLE =
       Pattern.compile(
-          "SLURMD_.*|MOSEY_STEP_.*|SLURM_(JOB|ARRAY_|STEP|NTASKS|TASK_PID|TASKS_|CPUS_|GPU|MEM_PER_|SUBMIT_|SRUN_|PTY_|TOPOLOGY_).*"
-              + "|SLURM_(NODEID|NODELIST|NNODES|NPROCS|PROCID|LOCALID|GTIDS|RESTART_COUNT|OPEN_MODE|OVERCOMMIT|LABELIO|UNBUFFEREDIO|LAUNCH_NODE_IPADDR)");
+          "SLURMD_.*|MOSEY_STEP_.*|SLURM_(JOB|ARRAY_|STEP|NTASKS|TASK_PID|TASKS_"
++ "|CPUS_|GPU|MEM_PER_|SUBMIT_|SRUN_|PTY_|TOPOLOGY_).*"
+              + "|SLURM_(NODEID|NODELIST|NNODES|NPROCS|PROCID|LOCALID|GTIDS"
++ "|RESTART_COUNT|OPEN_MODE|OVERCOMMIT|LABELIO|UNBUFFEREDIO|LAUNCH_NODE_IPADDR)");
 
   /** Options whose value is passed on unchanged, in the variable of the same name. */
   private static final List<String> COPIED_OPTIONS =

@@ -20,7 +20,7 @@ import java.util.Optional;
 final class SlurmBench {
   static final String NAME = "slurm";
   private static final String BASELINE = "baseline: Slurm, ";
-private static final int NODES = 3;
+  private static final int NODES = 3;
   private static final int CORES = Runtime.getRuntime().availableProcessors();
 
   private static final Map<String, String> SUITE_LABELS =
@@ -63,8 +63,8 @@ private static final int NODES = 3;
       slurm.ifPresent(SlurmCluster::close);
     }
     if (slurm.isPresent()) {
-bench.results.addAll(SlurmConformance.run(distribution));
-} else if ( SlurmCluster.unavailableReason() != null) {
+      bench.results.addAll(SlurmConformance.run(distribution));
+    } else if (SlurmCluster.unavailableReason() != null) {
       bench.results.add(
           BenchResult.absent(NAME, "baseline: Slurm (" + SlurmCluster.unavailableReason() + ")"));
     }
@@ -80,13 +80,12 @@ bench.results.addAll(SlurmConformance.run(distribution));
     Map<String, Measurements> times = new LinkedHashMap<>();
     int differenceCount = 0;
     for (int round = 0; round < rounds; round++) {
-      List<String> moseyLines = runTimed("", times, moseyCommand(cluster, distribution, "bash", script.toString(), suite));
+      List<String> moseyLines =
+          runTimed(
+              "", times, moseyCommand(cluster, distribution, "bash", script.toString(), suite));
       if (slurm.isPresent()) {
         List<String> slurmLines =
-            runTimed(
-                BASELINE,
-                times,
-                slurm.get().clientCommand("bash", script.toString(), suite));
+            runTimed(BASELINE, times, slurm.get().clientCommand("bash", script.toString(), suite));
         differenceCount += countDifferences(suite, moseyLines, slurmLines);
       }
     }
@@ -96,17 +95,18 @@ bench.results.addAll(SlurmConformance.run(distribution));
                 new BenchResult(
                     NAME, labelPrefix + SUITE_LABELS.get(suite), samples.median(), "s", rounds)));
     if (slurm.isPresent() && suite.equals("make")) {
-double ratio = times.get("").median() / times.get(BASELINE).median();
-results.add(new BenchResult(NAME, "make: time relative to Slurm", ratio, "x", "< 1", rounds));
-}
-if (slurm.isPresent()) { results.add(
+      double ratio = times.get("").median() / times.get(BASELINE).median();
+      results.add(new BenchResult(NAME, "make: time relative to Slurm", ratio, "x", "< 1", rounds));
+    }
+    if (slurm.isPresent()) {
+      results.add(
           new BenchResult(NAME, suite + ": lines that differ", differenceCount, "", "< 1", rounds));
     }
   }
 
   static ProcessBuilder moseyCommand(BenchCluster cluster, Path distribution, String... command) {
-ProcessBuilder builder = cluster.shell.builder(command);
-String binDirectory = distribution.resolve("share/slurm/bin").toString();
+    ProcessBuilder builder = cluster.shell.builder(command);
+    String binDirectory = distribution.resolve("share/slurm/bin").toString();
     builder.environment().merge("PATH", binDirectory, (path, prefix) -> prefix + ":" + path);
     return builder.redirectInput(Path.of("/dev/null").toFile());
   }
@@ -131,8 +131,7 @@ String binDirectory = distribution.resolve("share/slurm/bin").toString();
     return out.lines().toList();
   }
 
-  static int countDifferences(
-      String suite, List<String> moseyLines, List<String> slurmLines) {
+  static int countDifferences(String suite, List<String> moseyLines, List<String> slurmLines) {
     int differenceCount = 0;
     for (int line = 0; line < Math.max(moseyLines.size(), slurmLines.size()); line++) {
       String moseyLine = line < moseyLines.size() ? moseyLines.get(line) : "(nothing)";

@@ -51,11 +51,12 @@ final class SlurmCluster {
 
   /** Starts a cluster with the given cores per node, or returns empty if Slurm is unavailable. */
   static Optional<SlurmCluster> start(Path directory, int nodes, int cores) throws IOException {
-return start(directory, IntStream.rangeClosed(1, nodes).mapToObj(i -> "n" + i).toList(), cores);
-}
+    return start(directory, IntStream.rangeClosed(1, nodes).mapToObj(i -> "n" + i).toList(), cores);
+  }
 
-static Optional<SlurmCluster> start(Path directory, List<String> nodes, int cores) throws IOException {
-if (unavailableReason() != null) {
+  static Optional<SlurmCluster> start(Path directory, List<String> nodes, int cores)
+      throws IOException {
+    if (unavailableReason() != null) {
       return Optional.empty();
     }
     SlurmCluster slurm = new SlurmCluster(directory);

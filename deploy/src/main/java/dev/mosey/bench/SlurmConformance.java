@@ -30,10 +30,15 @@ final class SlurmConformance {
     this.distribution = distribution;
   }
 
-  /** Returns the number of differing cases per topic, and prints the differences. Requires Slurm. */
+  /**
+   * Returns the number of differing cases per topic, and prints the differences. Requires Slurm.
+   */
   static List<BenchResult> run(Path distribution) throws IOException, InterruptedException {
     try (BenchCluster mosey = BenchCluster.withOneNode(distribution, CORES)) {
-      SlurmCluster slurm = SlurmCluster.start(Files.createTempDirectory("mosey-bench-slurm-"), mosey.nodeNames(), CORES).orElseThrow();
+      SlurmCluster slurm =
+          SlurmCluster.start(
+                  Files.createTempDirectory("mosey-bench-slurm-"), mosey.nodeNames(), CORES)
+              .orElseThrow();
       try {
         List<BenchResult> results = new ArrayList<>();
         for (String topic : TOPICS) {
@@ -49,7 +54,8 @@ final class SlurmConformance {
   private BenchResult compare(String topic) throws IOException, InterruptedException {
     Path runner = SlurmBench.extract("slurm-cases.sh", mosey);
     Path file = SlurmBench.extract("slurm-" + topic + ".sh", mosey);
-    List<String> cases = CASE.matcher(Files.readString(file)).results().map(match -> match.group(1)).toList();
+    List<String> cases =
+        CASE.matcher(Files.readString(file)).results().map(match -> match.group(1)).toList();
     int differingCount = 0;
     for (String name : cases) {
       String[] command = {"bash", runner.toString(), file.toString(), name};
@@ -58,23 +64,35 @@ final class SlurmConformance {
       List<String> actual = underMosey.awaitOutput();
       List<String> expected = underSlurm.awaitOutput();
       if (expected.isEmpty() || underSlurm.process().exitValue() != 0) {
-        throw new DemoFailure(name + " has no result under Slurm: " + expected + " " + Files.readString(underSlurm.stderr()));
+        throw new DemoFailure(
+            name
+                + " has no result under Slurm: "
+                + expected
+                + " "
+                + Files.readString(underSlurm.stderr()));
       }
-      if (SlurmBench.countDifferences(name, actual, expected) > 0 || underMosey.process().exitValue() != 0) {
+      if (SlurmBench.countDifferences(name, actual, expected) > 0
+          || underMosey.process().exitValue() != 0) {
         differingCount++;
         System.err.print(name + ": stderr under Mosey:\n" + Files.readString(underMosey.stderr()));
       }
     }
-    return new BenchResult(SlurmBench.NAME, topic + ": cases that differ", differingCount, "", "< 1", cases.size());
+    return new BenchResult(
+        SlurmBench.NAME, topic + ": cases that differ", differingCount, "", "< 1", cases.size());
   }
 
   private CaseRun start(ProcessBuilder builder) throws IOException {
     Path folder = Files.createTempDirectory(mosey.directory(), "case-");
     Path stdout = folder.resolve("stdout");
     Path stderr = folder.resolve("stderr");
-    builder.environment().putAll(Map.of("NODE", mosey.nodeNames().getFirst(), "PARTITION", "mosey"));
+    builder
+        .environment()
+        .putAll(Map.of("NODE", mosey.nodeNames().getFirst(), "PARTITION", "mosey"));
     builder.directory(Files.createDirectory(folder.resolve("work")).toFile());
-    return new CaseRun(builder.redirectOutput(stdout.toFile()).redirectError(stderr.toFile()).start(), stdout, stderr);
+    return new CaseRun(
+        builder.redirectOutput(stdout.toFile()).redirectError(stderr.toFile()).start(),
+        stdout,
+        stderr);
   }
 
   private record CaseRun(Process process, Path stdout, Path stderr) {

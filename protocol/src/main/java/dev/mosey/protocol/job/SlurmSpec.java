@@ -26,9 +26,21 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record SlurmSpec(
-    Integer signal, Integer signalSeconds, Boolean batch, Boolean append, String partition,
-    String account, String qos, String comment, String wckey, String reservation, Integer ntasks,
-    Integer cpusPerTask, String constraint, Integer nice, String script) {
+    Integer signal,
+    Integer signalSeconds,
+    Boolean batch,
+    Boolean append,
+    String partition,
+    String account,
+    String qos,
+    String comment,
+    String wckey,
+    String reservation,
+    Integer ntasks,
+    Integer cpusPerTask,
+    String constraint,
+    Integer nice,
+    String script) {
   /** The maximum length of each recorded text, because listings carry these settings. */
   public static final int TEXT_LENGTH_MAX = 1024;
 
@@ -45,6 +57,21 @@ public record SlurmSpec(
   /** Creates settings without the values that are only recorded. */
   public SlurmSpec(
       Integer signal, Integer signalSeconds, Boolean batch, Boolean append, String partition) {
-    this(signal, signalSeconds, batch, append, partition, null, null, null, null, null, null, null, null, null, null);
+    this(
+        signal,
+        signalSeconds,
+        batch,
+        append,
+        partition,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 }

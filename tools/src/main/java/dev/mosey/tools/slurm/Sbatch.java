@@ -9,6 +9,7 @@ import dev.mosey.protocol.option.Parser;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.queue.Mosq;
 import dev.mosey.tools.slurm.option.OptionValues;
 import dev.mosey.tools.slurm.option.SbatchOptions;
@@ -90,7 +91,7 @@ public final class Sbatch {
         new CommandContext(
             Parser.parse(tool, submitArguments), callerForSubmit(context.caller(), values))) {
       return SubmitCommand.submitScript(
-          submitContext, options, id -> printJobId(context, options.values(), id));
+          submitContext, options, reply -> printJobId(context, options.values(), reply));
     }
   }
 
@@ -113,11 +114,15 @@ public final class Sbatch {
         original.signals());
   }
 
-  private static void printJobId(CommandContext context, OptionValues options, String id) {
+  private static void printJobId(CommandContext context, OptionValues options, JsonValue reply) {
     if (options.has("quiet")) {
       return;
     }
-    long number = JobNumber.of(ProcessId.parse(id));
+    // Older nodes do not assign numbers.
+    long number =
+        reply.has("number")
+            ? (long) reply.number("number")
+            : JobNumber.of(ProcessId.parse(reply.text("id")));
     context.out().println(options.has("parsable") ? "" + number : "Submitted batch job " + number);
     context.out().flush();
   }

@@ -19,6 +19,7 @@ import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Units;
 import dev.mosey.tools.slurm.option.SbatchOptions;
+import dev.mosey.tools.slurm.option.SlurmFallback;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -44,7 +45,7 @@ public final class SubmitCommand {
   private final CommandContext context;
   private final Parsed<CommandContext> arguments;
   private final SubmitFiles files;
-  private Consumer<String> idPrinter;
+  private Consumer<JsonValue> idPrinter;
 
   private SubmitCommand(CommandContext context) {
     this.context = context;
@@ -68,10 +69,10 @@ public final class SubmitCommand {
    * Submits a batch script.
    *
    * @param sbatchOptions the command-line options of sbatch, or null
-   * @param idPrinter prints the job id in sbatch's format, or null for the normal output
+   * @param idPrinter prints the node's reply in sbatch's format, or null for the normal output
    */
   public static int submitScript(
-      CommandContext context, SbatchOptions sbatchOptions, Consumer<String> idPrinter) {
+      CommandContext context, SbatchOptions sbatchOptions, Consumer<JsonValue> idPrinter) {
     SubmitFiles files = new SubmitFiles(context);
     Script script =
         Script.read(context.arguments().text(SCRIPT), context).withSbatchOptions(sbatchOptions);
@@ -118,7 +119,10 @@ public final class SubmitCommand {
       warnOfLiteralSeparator();
     }
     JsonValue result =
-        WorkingDirectory.submit(submission.body(), () -> send(submission, key)).json();
+        WorkingDirectory.submit(
+                submission.body(),
+                () -> SlurmFallback.send(submission.body(), () -> send(submission, key)))
+            .json();
     if (result.has("warning") && context.format() != OutputFormat.JSON) {
       context.printNote("warning: " + result.text("warning"));
     }
@@ -158,7 +162,7 @@ public final class SubmitCommand {
   private void print(JsonValue result, String id) {
     if (idPrinter != null) {
       printNote(result); // before the id: some scripts take the last word of 2>&1
-      idPrinter.accept(id);
+      idPrinter.accept(result);
       return;
     }
     switch (context.format()) {

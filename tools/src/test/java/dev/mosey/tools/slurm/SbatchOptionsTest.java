@@ -187,6 +187,20 @@ class SbatchOptionsTest extends ToolTestBase {
   }
 
   @Test
+  void printsTheAssignedNumber() {
+    node.on("HEAD /blobs/*", "").on("POST /jobs", 201, "{\"id\":\"alpha.17\",\"number\":12345678}");
+    assertThat(cli.run("sbatch --parsable --wrap true").out()).isEqualTo("12345678\n");
+  }
+
+  @Test
+  void omitsOnlyRecordedSettingsForAnOlderNode() {
+    node.on("HEAD /blobs/*", "").on("POST /jobs", 400, "{}");
+    cli.run("sbatch -A lab --open-mode=append --exclusive --wrap true");
+    assertThat(body().get("slurm")).hasToString("{\"append\":true}");
+    assertThat(body().isTrue("exclusive")).isTrue();
+  }
+
+  @Test
   void reportsConflictingMemoryOptions() throws IOException {
     assertThat(submit("--mem=1G --mem-per-cpu=5").err()).contains("ignoring --mem-per-cpu=5");
     assertThat(body().get("resources").text("memory_mb")).isEqualTo("1024");

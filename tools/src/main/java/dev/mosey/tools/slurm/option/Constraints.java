@@ -55,13 +55,15 @@ public final class Constraints {
 
   private List<List<String>> operand() {
     String closingBracket = accept("(") ? ")" : accept("[") ? "]" : null;
-    List<List<String>> clauses = closingBracket == null ? List.of(List.of(read(LABEL))) : expression();
+    List<List<String>> clauses =
+        closingBracket == null ? List.of(List.of(read(LABEL))) : expression();
     if (closingBracket != null && !accept(closingBracket)) {
       throw malformed();
     }
     if (text.startsWith("*", position) && !read(NODE_COUNT).equals("*1")) {
       throw Failure.usage(
-          "--constraint=" + text + " is not supported: a task runs on a single node", "remove the node count after '*'");
+          "--constraint=" + text + " is not supported: a task runs on a single node",
+          "remove the node count after '*'");
     }
     return clauses;
   }
@@ -96,7 +98,8 @@ public final class Constraints {
   }
 
   private Failure malformed() {
-    return SlurmValues.invalid("--constraint", text, "expected labels joined by & or |, e.g. 'ssd&(intel|amd)'");
+    return SlurmValues.invalid(
+        "--constraint", text, "expected labels joined by & or |, e.g. 'ssd&(intel|amd)'");
   }
 
   private static Failure tooComplex() {

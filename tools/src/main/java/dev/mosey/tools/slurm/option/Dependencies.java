@@ -17,15 +17,29 @@ public final class Dependencies {
   private static final String HINT =
       "use afterok:ID, afternotok:ID, afterany:ID, after:ID, aftercorr:ID or singleton";
   private static final Map<String, String> FIELDS_BY_TYPE =
-      Map.of("afterok", "after", "afterany", "after_any", "afternotok", "after_not_ok", "after", "after_start",
-          "aftercorr", AFTER_EACH, "afterburstbuffer", "after_any");
+      Map.of(
+          "afterok",
+          "after",
+          "afterany",
+          "after_any",
+          "afternotok",
+          "after_not_ok",
+          "after",
+          "after_start",
+          "aftercorr",
+          AFTER_EACH,
+          "afterburstbuffer",
+          "after_any");
 
   private Dependencies() {}
 
   /** Returns the fields that the list sets, with job numbers resolved to IDs. */
   public static JsonValue.Members fields(String text, CommandContext context) {
     if (text.contains("?")) {
-      throw unsupported(text, "dependencies cannot be combined with '?'", "separate dependencies with ',' to wait for all of them");
+      throw unsupported(
+          text,
+          "dependencies cannot be combined with '?'",
+          "separate dependencies with ',' to wait for all of them");
     }
     JsonValue.Members fields = new JsonValue.Members();
     Map<String, List<String>> idsByField = new LinkedHashMap<>();
@@ -34,7 +48,11 @@ public final class Dependencies {
         fields.put("singleton", true);
       } else if (item.matches("\\d[\\d_]*|[\\w-]+(\\.\\d+)+")) {
         if (idsByField.keySet().stream().anyMatch(field -> !field.equals("after_any"))) {
-          context.printNote("dependency " + item + " has no type, so it means afterany, as in Slurm; join IDs with ':' to give them one type");
+          context.printNote(
+              "dependency "
+                  + item
+                  + " has no type, so it means afterany, as in Slurm; join IDs with ':' to give"
+                  + " them one type");
         }
         add("afterany:" + item, idsByField);
       } else if (!item.isEmpty()) {
@@ -44,8 +62,13 @@ public final class Dependencies {
     if (idsByField.getOrDefault(AFTER_EACH, List.of()).size() > 1) {
       throw unsupported(text, "aftercorr takes one job", "use afterok for the other arrays");
     }
-    idsByField.forEach((field, ids) ->
-        fields.put(field, field.equals(AFTER_EACH) ? JobIds.resolveOne(context, ids.getFirst()) : JobIds.resolveExplicit(context, ids)));
+    idsByField.forEach(
+        (field, ids) ->
+            fields.put(
+                field,
+                field.equals(AFTER_EACH)
+                    ? JobIds.resolveOne(context, ids.getFirst())
+                    : JobIds.resolveExplicit(context, ids)));
     return fields;
   }
 
@@ -62,7 +85,10 @@ public final class Dependencies {
     for (String id : ids) {
       String job = id.strip().replaceFirst("(_\\*)?(\\+0+)?$", "");
       if (job.contains("+")) {
-        throw unsupported(item, "a dependency cannot have a delay", "use --begin, or start the script with 'sleep'");
+        throw unsupported(
+            item,
+            "a dependency cannot have a delay",
+            "use --begin, or start the script with 'sleep'");
       }
       idsByField.computeIfAbsent(field, _ -> new ArrayList<>()).add(job);
     }

@@ -17,12 +17,14 @@ import java.util.regex.Pattern;
  */
 public record ExportList(boolean isAll, List<String> names, Map<String, String> assignments) {
   /** Quotes protect commas. An unmatched quote is an ordinary character. */
-  private static final Pattern ENTRY = Pattern.compile("(?:[^,=]*=)?(?:\"[^\"]*\"|'[^']*')(?=,|$)|[^,]+");
+  private static final Pattern ENTRY =
+      Pattern.compile("(?:[^,=]*=)?(?:\"[^\"]*\"|'[^']*')(?=,|$)|[^,]+");
 
   /** Approximates a login environment, including the definition of the {@code module} command. */
   private static final Pattern LOGIN_VARIABLE =
-      Pattern.compile("PATH|HOME|USER|LOGNAME|SHELL|LANG|MODULEPATH|MODULESHOME"
-+ "|MODULES_CMD|LMOD_(CMD|DIR|PKG)|BASH_FUNC_(module|_module_raw|ml)(%%|\\(\\))");
+      Pattern.compile(
+          "PATH|HOME|USER|LOGNAME|SHELL|LANG|MODULEPATH|MODULESHOME"
+              + "|MODULES_CMD|LMOD_(CMD|DIR|PKG)|BASH_FUNC_(module|_module_raw|ml)(%%|\\(\\))");
 
   public static ExportList parse(String text) {
     boolean isAll = false;
@@ -58,6 +60,9 @@ public record ExportList(boolean isAll, List<String> names, Map<String, String> 
   }
 
   boolean passes(String name) {
-    return isAll || names.contains(name) || name.startsWith("SLURM_") || LOGIN_VARIABLE.matcher(name).matches();
+    return isAll
+        || names.contains(name)
+        || name.startsWith("SLURM_")
+        || LOGIN_VARIABLE.matcher(name).matches();
   }
 }

@@ -15,7 +15,8 @@ public record Gres(String name, String type, long count) {
   static final String GPU = "gpu";
 
   private static final Pattern SYNTAX =
-      Pattern.compile("(?:gres[:/])?([a-z][\\w.-]*)(?::([\\w.+-]+))??(?:[:=](\\d{1,9})(?:([kmg])b?)?)?");
+      Pattern.compile(
+          "(?:gres[:/])?([a-z][\\w.-]*)(?::([\\w.+-]+))??(?:[:=](\\d{1,9})(?:([kmg])b?)?)?");
 
   /** Parses the comma-separated value of {@code --gres}, omitting requests for zero. */
   public static List<Gres> parse(String option, String text) {
@@ -35,7 +36,8 @@ public record Gres(String name, String type, long count) {
       }
       Matcher fields = SYNTAX.matcher(prefix + item);
       // A malformed count must not pass as a type.
-      if (!fields.matches() || (fields.group(3) == null && (prefix + item).matches(".*:[\\d.+-]+"))) {
+      if (!fields.matches()
+          || (fields.group(3) == null && (prefix + item).matches(".*:[\\d.+-]+"))) {
         throw SlurmValues.invalid(option, text, "expected " + form);
       }
       long count = fields.group(3) == null ? 1 : Long.parseLong(fields.group(3));

@@ -17,9 +17,9 @@ public final class JobVariables {
   private static final Pattern JOB_VARIABLE =
       Pattern.compile(
           "SLURMD_.*|MOSEY_STEP_.*|SLURM_(JOB|ARRAY_|STEP|NTASKS|TASK_PID|TASKS_"
-+ "|CPUS_|GPU|MEM_PER_|SUBMIT_|SRUN_|PTY_|TOPOLOGY_).*"
+              + "|CPUS_|GPU|MEM_PER_|SUBMIT_|SRUN_|PTY_|TOPOLOGY_).*"
               + "|SLURM_(NODEID|NODELIST|NNODES|NPROCS|PROCID|LOCALID|GTIDS"
-+ "|RESTART_COUNT|OPEN_MODE|OVERCOMMIT|LABELIO|UNBUFFEREDIO|LAUNCH_NODE_IPADDR)");
+              + "|RESTART_COUNT|OPEN_MODE|OVERCOMMIT|LABELIO|UNBUFFEREDIO|LAUNCH_NODE_IPADDR)");
 
   /** Options whose value is passed on unchanged, in the variable of the same name. */
   private static final List<String> COPIED_OPTIONS =

@@ -25,14 +25,19 @@ final class MailCommand {
       types.removeAll(List.of("TIME_LIMIT", "INVALID_DEPEND"));
     }
     if (!types.isEmpty()) {
-      notices.accept("ignoring --mail-type=" + String.join(",", types) + ": Mosey sends mail only for END and FAIL");
+      notices.accept(
+          "ignoring --mail-type="
+              + String.join(",", types)
+              + ": Mosey sends mail only for END and FAIL");
     }
     if (!mailsOnFailure) {
       return null;
     }
     return "command -v mail >/dev/null || exit 0; "
         + (mailsOnAnyExit ? "" : "[ \"$MOSEY_STATE\" = done ] || ")
-        + "mail -s \"$MOSEY_ID $MOSEY_STATE\" " + recipient(values) + " </dev/null";
+        + "mail -s \"$MOSEY_ID $MOSEY_STATE\" "
+        + recipient(values)
+        + " </dev/null";
   }
 
   private static String recipient(OptionValues values) {

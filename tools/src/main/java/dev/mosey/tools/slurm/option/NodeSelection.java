@@ -24,11 +24,14 @@ public final class NodeSelection {
     for (String key : List.of("constraint", "batch")) {
       clauses.addAll(Constraints.alternatives(values.text(key, "")));
     }
-    JsonValue.Members fields = new JsonValue.Members()
-        .put("on", allowed)
-        .put("not", nodes(values, "exclude", context))
-        .put("where", clauses.stream().filter(labels -> labels.size() == 1).map(List::getFirst).toList())
-        .put("where_any", clauses.stream().filter(labels -> labels.size() > 1).toList());
+    JsonValue.Members fields =
+        new JsonValue.Members()
+            .put("on", allowed)
+            .put("not", nodes(values, "exclude", context))
+            .put(
+                "where",
+                clauses.stream().filter(labels -> labels.size() == 1).map(List::getFirst).toList())
+            .put("where_any", clauses.stream().filter(labels -> labels.size() > 1).toList());
     fields.entries().values().removeIf(list -> list.items().isEmpty());
     return fields;
   }
@@ -42,9 +45,15 @@ public final class NodeSelection {
       throw values.invalid("partition", "expected names that 'sinfo' lists");
     }
     Partitions partitions = Partitions.fetch(context.client()).filter(values.text("partition"));
-    List<String> unknown = names.stream().filter(name -> !partitions.nodes().containsKey(name)).toList();
+    List<String> unknown =
+        names.stream().filter(name -> !partitions.nodes().containsKey(name)).toList();
     if (!unknown.isEmpty()) {
-      context.printNote("ignoring " + values.source("partition") + "=" + String.join(",", unknown) + ": no node has such a label");
+      context.printNote(
+          "ignoring "
+              + values.source("partition")
+              + "="
+              + String.join(",", unknown)
+              + ": no node has such a label");
     }
     return partitions;
   }
@@ -53,7 +62,9 @@ public final class NodeSelection {
   private static List<String> nodes(OptionValues values, String key, CommandContext context) {
     String text = values.text(key, "");
     if (key.equals("nodefile") || text.contains("/")) {
-      text = String.join("\n", new FileArgument(context.caller(), text).readLines()).replaceAll("#.*", "");
+      text =
+          String.join("\n", new FileArgument(context.caller(), text).readLines())
+              .replaceAll("#.*", "");
       if (text.isBlank() && !key.equals("exclude")) {
         throw values.invalid(key, "the file lists no nodes");
       }
@@ -61,6 +72,8 @@ public final class NodeSelection {
     // Node names are host names in lower case, without the domain.
     return HostList.expand(text).stream()
         .map(host -> host.toLowerCase(Locale.ROOT).replaceFirst("\\.[a-z].*", ""))
-        .map(JobIds::parseNodeName).distinct().toList();
+        .map(JobIds::parseNodeName)
+        .distinct()
+        .toList();
   }
 }

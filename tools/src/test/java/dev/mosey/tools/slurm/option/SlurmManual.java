@@ -1,5 +1,8 @@
 package dev.mosey.tools.slurm.option;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -9,8 +12,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /** Compares an option table with the manual page of an installed Slurm. */
 public final class SlurmManual {
@@ -18,18 +19,26 @@ public final class SlurmManual {
 
   private SlurmManual() {}
 
-  /** Asserts that the table has every option of the page, and that each letter has Slurm's meaning. */
+  /**
+   * Asserts that the table has every option of the page, and that each letter has Slurm's meaning.
+   */
   public static void assertCovers(OptionTable table) {
-    List<String> items = items(table, "OPTIONS").stream().filter(item -> item.startsWith("-")).toList();
+    List<String> items =
+        items(table, "OPTIONS").stream().filter(item -> item.startsWith("-")).toList();
     assertThat(items).isNotEmpty();
-    assertThat(items.stream().filter(item -> !declares(table, item))).as("options that %s lacks", table.command()).isEmpty();
+    assertThat(items.stream().filter(item -> !declares(table, item)))
+        .as("options that %s lacks", table.command())
+        .isEmpty();
   }
 
   /** Returns the variables in a section of the page that the table does not declare. */
   public static List<String> undeclaredVariables(OptionTable table, String section) {
-    return Pattern.compile("[A-Z]+_\\w+").matcher(String.join(" ", items(table, section))).results()
+    return Pattern.compile("[A-Z]+_\\w+")
+        .matcher(String.join(" ", items(table, section)))
+        .results()
         .map(match -> match.group())
-        .filter(name -> table.options().stream().noneMatch(option -> option.variables().contains(name)))
+        .filter(
+            name -> table.options().stream().noneMatch(option -> option.variables().contains(name)))
         .toList();
   }
 
@@ -43,9 +52,15 @@ public final class SlurmManual {
     Path page = Path.of("/usr/share/man/man1", table.command() + ".1.gz");
     assumeTrue(Files.exists(page), "needs the manual pages of the package slurm-client");
     try (InputStream in = new GZIPInputStream(Files.newInputStream(page))) {
-      String text = new String(in.readAllBytes(), StandardCharsets.UTF_8).replaceAll("\\\\f[BIRP]|[\\\\\"]", "");
+      String text =
+          new String(in.readAllBytes(), StandardCharsets.UTF_8)
+              .replaceAll("\\\\f[BIRP]|[\\\\\"]", "");
       String body = text.split("\n\\.SH " + section + "\n", 2)[1].split("\n\\.SH ", 2)[0];
-      return Pattern.compile("(?m)^\\.TP.*\n(.*)").matcher(body).results().map(match -> match.group(1)).toList();
+      return Pattern.compile("(?m)^\\.TP.*\n(.*)")
+          .matcher(body)
+          .results()
+          .map(match -> match.group(1))
+          .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

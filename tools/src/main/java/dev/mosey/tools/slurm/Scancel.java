@@ -314,6 +314,13 @@ public final class Scancel {
       isKnown |= !code.equals("not_found");
       if (code.equals("ended") && values.has("verbose")) {
         report(reference, "Job/step already completing or completed", 0);
+      } else if (code.equals("bad_request") && body != null && body.has("target")) {
+        report(reference, response.failure().getMessage(), Failure.REFUSED);
+        context
+            .caller()
+            .err()
+            .println("hint: nodes with an older Mosey can only signal a whole job; use --full");
+        return;
       } else if (!List.of("", "ended", "not_found").contains(code)) {
         report(
             reference,

@@ -82,7 +82,11 @@ class SlurmClientsTest extends ToolTestBase {
     assertThat(body.text("time_limit_seconds")).isEqualTo("5400");
     assertThat(body.get("resources")).hasToString("{\"cores\":2,\"memory_mb\":2048}");
     assertThat(body.get("slurm"))
-        .hasToString("{\"partition\":\"main\",\"signal\":12,\"signal_seconds\":30,\"batch\":true}");
+        .hasToString(
+            "{\"partition\":\"main\",\"cpus_per_task\":2,\"signal\":12,\"signal_seconds\":30,"
+                + "\"batch\":true,\"script\":\""
+                + directory
+                + "/.command.run\"}");
     String pendingJob = job(17, "nf-a", "waiting").replace("}", ",\"partition\":\"main\"}");
     String list = page(pendingJob, job(16, "nf-b", "failed"), ARRAY);
     node.on("GET /jobs?scope=cluster&user=ann&ended=true&since=*", list);
@@ -136,12 +140,14 @@ class SlurmClientsTest extends ToolTestBase {
                     "-D",
                     directory.toString(),
                     "--wrap=echo \"{}\""));
-    String note = "sbatch: ignoring options that have no effect in Mosey: --account\n";
-    assertThat(result).isEqualTo(new CliResult(0, "17804355691\n", note));
+    assertThat(result).isEqualTo(new CliResult(0, "17804355691\n", ""));
     JsonValue body = lastRequestBody();
     assertThat(body.text("stdout_file")).isEqualTo("/logs/%j.log");
     assertThat(body.text("time_limit_seconds")).isEqualTo("600");
-    assertThat(body.get("slurm")).hasToString("{\"partition\":\"main\"}");
+    assertThat(body.get("slurm"))
+        .hasToString(
+            "{\"partition\":\"main\",\"account\":\"lab\",\"comment\":\"rule_a\","
+                + "\"ntasks\":1,\"cpus_per_task\":1}");
     assertThat(body.get("env").members())
         .containsKeys("HOME", "SLURM_SUBMIT_DIR")
         .doesNotContainKey("SLURM_ARRAY_TASK_ID");

@@ -6,6 +6,8 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.slurm.field.NodeFields;
 import dev.mosey.tools.slurm.field.QueueFields;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -121,6 +123,30 @@ class SlurmListingsTest extends SlurmQueueFixture {
   void squeueDoesNotFetchFinishedTasks() {
     words("squeue");
     assertThat(node.requests()).hasSize(3);
+  }
+
+  @Test
+  void tasksCancelledWhilePendingShareOneRow() {
+    node.on(
+        "GET /jobs?ids=105&*",
+        page(job(5, "cancelled", "'array':'1-1000000','tasks':{'cancelled':1000000}")));
+    node.on("GET /jobs/n1.5/elements", page("{'tasks':'1-1000000','state':'cancelled'}"));
+    for (int first : List.of(1, 101)) {
+      node.on(
+          "GET /jobs?ids=n1.5.*",
+          page(
+              IntStream.range(first, first + 100)
+                  .mapToObj(SlurmListingsTest::cancelledTask)
+                  .toArray(String[]::new)));
+    }
+    assertThat(words("sacct -nP -j 105 -o jobid,state"))
+        .isEqualTo("105_1|CANCELLED 105_[2-1000000]|CANCELLED");
+    assertThat(node.requests()).hasSize(4);
+  }
+
+  private static String cancelledTask(int index) {
+    String start = index == 1 ? "'started':'2020-01-01T10:00:00Z'," : "";
+    return job(5, "cancelled", start + "'ended':'2020-01-01T11:00:00Z','task':" + index);
   }
 
   @Test

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
@@ -138,7 +137,7 @@ public final class JobLookup {
       rows.accept(match.job());
       return;
     }
-    Map<String, TaskIndices> groups = new TreeMap<>();
+    List<SlurmJob> lastRows = new ArrayList<>();
     TaskIndices toFetch = new TaskIndices();
     Map<String, TaskIndices> tasksByState = fetchTaskStates(match);
     tasksByState.forEach(
@@ -152,18 +151,23 @@ public final class JobLookup {
             return;
           }
           if (group.state() == JobState.PD) {
-            groups.put(state, tasks);
+            lastRows.add(group(match, tasks, state));
+          } else if (group.state() == JobState.CA) {
+            lastRows.addAll(0, cancelledRows(match, tasks));
           } else if (isFailed || detail == Detail.FULL) {
             toFetch.addAll(tasks);
           } else {
             group.forEachTask(rows);
           }
         });
-    fetchTasks(match, toFetch, rows);
-    groups.forEach((state, tasks) -> rows.accept(group(match, array, tasks, state)));
+    while (!toFetch.isEmpty()) {
+      fetchNextTasks(match, toFetch).forEach(rows);
+    }
+    lastRows.forEach(rows);
   }
 
-  private static SlurmJob group(Match match, JsonValue array, TaskIndices tasks, String state) {
+  private static SlurmJob group(Match match, TaskIndices tasks, String state) {
+    JsonValue array = match.job().json();
     String text = tasks.toString();
     if (match.tasks() != null) {
       return new SlurmJob(array, text, /* isGroup= */ !text.matches("\\d+"), state);
@@ -173,12 +177,42 @@ public final class JobLookup {
         array, throttle == 0 ? text : text + "%" + throttle, /* isGroup= */ true, state);
   }
 
-  private void fetchTasks(Match match, TaskIndices tasks, Consumer<SlurmJob> rows) {
-    String prefix = match.job().json().text("id") + ".";
+  /**
+   * Returns a row for each cancelled task that had started, and one for all the others. Tasks start
+   * in index order, so the search stops at the first batch in which none had started.
+   */
+  private List<SlurmJob> cancelledRows(Match match, TaskIndices tasks) {
+    boolean startsInOrder =
+        match.job().json().get("dependencies").items().stream()
+            .noneMatch(dependency -> "each".equals(dependency.text("kind")));
+    List<SlurmJob> rows = new ArrayList<>();
+    TaskIndices unstarted = new TaskIndices();
+    Instant ended = Instant.EPOCH;
     while (!tasks.isEmpty()) {
-      fetchByIds(tasks.take(IDS_PER_REQUEST).stream().map(index -> prefix + index).toList())
-          .forEach(rows);
+      int startedCount = rows.size();
+      for (SlurmJob task : fetchNextTasks(match, tasks)) {
+        if (task.json().has("started") || task.ended() == null) {
+          rows.add(task);
+        } else {
+          unstarted.addAll(TaskIndices.parse(task.tasks()));
+          ended = Collections.max(List.of(ended, task.ended()));
+        }
+      }
+      if (startsInOrder && rows.size() == startedCount && !unstarted.isEmpty()) {
+        unstarted.addAll(tasks);
+        break;
+      }
     }
+    if (!unstarted.isEmpty()) {
+      rows.add(group(match, unstarted, "cancelled").withFields(Map.of("ended", ended)));
+    }
+    return rows;
+  }
+
+  /** Removes one request's worth of indices from the set, and fetches those tasks. */
+  private List<SlurmJob> fetchNextTasks(Match match, TaskIndices tasks) {
+    String prefix = match.job().json().text("id") + ".";
+    return fetchByIds(tasks.take(IDS_PER_REQUEST).stream().map(index -> prefix + index).toList());
   }
 
   private Map<String, TaskIndices> fetchTaskStates(Match match) {

@@ -183,12 +183,14 @@ public final class JobIds {
   private static List<String> resolveOperand(
       CommandContext context, String text, boolean keepTaskRanges, NameRule rule) {
     JobNames names = new JobNames(context);
-    List<String> ids =
-        context.arguments().has(BY_NAME)
-            ? List.of()
-            : resolveSlurmId(context, text, keepTaskRanges);
+    // A short number such as 20300131 is also a plausible name.
+    boolean prefersName = context.arguments().has(BY_NAME) || text.matches("\\d{1,9}([_,].*)?");
+    List<String> ids = prefersName ? List.of() : resolveSlurmId(context, text, keepTaskRanges);
     if (ids.isEmpty() && mayBeName(context, text)) {
       ids = rule.select(names, text).stream().map(JobText::id).toList();
+    }
+    if (ids.isEmpty() && prefersName && !context.arguments().has(BY_NAME)) {
+      ids = resolveSlurmId(context, text, keepTaskRanges);
     }
     if (!ids.isEmpty()) {
       return ids;
@@ -264,7 +266,7 @@ public final class JobIds {
       int dot = slurmId.indexOf('.');
       String number = dot < 0 ? slurmId : slurmId.substring(0, dot);
       Response response =
-          JobNumber.isLike(number)
+          JobNumber.isNumber(number)
               ? context.client().execute(Request.get("/jobs/" + number))
               : null;
       if (response != null && response.status() == NOT_FOUND) {

@@ -143,4 +143,14 @@ class JobNamesTest extends ToolTestBase {
     assertThat(run("mosq cancel v1.2").err()).contains("-j v1.2");
     assertThat(run("mosq logs v1.2").err()).contains("-j v1.2");
   }
+
+  @Test
+  void shortNumberIsNameFirstAndJobNumberSecond() {
+    running("a", 0).put("name", "20300131");
+    node.on("GET /jobs/20300131", "{\"id\":\"beta.7\"}")
+        .on("GET /jobs/12345678", "{\"id\":\"alpha.5\"}");
+    run("mosq cancel 20300131 12345678");
+    assertThat(node.requestLines())
+        .endsWith("POST /jobs/alpha.1/cancel", "POST /jobs/alpha.5/cancel");
+  }
 }

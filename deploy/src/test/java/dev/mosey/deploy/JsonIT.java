@@ -127,6 +127,7 @@ class JsonIT {
     check("mosq history --sum user,month");
     check("mosq logs alpha.2.1");
     check("mosq why alpha.1");
+    check("mosq update alpha.1 -t 1h");
     check("mosq why alpha.3 beta");
     for (String command :
         "priority_8 top bottom cngpri_7 advance retard release hold run retry".split(" ")) {

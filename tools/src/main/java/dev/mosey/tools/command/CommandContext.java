@@ -138,6 +138,15 @@ public final class CommandContext implements AutoCloseable {
     }
   }
 
+  /** Prints a notice for each of the options that was given, although it has no effect here. */
+  public void reportIgnored(String reason, Option... options) {
+    for (Option option : options) {
+      if (arguments.has(option)) {
+        printNoteIfAny("ignoring " + option.name() + ": " + reason);
+      }
+    }
+  }
+
   /**
    * Prints a list response in the selected format, with a warning if it is incomplete.
    *

@@ -1,6 +1,7 @@
 package dev.mosey.tools.conf;
 
 import dev.mosey.protocol.option.Command;
+import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
@@ -164,6 +165,7 @@ public final class Mosconf {
   }
 
   private static int run(CommandContext context) {
+    context.reportIgnored("this command uses the configuration file on this machine", Common.NODE);
     String fileName = context.arguments().text(FILE);
     Path file = fileName == null ? null : context.caller().resolveFile(fileName);
     List<String> keys = new ArrayList<>(SETTINGS.stream().map(Setting::key).toList());

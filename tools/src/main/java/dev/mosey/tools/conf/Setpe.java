@@ -3,6 +3,7 @@ package dev.mosey.tools.conf;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Command;
+import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
@@ -71,6 +72,7 @@ public final class Setpe {
   }
 
   private static int run(CommandContext context) {
+    context.reportIgnored("this command uses the configuration file on this machine", Common.NODE);
     List<String> operands = context.arguments().operands();
     boolean shouldClear = context.arguments().has(OFF) || operands.contains(MOSIX_OFF);
     boolean isWrite = context.arguments().has(WRITE) || context.arguments().has(FILE);

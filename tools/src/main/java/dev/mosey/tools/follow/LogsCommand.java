@@ -11,6 +11,7 @@ import dev.mosey.tools.job.ArrayTasks;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.OutputFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -55,6 +56,9 @@ public final class LogsCommand {
 
   public static int run(CommandContext context) {
     checkOptionConflicts(context);
+    if (context.format() == OutputFormat.QUIET) {
+      context.reportIgnored("-o quiet prints only IDs", FOLLOW, STDERR, TAIL, ATTEMPT);
+    }
     String id = JobIds.resolveOne(context, context.arguments().operand());
     Long tailLines = context.arguments().number(TAIL, 0, Integer.MAX_VALUE);
     Long attempt = context.arguments().number(ATTEMPT, 1, Integer.MAX_VALUE);
@@ -92,7 +96,7 @@ public final class LogsCommand {
     if (!new JobText(job).isArray()) {
       return List.of(id);
     }
-    if (context.format() == dev.mosey.tools.output.OutputFormat.JSON) {
+    if (context.format() == OutputFormat.JSON) {
       throw Failure.usage(id + " is an array", "specify one task, e.g. " + id + ".1");
     }
     return ArrayTasks.taskIds(job);
@@ -228,7 +232,7 @@ public final class LogsCommand {
           "cannot write to '" + context.arguments().text(TO) + "'",
           "check the directory's permissions and free space");
     }
-    if (context.format() == dev.mosey.tools.output.OutputFormat.QUIET) {
+    if (context.format() == OutputFormat.QUIET) {
       context.out().println(id);
     }
   }

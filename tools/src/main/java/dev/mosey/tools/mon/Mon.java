@@ -93,14 +93,15 @@ public final class Mon {
         context.arguments().has(WEB)
             || context.arguments().has(ONCE)
             || !context.format().isHumanReadable();
-    if (printsOnce && context.arguments().has(EVERY)) {
-      context.printNote("ignoring --every: only the full-screen view refreshes");
+    if (printsOnce) {
+      context.reportIgnored("only the full-screen view refreshes", EVERY);
     }
     if (context.arguments().has(WEB)) {
       if (context.arguments().has(ONCE)) {
         throw Failure.usage(
             "--once and --web cannot be used together", "remove one of the two options");
       }
+      context.reportIgnored("the web page has its own views", LOAD, MEMORY, SPEED, SLOTS);
       return printWebLink(context);
     }
     if (context.format() == OutputFormat.JSON) {

@@ -46,9 +46,7 @@ public final class Bestnode {
   }
 
   private static int run(CommandContext context) {
-    if (context.arguments().has(GRID)) {
-      context.printNote("ignoring -G: use setcl to choose the clusters where jobs may run");
-    }
+    context.reportIgnored("use setcl to choose the clusters where jobs may run", GRID);
     if (context.arguments().has(AS_NUMBER)) {
       context.printNote("ignoring -n and -u: nodes are always shown by name");
     }

@@ -1,6 +1,7 @@
 package dev.mosey.tools.node;
 
 import dev.mosey.protocol.option.Command;
+import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
@@ -171,6 +172,9 @@ final class MeasureSubcommands {
     if (context.format() == OutputFormat.JSON) {
       context.printJson(page);
       return 0;
+    }
+    if (context.format() == OutputFormat.QUIET) {
+      context.reportIgnored("costs have no quiet format", Common.OUTPUT);
     }
     Table table =
         new Table().column("FROM").column("TO").numericColumn("RTT").numericColumn("START");

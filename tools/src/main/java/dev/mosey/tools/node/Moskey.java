@@ -126,6 +126,9 @@ public final class Moskey {
   }
 
   private static int invite(CommandContext context) {
+    if (context.arguments().has(SEED)) {
+      context.reportIgnored("--seed sets the addresses in the invitation", HOST);
+    }
     KeyMaterial key = context.keys().material();
     List<String> seeds =
         context.arguments().has(SEED)
@@ -182,7 +185,8 @@ public final class Moskey {
           restoreKey(context, previousKey);
         }
       }
-    } else if (!context.format().isHumanReadable()) {
+    } else {
+      context.reportIgnored("no node is started", NAME, HOST, TIMEOUT);
       print(context, invitation);
     }
     if (context.format().isHumanReadable()) {

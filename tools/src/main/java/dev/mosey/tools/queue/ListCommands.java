@@ -87,8 +87,8 @@ final class ListCommands {
       return context.printPage(fetchByOperands(context), "id", items -> print(context, items));
     }
     String home = context.arguments().text(HOME);
-    if (localOnly && home != null) {
-      context.printNote("ignoring --home: this subcommand lists only the connected node's jobs");
+    if (localOnly) {
+      context.reportIgnored("this subcommand lists only the connected node's jobs", HOME);
     }
     String query = buildQuery(context, states, localOnly);
     boolean hasLimitOrFilter =

@@ -3,6 +3,7 @@ package dev.mosey.tools.service;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.key.RunNote;
+import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.Nearest;
 import dev.mosey.tools.command.CommandContext;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Implements the {@code start}, {@code status} and {@code stop} subcommands of {@code mosixd}. */
 final class ServiceCommands {
@@ -25,6 +27,7 @@ final class ServiceCommands {
           "alpha", "beta", "gamma", "delta", "epsilon", "zeta", "eta", "theta", "iota", "kappa",
           "lambda", "mu", "nu", "xi", "omicron", "pi", "rho", "sigma", "tau", "upsilon", "phi",
           "chi", "psi", "omega");
+  private static final String LOCAL_ONLY = "this command manages your nodes on this machine";
   private static final String LOOPBACK = "127.0.0.1";
   private static final int DEFAULT_HTTP_PORT = 7_626;
   private static final int START_ATTEMPTS_MAX = 4;
@@ -72,6 +75,7 @@ final class ServiceCommands {
   }
 
   private int start() {
+    context.reportIgnored(LOCAL_ONLY, Common.NODE);
     for (String operand : nodeOperands()) {
       if (nodes.get(operand) == null) {
         String suggestion = suggestNodeName(operand, /* fallback= */ null);
@@ -182,6 +186,7 @@ final class ServiceCommands {
           "cannot combine --name with --local, which names the nodes automatically", null);
     }
     if (!nodeOperands().isEmpty()) {
+      context.reportIgnored("the nodes to start are given by name", Mosixd.LOCAL, Mosixd.NAME);
       return nodeOperands();
     }
     if (localCount != null) {
@@ -397,6 +402,7 @@ final class ServiceCommands {
   }
 
   private int status() {
+    context.reportIgnored(LOCAL_ONLY, Common.NODE);
     Set<String> names = new LinkedHashSet<>();
     if (context.arguments().operands().isEmpty()) {
       nodes.all().forEach(node -> names.add(node.name()));
@@ -464,8 +470,28 @@ final class ServiceCommands {
           .map(this::findDaemon)
           .filter(java.util.Objects::nonNull)
           .forEach(runningNodes::add);
+      return context.arguments().has(Common.NODE) ? selectByUrl(runningNodes) : runningNodes;
     }
+    context.reportIgnored("the nodes are given by name", Common.NODE);
     return runningNodes;
+  }
+
+  /** Ignoring {@code --node} would stop all local nodes instead of the one that the user meant. */
+  private List<RunNote> selectByUrl(List<RunNote> runningNodes) {
+    String urls = context.arguments().text(Common.NODE);
+    List<String> addresses = Stream.of(urls.split(",")).map(ServiceCommands::addressOf).toList();
+    List<RunNote> matches =
+        runningNodes.stream().filter(node -> addresses.contains(addressOf(node.url()))).toList();
+    if (matches.isEmpty() && !runningNodes.isEmpty()) {
+      throw Failure.refused(
+          "none of your nodes on this machine has the URL " + urls,
+          "name the node; for another machine, use 'mosctl shutdown' or 'mosctl restart'");
+    }
+    return matches;
+  }
+
+  private static String addressOf(String url) {
+    return url.strip().replaceAll("^https?://|/$", "").replace("localhost", LOOPBACK);
   }
 
   private Failure notRunningFailure(String name) {

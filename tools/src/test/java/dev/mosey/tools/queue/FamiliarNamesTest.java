@@ -79,9 +79,9 @@ class FamiliarNamesTest extends ToolTestBase {
 
   @Test
   void suggestsFullNameForAbbreviatedOption() {
-    assertThat(cli.run("mosq submit --mem 1G true").err()).endsWith("did you mean --memory?\n");
-    assertThat(cli.run("mosq submit --time 1h true").err())
-        .endsWith("did you mean --time-limit or --timeout?\n");
+    assertThat(cli.run("mosq submit --memo 1G true").err()).endsWith("did you mean --memory?\n");
+    assertThat(cli.run("mosq submit --ea 1h true").err())
+        .endsWith("did you mean --each-line or --each?\n");
   }
 
   @Test

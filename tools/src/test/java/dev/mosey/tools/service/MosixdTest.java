@@ -417,6 +417,7 @@ class MosixdTest {
             new CliResult(1, "", "mosixd: you have not started any nodes on this machine\n"));
     cli.run("mosixd start --local 2");
     assertThat(cli.run("mosixd status").status()).isZero();
+    assertThat(cli.run("mosixd stop --node http://127.0.0.1:1").status()).isEqualTo(1);
     cli.run("mosixd stop beta");
     CliResult result = cli.run("mosixd status");
     assertThat(result.status()).isEqualTo(1);

@@ -130,7 +130,7 @@ class SlurmListingsTest extends SlurmQueueFixture {
     node.on(
         "GET /jobs?ids=105&*",
         page(job(5, "cancelled", "'array':'1-1000000','tasks':{'cancelled':1000000}")));
-    node.on("GET /jobs/n1.5/elements", page("{'tasks':'1-1000000','state':'cancelled'}"));
+
     for (int first : List.of(1, 101)) {
       node.on(
           "GET /jobs?ids=n1.5.*",
@@ -141,12 +141,18 @@ class SlurmListingsTest extends SlurmQueueFixture {
     }
     assertThat(words("sacct -nP -j 105 -o jobid,state"))
         .isEqualTo("105_1|CANCELLED 105_[2-1000000]|CANCELLED");
-    assertThat(node.requests()).hasSize(4);
+    assertThat(node.requests()).hasSize(3);
   }
 
   private static String cancelledTask(int index) {
     String start = index == 1 ? "'started':'2020-01-01T10:00:00Z'," : "";
     return job(5, "cancelled", start + "'ended':'2020-01-01T11:00:00Z','task':" + index);
+  }
+
+  @Test
+  void exclusiveJobHoldsAllCoresOfItsHost() {
+    node.on("GET /jobs?ids=105&*", page(job(5, "running", "'exclusive':true,'host':'n1'")));
+    assertThat(words("squeue -h -j 105 -o %C")).isEqualTo("4");
   }
 
   @Test

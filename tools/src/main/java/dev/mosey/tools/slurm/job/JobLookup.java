@@ -1,6 +1,7 @@
 package dev.mosey.tools.slurm.job;
 
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
@@ -33,6 +34,7 @@ public final class JobLookup {
   private final Set<String> unreachableHomes = new TreeSet<>();
   private final Set<String> idleHomes = new TreeSet<>();
   private final Map<String, String> slurmIds = new HashMap<>();
+  private final Map<String, Long> slotsByNode = new HashMap<>();
 
   /**
    * A job, array or single task that a query found.
@@ -129,17 +131,20 @@ public final class JobLookup {
     Consumer<SlurmJob> rows =
         row -> {
           if (states.contains(row.state())) {
-            consumer.accept(row);
+            consumer.accept(withAllocatedCores(row));
           }
         };
     JsonValue array = match.job().json();
+    if (match.job().state().isTerminal() && states.stream().noneMatch(JobState::isTerminal)) {
+      return;
+    }
     if (!array.has("tasks")) {
       rows.accept(match.job());
       return;
     }
     List<SlurmJob> lastRows = new ArrayList<>();
     TaskIndices toFetch = new TaskIndices();
-    Map<String, TaskIndices> tasksByState = fetchTaskStates(match);
+    Map<String, TaskIndices> tasksByState = taskStates(match);
     tasksByState.forEach(
         (state, tasks) -> {
           SlurmJob group = new SlurmJob(array, tasks.toString(), /* isGroup= */ true, state);
@@ -164,6 +169,22 @@ public final class JobLookup {
       fetchNextTasks(match, toFetch).forEach(rows);
     }
     lastRows.forEach(rows);
+  }
+
+  /** An exclusive job holds all cores of its host, however few it requested. */
+  private SlurmJob withAllocatedCores(SlurmJob row) {
+    if (!row.json().isTrue("exclusive") || row.host().isEmpty()) {
+      return row;
+    }
+    if (slotsByNode.isEmpty()) {
+      for (JsonValue node :
+          context.client().execute(Request.get("/nodes")).json().get("items").items()) {
+        slotsByNode.put(node.text("name"), (long) node.number("slots"));
+      }
+    }
+    Map<String, Object> resources = new HashMap<>(row.json().get("resources").members());
+    resources.put(Resources.CORES, Math.max(row.cores(), slotsByNode.getOrDefault(row.host(), 0L)));
+    return row.withFields(Map.of("resources", resources));
   }
 
   private static SlurmJob group(Match match, TaskIndices tasks, String state) {
@@ -213,6 +234,18 @@ public final class JobLookup {
   private List<SlurmJob> fetchNextTasks(Match match, TaskIndices tasks) {
     String prefix = match.job().json().text("id") + ".";
     return fetchByIds(tasks.take(IDS_PER_REQUEST).stream().map(index -> prefix + index).toList());
+  }
+
+  /** Returns the requested tasks by state. If all share one state, no request is needed. */
+  private Map<String, TaskIndices> taskStates(Match match) {
+    JsonValue array = match.job().json();
+    Set<String> states = array.get("tasks").members().keySet();
+    if (states.size() != 1) {
+      return fetchTaskStates(match);
+    }
+    TaskIndices all = TaskIndices.parse(array.text("array"));
+    return Map.of(
+        states.iterator().next(), match.tasks() == null ? all : all.intersect(match.tasks()));
   }
 
   private Map<String, TaskIndices> fetchTaskStates(Match match) {

@@ -43,7 +43,7 @@ public final class AccessCheck {
    * Job fields hidden from other users. In addition, the command is reduced to the program name.
    */
   private static final List<String> PRIVATE_FIELDS =
-      List.of("cwd", "progress", "files", "notify", "out");
+      List.of("cwd", "progress", "files", "notify", "out", "stdout_file", "stderr_file");
 
   /** Node actions that the owner of a machine may always perform on it. */
   private static final Set<String> MACHINE_OWNER_ACTIONS = Set.of("block", "noblock", "expel");
@@ -313,6 +313,9 @@ public final class AccessCheck {
       return;
     }
     fields.remove(PRIVATE_FIELDS);
+    if (job.path("slurm") instanceof ObjectNode slurm) {
+      slurm.remove(List.of("script", "input", "comment"));
+    }
     String program = job.path("command").path(0).asText();
     if (!program.isEmpty()) {
       fields.putArray("command").add(program.substring(program.lastIndexOf('/') + 1));

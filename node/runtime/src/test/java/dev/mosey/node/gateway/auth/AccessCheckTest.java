@@ -3,6 +3,7 @@ package dev.mosey.node.gateway.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.gateway.TestRoutes;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.Api;
@@ -190,6 +191,10 @@ class AccessCheckTest {
     assertThat(statusOf(ANN, "POST", "/jobs/alpha.1/priority", "{\"priority\":60}")).isEqualTo(200);
     assertThat(statusOf(ADMIN, "POST", "/jobs/alpha.1/priority", "{\"priority\":0}"))
         .isEqualTo(200);
+    assertThat(statusOf(ANN, "POST", "/jobs/alpha.1/update", "{\"name\":\"x\",\"priority\":49}"))
+        .isEqualTo(403);
+    assertThat(statusOf(ANN, "POST", "/jobs/alpha.1/update", "{\"name\":\"x\",\"priority\":60}"))
+        .isEqualTo(200);
     String immediateStartBody = "{\"command\":[\"id\"],\"attached\":{\"now\":true}}";
     statusOf(ANN, "POST", "/jobs", immediateStartBody);
     assertThat(handledRequests.getLast().parseBody(JsonNode.class).at("/attached/now").asBoolean())
@@ -277,5 +282,22 @@ class AccessCheckTest {
         assertThat(Files.getPosixFilePermissions(file)).hasSize(2);
       }
     }
+  }
+
+  @Test
+  void hidesPathsAndCommentOfAnotherUsersJob() {
+    ObjectNode job =
+        Json.MAPPER
+            .createObjectNode()
+            .put("user", "ann")
+            .put("stdout_file", "/secret/out")
+            .put("stderr_file", "/secret/err");
+    job.putObject("slurm")
+        .put("script", "/secret/run")
+        .put("comment", "secret")
+        .put("input", "/secret/in")
+        .put("qos", "low");
+    AccessCheck.redactJob(new Principal("bob", false, false), job);
+    assertThat(job.toString()).contains("low").doesNotContain("secret");
   }
 }

@@ -11,6 +11,7 @@ import ch.qos.logback.core.LayoutBase;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.status.NopStatusListener;
+import dev.mosey.node.gateway.nodes.RecentLog;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -57,6 +58,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
     context.getLogger("dev.mosey").setLevel(Level.toLevel(levelName, Level.INFO));
     context.getLogger("ROOT").setLevel(Level.WARN);
     context.getLogger("ROOT").addAppender(stderr);
+    context.getLogger("ROOT").addAppender(new RecentLog(layout));
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 

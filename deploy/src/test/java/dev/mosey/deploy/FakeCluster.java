@@ -17,6 +17,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -38,20 +39,31 @@ final class FakeCluster implements AutoCloseable {
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
   private final List<OutputStream> listeners = new CopyOnWriteArrayList<>();
   private final Map<String, byte[]> responses;
+  private final List<String> requests = new CopyOnWriteArrayList<>();
   private final Deque<Object> moves = new ConcurrentLinkedDeque<>();
 
   FakeCluster(int machines, int taskCount) {
     String now = Instant.now().toString();
     IntStream.range(0, 1000).forEach(i -> moves.add(migrationRecord(i, machines, now)));
     long seconds = Instant.now().getEpochSecond();
+    // A home lists running jobs first, and the page requests 1,000.
+    List<Object> jobs =
+        IntStream.range(0, Math.min(1000, taskCount + 200))
+            .mapToObj(i -> i < taskCount ? runningTask(i, machines, now) : pendingJob(i, now))
+            .toList();
     responses =
-        Map.of(
-            "nodes", itemsJson(machines, FakeCluster::nodeView),
-            "processes", itemsJson(taskCount, i -> runningTask(i, machines, now)),
-            "jobs", itemsJson(200, i -> pendingJob(i, now)),
-            "history", itemsJson(30, i -> finishedJob(i, now)),
-            "why", Json.bytes(Map.of("reason", "queued", "summary", "200 tasks pending on n0")),
-            "curves", Json.bytes(loadHistory(seconds, machines, taskCount)));
+        new ConcurrentHashMap<>(
+            Map.of(
+                "nodes", itemsJson(machines, FakeCluster::nodeView),
+                "processes", itemsJson(taskCount, i -> runningTask(i, machines, now)),
+                "jobs",
+                    Json.bytes(
+                        jobs.size() < taskCount + 200
+                            ? Map.of("items", jobs, "next", "more")
+                            : Map.of("items", jobs)),
+                "history", itemsJson(100, i -> finishedJob(i, now)),
+                "whoami", Json.bytes(Map.of("user", "ann")),
+                "curves", Json.bytes(loadHistory(seconds, machines, taskCount))));
     try {
       server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     } catch (IOException e) {
@@ -66,6 +78,16 @@ final class FakeCluster implements AutoCloseable {
   /** Returns the URL to open in a browser. */
   String pageUrl() {
     return "http://127.0.0.1:" + server.getAddress().getPort() + "/#token=t";
+  }
+
+  /** Replaces the response for a path below the API's root. */
+  void respond(String resource, Object body) {
+    responses.put(resource, Json.bytes(body));
+  }
+
+  /** Returns how many API requests, as path and query, have matched the regular expression. */
+  long countRequests(String regex) {
+    return requests.stream().filter(request -> request.matches(regex)).count();
   }
 
   private static byte[] itemsJson(int count, IntFunction<Object> itemFactory) {
@@ -86,7 +108,7 @@ final class FakeCluster implements AutoCloseable {
         Map.class);
   }
 
-  private static Map<String, Object> job(int i, String state, String now) {
+  static Map<String, Object> job(int i, String state, String now) {
     Map<String, Object> job = new java.util.TreeMap<>();
     job.put("id", "n0." + i);
     job.put("job", "n0." + i);
@@ -189,6 +211,7 @@ final class FakeCluster implements AutoCloseable {
 
   private void serveApi(HttpExchange exchange) throws IOException {
     String resource = exchange.getRequestURI().getPath().substring(API.length());
+    requests.add(exchange.getRequestURI().toString().substring(API.length()));
     if (resource.equals("events")) {
       exchange.getResponseHeaders().set("Content-Type", "text/event-stream");
       exchange.sendResponseHeaders(200, 0);

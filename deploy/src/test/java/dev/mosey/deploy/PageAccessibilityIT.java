@@ -29,6 +29,9 @@ class PageAccessibilityIT extends WebPageTestSupport {
           "searchbox",
           "spinbutton",
           "radio",
+          "checkbox",
+          "combobox",
+          "progressbar",
           "radiogroup",
           "image",
           "img",
@@ -50,24 +53,27 @@ class PageAccessibilityIT extends WebPageTestSupport {
     String runningId = submit("--", "sh", "-c", "echo out; echo err >&2; sleep 100");
     awaitHost(runningId);
     submit("--name", "broken", "--", "false");
-    awaitText(".ended", "broken");
+    awaitText(".jobs", "broken");
     submit("--array", "1-500", "--", "sleep", "100");
     submit("--name", "later", "--", "true");
     String array = submit("--hold", "--array", "1-9", "--", "true");
-    awaitText(".queue", "later");
+    awaitText(".jobs", "later");
     check.run();
     for (Map.Entry<String, String> list :
         List.of(
-            Map.entry("processes", "Processes"),
-            Map.entry("queue", "Queue"),
+            Map.entry("processes", "Running"),
+            Map.entry("queue", "Waiting"),
             Map.entry("moves", "Migrations"),
             Map.entry("ended", "Finished"))) {
       navigateTo(list.getKey());
-      awaitText(".whole h1", list.getValue());
+      awaitText("main h1, [aria-pressed=true]", list.getValue());
       check.run();
     }
+    type("thead input", Keys.SPACE);
+    awaitText(".bulk", "selected");
+    check.run();
     navigateTo("node/alpha");
-    awaitText(".facts", "Load");
+    awaitText(".meters", "load");
     check.run();
     navigateTo("job/" + array);
     awaitText(".elements", "9 held");
@@ -191,11 +197,11 @@ class PageAccessibilityIT extends WebPageTestSupport {
         Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", width < 600));
   }
 
-  /** A script that lists elements that overflow the right edge or are too small to tap. */
+  /** A script that lists elements that overflow the right edge, wrap or are too small to tap. */
   private static final String FIND_LAYOUT_PROBLEMS =
       """
       const awkward = [];
-      if (document.documentElement.scrollWidth > innerWidth) {
+      if (document.documentElement.scrollWidth > document.documentElement.clientWidth) {
         awkward.push("wider than the screen: " + [...document.querySelectorAll("body *")]
           .filter((one) => one.getBoundingClientRect().right > innerWidth + 1)
           .filter((one) => !one.closest(".scroll"))
@@ -205,6 +211,12 @@ class PageAccessibilityIT extends WebPageTestSupport {
         const { width, height } = button.getBoundingClientRect();
         if (width > 0 && Math.min(width, height) < 24) {
           awkward.push("small: " + button.innerText);
+        }
+      }
+      for (const value of document.querySelectorAll("td.id a, td .badge")) {
+        const boxes = value.getClientRects();
+        if (boxes.length !== 1 || boxes[0].right > document.documentElement.clientWidth) {
+          awkward.push("wrapped or off screen: " + value.innerText);
         }
       }
       return awkward;
@@ -229,11 +241,11 @@ class PageAccessibilityIT extends WebPageTestSupport {
   void keepsKeyboardFocusAcrossUpdates() {
     occupyAllSlots();
     submit("--name", "first", "--", "true");
-    awaitText(".queue", "first");
+    awaitText(".jobs", "first");
     browser.executeScript(
-        "[...document.querySelectorAll('.queue a')].find(e => e.innerText === 'first').focus()");
+        "[...document.querySelectorAll('.jobs a')].find(e => e.innerText === 'first').focus()");
     submit("--name", "urgent", "--priority", "3", "--", "true");
-    awaitText(".queue", "urgent");
+    awaitText(".jobs", "urgent");
     WebElement focusedElement = browser.switchTo().activeElement();
     assertThat(focusedElement.getText()).isEqualTo("first");
     pressKey(Keys.ENTER);

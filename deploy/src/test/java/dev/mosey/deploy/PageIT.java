@@ -2,9 +2,12 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
@@ -24,6 +27,10 @@ class PageIT extends WebPageTestSupport {
     awaitText(nodeSelector(target) + " .guest", "<b>hare</b>");
     assertThat(text(nodeSelector(source))).doesNotContain("hare");
     awaitText(".moves", id + " " + source + " → " + target);
+    navigateTo("node/" + target);
+    awaitText(rowSelector(id) + " .migrations", "1");
+    navigateTo("");
+    awaitText(".nodes", "hare");
     mosey.run("mosq", "cancel", id).ok();
     mosey.await(
         "the task to disappear", () -> text(".nodes"), content -> !content.contains("hare"));
@@ -32,10 +39,11 @@ class PageIT extends WebPageTestSupport {
   @Test
   void showsPendingReasonAndExitCode() {
     submit("--hold", "--name", "tortoise", "--", "true");
-    awaitText(".queue", "tortoise");
-    awaitText(".queue", "held until released");
-    submit("--name", "broken", "--", "sh", "-c", "exit 3");
-    awaitText(".ended", "failed: exit 3");
+    awaitText(".jobs", "tortoise");
+    awaitText(".jobs", "held until released");
+    String id = submit("--name", "broken", "--", "sh", "-c", "exit 3");
+    awaitText(rowSelector(id) + " .badge", "failed");
+    awaitText(rowSelector(id), "exit 3");
   }
 
   @Test
@@ -70,15 +78,26 @@ class PageIT extends WebPageTestSupport {
   }
 
   @Test
+  void timelineKeepsAttemptBeforeManualRetry() {
+    String id = submit("--", "sh", "-c", "echo attempt $MOSEY_INCARNATION; exit 3");
+    navigateTo("job/" + id);
+    awaitText(".stdout", "attempt 1");
+    press("Retry");
+    awaitText(".stdout", "attempt 2");
+    awaitText(".timeline", "restarted on ");
+    assertThat(browser.findElements(By.cssSelector(".spans .running"))).hasSize(2);
+  }
+
+  @Test
   void searchesAndSortsLists() {
     submit("--name", "ape", "--", "sleep", "100");
     submit("--name", "zebra", "--", "sleep", "100");
     navigateTo("processes");
     awaitText("tbody", "ape");
     awaitText("tbody", "zebra");
-    press("Command");
+    press("Name");
     awaitText("tbody tr:first-child", "ape");
-    press("Command");
+    press("Name");
     awaitText("tbody tr:first-child", "zebra");
     browser.findElement(By.id("find")).sendKeys("APE");
     awaitText(".list [role=status]", "1 of ");
@@ -101,11 +120,17 @@ class PageIT extends WebPageTestSupport {
   }
 
   @Test
-  void showsEstimatedStartOfPendingJob() {
+  void showsEstimatedStartOnlyIfJobCanRun() {
     occupyAllSlots();
     submit("--name", "later", "--", "true");
-    awaitText(".queue", "later");
-    awaitText(".queue", "starts in about");
+    awaitText(".jobs", "later");
+    awaitText(".jobs", "starts in about");
+    String id = submit("--need", "gpu=1", "--", "true");
+    awaitText(rowSelector(id) + " .bad", "GPU");
+    assertThat(text(rowSelector(id))).doesNotContain("starts in");
+    navigateTo("job/" + id);
+    awaitText(".status", "No node can run this job");
+    assertThat(text(".status")).contains("GPU").doesNotContain("starts in");
   }
 
   @Test
@@ -116,6 +141,11 @@ class PageIT extends WebPageTestSupport {
     try {
       browser.setNetworkConditions(offline);
       awaitText("[role=alert]", "is unreachable");
+      press("Submit");
+      type("dialog textarea", "true");
+      type("dialog [type=submit]", Keys.ENTER);
+      awaitText("dialog [role=alert]", "node unreachable");
+      press("Close");
       host = awaitHost(submit("--name", "meanwhile", "--", "sleep", "100"));
     } finally {
       browser.deleteNetworkConditions();
@@ -139,6 +169,9 @@ class PageIT extends WebPageTestSupport {
     awaitText(".timeline", "started on " + awaitHost(id));
     assertThat(browser.findElement(By.cssSelector(".stdout span[style]")).getText())
         .isEqualTo("red");
+    assertThat(text(".job"))
+        .containsSubsequence("running", "Log", "Details", "Timeline")
+        .doesNotContain("lease");
     browser.findElement(By.id("search")).sendKeys("ONE");
     awaitText(".stdout mark", "one");
     assertThat(text(".stdout .text")).doesNotContain("two");
@@ -199,12 +232,12 @@ class PageIT extends WebPageTestSupport {
     String id = submit("--array", "1-40", "--", "sh", "-c", "[ $MOSEY_TASK != 7 ] || exit 9");
     navigateTo("job/" + id);
     awaitText(".elements", "39 done");
-    awaitText(".elements .bad", "7");
-    browser.findElement(By.cssSelector(".elements .bad a")).sendKeys(Keys.ENTER);
+    awaitText(".errors", id + ".7");
+    browser.findElement(By.cssSelector(".errors a")).sendKeys(Keys.ENTER);
     awaitText(".timeline", "exit 9");
     navigateTo("job/" + id);
     press("Retry failed tasks");
-    awaitText(".said", id + " is ");
+    awaitText(".said", id + ": requeued 1 ");
   }
 
   @Test
@@ -245,6 +278,7 @@ class PageIT extends WebPageTestSupport {
   @Test
   void blocksDrainsAndReopensNode() {
     navigateTo("node/gamma");
+    awaitText(".meters", "slots");
     try {
       press("Block");
       awaitText(".said", "gamma is blocked and accepts no new tasks");
@@ -256,6 +290,9 @@ class PageIT extends WebPageTestSupport {
       press("Reopen");
       awaitText(".said", "gamma accepts new tasks");
       awaitText(".badge", "open");
+      awaitText(".log", "Daemon log");
+      assertThat(browser.findElement(By.cssSelector(".log .text")).getDomProperty("textContent"))
+          .contains("event=");
     } finally {
       mosey.run("mosctl", "undrain", "gamma");
     }
@@ -265,7 +302,7 @@ class PageIT extends WebPageTestSupport {
   void draggingTaskShowsEstimateAndAsksBeforeMigrating() {
     String id = submit("--move", "restart", "--name", "dragged", "--", "sleep", "100");
     String source = awaitHost(id);
-    awaitText(nodeSelector(source), "dragged");
+    awaitText(nodeSelector(source) + " [draggable=true]", "dragged");
     String target = source.equals("beta") ? "gamma" : "beta";
     awaitCapacity(id, target);
     drag("dragstart", nodeSelector(source) + " [href$='" + id + "']");
@@ -278,6 +315,77 @@ class PageIT extends WebPageTestSupport {
     drag("drop", nodeSelector(target));
     press("Start migration");
     awaitText(nodeSelector(target) + " .guest", "dragged");
+  }
+
+  @Test
+  void runningArrayShowsFailuresAndConsistentCounts() {
+    String script = "[ {} != 1 ] || { echo '<b>no input' >&2; exit 9; }; sleep 100";
+    String id = submit("--array", "1-9%2", "--", "sh", "-c", script);
+    awaitText(rowSelector(id), "2 running, 6 waiting");
+    awaitText(".summary", "2 running\n6 waiting");
+    assertThat(text(rowSelector(id) + " .failures")).isEqualTo("1");
+    assertThat(text(rowSelector(id) + " .progress")).isEqualTo("1/9");
+    navigateTo("jobs?state=failed&mine=true");
+    awaitText(".list " + rowSelector(id), "running");
+    navigateTo("job/" + id);
+    awaitText(".errors", "<b>no input");
+    assertThat(text(".errors")).contains("exit 9");
+    awaitActions("Hold", "Priority", "Retry failed tasks", "Cancel");
+    press("Hold");
+    awaitText(".elements", "6 held");
+    assertThat(text(".summary")).contains("2 running\n0 waiting\n6 held");
+    press("Retry failed tasks");
+    awaitActions("Release", "Priority", "Cancel");
+  }
+
+  @Test
+  void bulkActionAffectsOnlyShownSelection() {
+    String first = submit("--hold", "--name", "bulk one", "--", "true");
+    String second = submit("--after", first, "--name", "bulk two", "--", "true");
+    String hidden = submit("--hold", "--name", "spared", "--", "true");
+    navigateTo("job/" + second);
+    awaitText(".facts [href='#/job/" + first + "']", first);
+    navigateTo("queue");
+    awaitText(".list tbody", "spared");
+    type("thead input", Keys.SPACE);
+    awaitActions("Hold (1)", "Release (2)", "Priority (3)", "Cancel (3)");
+    type("#find", "bulk");
+    press("Cancel (2)");
+    awaitText("dialog", "2 waiting tasks will not run");
+    press("Yes, cancel");
+    awaitText(".jobs", "No matching jobs");
+    assertThat(Stream.of(first, second, hidden).map(mosey::state))
+        .containsExactly("cancelled", "cancelled", "held");
+  }
+
+  @Test
+  void submitsSameJobAsCommandLine() {
+    press("Submit");
+    type("dialog textarea", "echo frame {} ${HOME:+home} ${LANG:+lang}");
+    type("[name=array]", "1-2");
+    type("[name=minutes]", "1.05");
+    type("[name=move]", "restart");
+    awaitText(".same", "--array 1-2 --time-limit 63s --move restart");
+    type("dialog [type=submit]", Keys.ENTER);
+    awaitText(".elements", "2 done");
+    assertThat(text(".facts")).contains("1 min 3 s", "restart");
+    navigateTo("job/" + text(".job > .title > .quiet") + ".2");
+    awaitText(".stdout", "frame 2 home lang");
+  }
+
+  @Test
+  void downloadsWholeLog(@TempDir Path directory) {
+    browser.executeCdpCommand(
+        "Browser.setDownloadBehavior",
+        Map.of("behavior", "allow", "downloadPath", directory.toString()));
+    String id = submit("--", "seq", "-f", "%0999g", "300");
+    mosey.run("mosq", "wait", id).ok();
+    navigateTo("job/" + id);
+    awaitText(".stdout .title", "not shown");
+    press("Download");
+    Path file = directory.resolve(id + ".stdout.txt");
+    mosey.await("the download", () -> file.toFile().length(), length -> length > 0);
+    assertThat(file).hasContent(mosey.run("mosq", "logs", id).out());
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -114,6 +115,18 @@ abstract class WebPageTestSupport {
 
   static String nodeSelector(String name) {
     return "[data-node='" + name + "']";
+  }
+
+  static String rowSelector(String id) {
+    return "tr[data-id='" + id + "']";
+  }
+
+  /** Waits until exactly these actions are offered. */
+  static void awaitActions(String... names) {
+    mosey.await(
+        "the actions " + List.of(names),
+        () -> text(".actions button"),
+        String.join("\n", names)::equals);
   }
 
   static void navigateTo(String route) {

@@ -2,6 +2,8 @@
 const API = "/mosey/v1";
 const KEPT = "mosey-token";
 const PATIENCE_MS = 30_000;
+/** For actions on tasks and nodes, during which the node may wait for a migration. */
+const MIGRATION_TIMEOUT_MS = 120_000;
 
 /** The node's refusal, in its words. */
 export class Problem extends Error {
@@ -16,9 +18,21 @@ export class Problem extends Error {
   get isStranger() { return this.status === 401 || this.status === 403 && this.code !== "denied"; }
 }
 
+/** No response arrived, so the request may or may not have taken effect. */
+export class Unreachable extends Error {
+  constructor(cause) {
+    super("node unreachable: no response from " + location.host, { cause });
+    this.hint = "check the node with 'mosctl status', then try again";
+  }
+}
+
+const unreachable = (cause) => { throw new Unreachable(cause); };
+
+export const currentToken = () => sessionStorage.getItem(KEPT);
+
 export const showToken = (token) => sessionStorage.setItem(KEPT, token);
 
-// The token comes in the fragment, which browsers never send; it is kept for this tab alone.
+// The token comes in the fragment, which browsers never send; session.js passes it to other tabs.
 export function takeToken() {
   const given = new URLSearchParams(location.hash.slice(1)).get("token");
   if (given) {
@@ -55,7 +69,7 @@ export const toBeSeen = () => new Promise((resume) => {
   look();
 });
 
-async function ask(method, path, { body, headers, signal } = {}) {
+async function ask(method, path, { body, headers, signal = AbortSignal.timeout(PATIENCE_MS) } = {}) {
   const answer = await fetch(API + path, {
     method,
     signal,
@@ -66,19 +80,22 @@ async function ask(method, path, { body, headers, signal } = {}) {
       ...(body === undefined ? {} : { "Content-Type": "application/json" }),
       ...headers,
     },
-  });
+  }).catch(unreachable);
   if (answer.ok) { return answer; }
   throw new Problem(answer.status, await answer.json().catch(() => ({})));
 }
 
-export const get = async (path) => (await ask("GET", path, { signal: AbortSignal.timeout(PATIENCE_MS) })).json();
-export const send = async (method, path, body, headers) => (await ask(method, path, { body, headers })).json();
+export const get = async (path) => (await ask("GET", path)).json().catch(unreachable);
+export async function send(method, path, body, headers) {
+  const signal = path.startsWith("/jobs") ? undefined : AbortSignal.timeout(MIGRATION_TIMEOUT_MS);
+  return (await ask(method, path, { body, headers, signal })).json().catch(unreachable);
+}
 
 /** A part of what a process has written: its bytes, where they begin, how much there is, and its state. */
 export async function output(path, signal) {
   const answer = await ask("GET", path, { signal });
   return {
-    bytes: new Uint8Array(await answer.arrayBuffer()),
+    bytes: new Uint8Array(await answer.arrayBuffer().catch(unreachable)),
     offset: Number(answer.headers.get("Mosey-Offset")),
     size: Number(answer.headers.get("Mosey-Size")),
     state: answer.headers.get("Mosey-State"),
@@ -95,6 +112,18 @@ export async function file(id, name) {
     parts.push(bytes);
     offset += bytes.length;
     all = size;
+  }
+  return new Blob(parts);
+}
+
+/** Reads all stored output of one stream, up to its size at the first request. */
+export async function wholeOutput(id, stream) {
+  const path = "/jobs/" + id + "/output?stream=" + stream;
+  let part = await output(path);
+  const { size, incarnation } = part, parts = [part.bytes];
+  while (part.bytes.length > 0 && part.offset + part.bytes.length < size) {
+    part = await output(path + "&attempt=" + incarnation + "&offset=" + (part.offset + part.bytes.length));
+    parts.push(part.bytes);
   }
   return new Blob(parts);
 }

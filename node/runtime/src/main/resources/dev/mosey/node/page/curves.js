@@ -1,7 +1,7 @@
 // The last hours as curves.
 import uPlot from "./uplot.js";
 import { bytes, clock } from "./format.js";
-import { Component, createRef, div, h, section, span } from "./html.js";
+import { Component, createRef, div, h, pure, section, span } from "./html.js";
 
 const HEIGHT = 92;
 const MIB = 1024 * 1024;
@@ -92,7 +92,7 @@ class Curve extends Component {
   }
 
   render({ name, now, lines }) {
-    return div({ class: "curve", role: "img", "aria-label": name + ", now " + now },
+    return div({ class: "curve", role: "img", "aria-label": name + (now ? ", now " + now : " over time") },
       div({ class: "title" }, span(name), lines.map((line) =>
         span({ class: "key" }, span({ class: "dot", style: { background: "var(" + line.stroke + ")" } }), line.name)),
       span({ class: "value" }, now)),
@@ -124,18 +124,24 @@ function withGaps({ at, load, running, waiting }) {
 }
 
 export class Curves extends Component {
-  shouldComponentUpdate(next) { return next.curves !== this.props.curves || next.moves !== this.props.moves; }
+  shouldComponentUpdate(next) { return next.curves !== this.props.curves; }
 
-  render({ curves, moves }) {
+  render({ curves }) {
     if (!curves || curves.at.length < 2) { return null; }
     const [at, load, running, waiting] = withGaps(curves);
-    const recent = perBin(moves, at[0], at.at(-1));
     return section({ class: "curves", "aria-label": "Recent cluster activity" },
       h(Curve, { name: "Load", least: 1, data: [at, load], now: load.at(-1).toFixed(2),
-        lines: [{ name: "per core", stroke: "--accent" }] }),
-      h(Curve, { name: "Processes", least: 4, data: [at, running, waiting], now: running.at(-1) + " / " + waiting.at(-1),
-        lines: [{ name: "running", stroke: "--good" }, { name: "waiting", stroke: "--warm" }] }),
-      h(Curve, { name: "Migrations", least: 4, data: recent, now: String(recent[1].reduce((sum, one) => sum + one, 0)),
-        lines: [{ name: "per 5 min", stroke: "--move", bars: true }] }));
+        lines: [{ name: "per core", stroke: "--good" }] }),
+      h(Curve, { name: "Tasks", least: 4, data: [at, running, waiting],
+        lines: [{ name: "running", stroke: "--accent" }, { name: "waiting", stroke: "--quiet" }] }));
   }
 }
+
+/** The number of migrations over the same period as the other charts. */
+export const MigrationChart = pure(({ curves, moves }) => {
+  if (!curves || curves.at.length === 0 || moves.length === 0) { return null; }
+  const recent = perBin(moves, curves.at[0], Math.max(curves.at.at(-1), new Date(moves[0].at) / 1000));
+  return section({ class: "curves", "aria-label": "Recent migrations" },
+    h(Curve, { name: "Migrations", least: 4, data: recent, now: String(recent[1].reduce((sum, one) => sum + one, 0)),
+      lines: [{ name: "per 5 min", stroke: "--move", bars: true }] }));
+});

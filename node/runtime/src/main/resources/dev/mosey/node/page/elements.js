@@ -1,11 +1,11 @@
 // The elements of an array as a field of squares: ten thousand are still one look.
-import { a, canvas, Component, createRef, div, h, h2, p, section, span } from "./html.js";
+import { canvas, Component, createRef, div, h, h2, p, section, span } from "./html.js";
 import { count } from "./format.js";
+import { countByGroup, countTasks, stateName } from "./states.js";
 
 /** In the order in which one wants to see them, with their colours. */
 const STATES = { failed: "--bad", lost: "--bad", unknown: "--warm", running: "--accent", starting: "--accent",
-  moving: "--move", frozen: "--move", waiting: "--rail", held: "--warm", cancelled: "--quiet", done: "--done" };
-const LISTED_MOST = 20;
+  moving: "--accent", frozen: "--move", waiting: "--rail", held: "--warm", cancelled: "--quiet", done: "--done" };
 
 const dark = matchMedia("(prefers-color-scheme: dark)");
 
@@ -77,21 +77,18 @@ class Field extends Component {
         "aria-describedby": "element", onKeyDown: this.#key, onFocus: () => this.#draw(), onBlur: () => this.#draw(),
         onMouseMove: (event) => { const under = this.#under(event); if (under >= 0 && under !== at) { this.#go(under); } },
         onClick: (event) => { const under = this.#under(event); if (under >= 0) { this.#open(under); } } }),
-      p({ id: "element", class: "quiet", "aria-live": "polite" }, "task " + index + ": " + state));
+      p({ id: "element", class: "quiet", "aria-live": "polite" }, "task " + index + ": " + stateName(state)));
   }
 }
 
 export const Elements = ({ job, elements }) => {
   if (elements.length === 0) { return null; }
-  const states = Map.groupBy(elements, (element) => element.state);
-  const bad = elements.filter(({ state }) => state === "failed" || state === "lost");
+  const total = countTasks(job);
   return section({ class: "panel elements", "aria-labelledby": "elements" },
-    h2({ id: "elements" }, count(elements.length, "array task")),
-    div({ class: "keys" }, Object.keys(STATES).filter((state) => states.has(state)).map((state) =>
+    h2({ id: "elements" }, count(total, "array task"),
+      total > elements.length && span({ class: "quiet" }, " first " + elements.length.toLocaleString("en") + " shown")),
+    div({ class: "keys" }, Object.entries(countByGroup([job])).map(([state, size]) => size > 0 &&
       span({ class: "key" }, span({ class: "dot", style: { background: "var(" + STATES[state] + ")" } }),
-        states.get(state).length.toLocaleString("en") + " " + state))),
-    h(Field, { job, elements }),
-    bad.length > 0 && p({ class: "bad" }, "Failed or lost: ", bad.slice(0, LISTED_MOST).map(({ index }, at) =>
-      [at > 0 && ", ", a({ href: "#/job/" + job + "." + index }, index)]),
-    bad.length > LISTED_MOST && " and " + (bad.length - LISTED_MOST) + " more"));
+        size.toLocaleString("en") + " " + stateName(state)))),
+    h(Field, { job: job.id, elements }));
 };

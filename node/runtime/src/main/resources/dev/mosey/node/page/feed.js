@@ -3,9 +3,15 @@ import { events, forgetToken, get, hasToken, Problem, toBeSeen } from "./api.js"
 import { Reader } from "./reader.js";
 import { Watch } from "./watch.js";
 
+const NEW_LOGIN = "new login";
 const RETRY_MS = 1000, RETRY_MS_MOST = 4000;
 /** More processes than this would help nobody. */
 const PROCESSES_MOST = 20_000;
+
+/** Progress, pending reasons and the end of a task's startup have no event. */
+const JOBS_POLL_MS = 2000;
+
+const placements = ({ active }) => JSON.stringify(active.items.map(({ id, state, host, tasks }) => [id, state, host, tasks]));
 
 const pause = (millis) => new Promise((resume) => setTimeout(resume, millis));
 
@@ -27,14 +33,10 @@ export class Feed {
       this.#meanwhile = [];
       return 10_000;
     });
-    this.queue = this.#reader("/jobs?state=waiting,held", 10_000, (page) => store.queueRead(page),
-      () => store.list === "queue" ? 1000 : 200);
-    this.why = this.#reader("/why", 10_000, (why) => { store.why = why.reason === "empty" ? null : why.summary; });
-    this.ended = this.#reader("/history", 30_000, (page) => { store.ended = page.items; },
-      () => store.list === "ended" ? 500 : 30);
+    this.jobs = new Reader(() => this.#readJobs(), JOBS_POLL_MS);
     this.moves = this.#reader("/moves", 300_000, (page) => store.movesRead(page), () => 1000);
     this.curves = this.#reader("/curves", 15_000, (columns) => { store.curves = columns; });
-    this.#readers = [this.nodes, this.processes, this.queue, this.curves, this.ended, this.moves, this.why];
+    this.#readers = [this.nodes, this.processes, this.jobs, this.curves, this.moves];
     document.addEventListener("visibilitychange", () => { if (document.hidden) { this.#stream.abort(); } });
   }
 
@@ -44,16 +46,24 @@ export class Feed {
       this.#set("locked");
       return;
     }
+    this.#store.user = null;
+    this.#store.refused = null;
+    this.#set("connecting");
     this.#all();
-    if (!this.#follows) { this.#follow(); }
+    if (this.#follows) {
+      this.#stream.abort(NEW_LOGIN);
+    } else {
+      this.#follow();
+    }
   }
 
-  /** What is looked at: a job or null, and the name of a list or null. The one before is followed no more. */
-  watch(id, list) {
-    const { watched } = this.#store;
-    if (list !== this.#store.list) {
-      this.#store.list = list;
-      if (list === "queue" || list === "ended") { this[list].soon(); }
+  /** Loads the data for a route, and stops following the previous job. */
+  show(route) {
+    const { watched, listing } = this.#store, id = route.view === "job" && hasToken() ? route.name : null;
+    this.#store.route = route;
+    if (JSON.stringify(route.filter) !== JSON.stringify(listing.filter)) {
+      listing.setFilter(route.filter);
+      this.jobs.soon();
     }
     if ((watched && watched.id) === id) { return; }
     if (watched) { watched.end(); }
@@ -63,12 +73,37 @@ export class Feed {
   /** Something was done here: nobody wants to wait to see it. */
   soon() {
     this.nodes.soon();
-    this.queue.soon();
-    this.why.soon();
+    this.jobs.now();
     if (this.#store.watched) { this.#store.watched.reader.soon(); }
   }
 
-  #all() { this.#readers.forEach((reader) => reader.now()); }
+  showMoreJobs() {
+    this.#store.listing.showMore();
+    this.jobs.now();
+  }
+
+  #all() {
+    this.#store.listing.invalidateHistory();
+    this.#readers.forEach((reader) => reader.now());
+  }
+
+  async #readJobs() {
+    if (!hasToken()) { return false; }
+    const store = this.#store, { listing } = store, before = placements(listing);
+    try {
+      [store.user] = await Promise.all([store.user ?? get("/whoami").then(({ user }) => user), listing.read()]);
+      store.listingError = null;
+      // Large listings are read less often.
+      this.jobs.soonMs = 250 + listing.active.items.length;
+      this.jobs.everyMs = JOBS_POLL_MS + 8 * listing.active.items.length;
+      if (placements(listing) !== before) { this.processes.soon(); }
+    } catch (failed) {
+      store.listingError = failed instanceof Problem && !failed.isStranger ? "Cannot list jobs: " + failed.message : null;
+      this.#failed(failed);
+    }
+    this.#changed();
+    return true;
+  }
 
   /** most: says when a reading begins how many items it is to have. */
   #reader(path, everyMs, take, most) {
@@ -99,7 +134,8 @@ export class Feed {
       if (!page) { return; }
       items.push(...page.items);
     }
-    store.processesRead({ items, notes: first.notes, next: page.next });
+    store.processesRead({ items, next: page.next });
+    this.processes.soonMs = Math.min(this.processes.everyMs, 100 + items.length);
     this.#meanwhile.forEach((event) => store.happened(event));
   }
 
@@ -128,6 +164,9 @@ export class Feed {
       try {
         await events(this.#lastId, this.#stream.signal, () => {
           wait = RETRY_MS;
+          // Without an event ID, the stream does not replay what happened before it opened.
+          this.#store.listing.invalidateHistory();
+          this.jobs.soon();
           this.#set("live");
         }, (event, id) => this.#told(event, id));
       } catch (failed) {
@@ -135,7 +174,7 @@ export class Feed {
       }
       if (document.hidden) {
         await toBeSeen();
-      } else if (hasToken()) {
+      } else if (hasToken() && this.#stream.signal.reason !== NEW_LOGIN) {
         this.#set("lost");
         await pause(wait);
         wait = Math.min(2 * wait, RETRY_MS_MOST);
@@ -154,10 +193,10 @@ export class Feed {
       this.#all();
     } else if (event.event.startsWith("job-")) {
       if (!clear) { this.processes.soon(); }
-      this.queue.soon();
+      this.jobs.soon();
       const { watched } = this.#store;
-      if (watched && (watched.id + ".").startsWith(event.job + ".")) { watched.reader.soon(); }
-      if (event.event === "job-ended") { this.ended.soon(); }
+      if (watched && ((watched.job || watched).id + ".").startsWith(event.job + ".")) { watched.reader.soon(); }
+      if (event.event === "job-ended") { this.#store.listing.onTaskEnded(event.job); }
     }
     this.#changed();
   }

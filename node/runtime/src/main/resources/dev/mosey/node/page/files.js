@@ -49,8 +49,8 @@ export class Files {
 /** The image stays the last one there, too; Escape leads back. */
 const fill = ({ target }) => document.fullscreenElement ? document.exitFullscreen() : target.closest("figure").requestFullscreen();
 
-async function download(id, name) {
-  const url = URL.createObjectURL(await file(id, name));
+export function saveAs(blob, name) {
+  const url = URL.createObjectURL(blob);
   const link = document.createElement("a");
   Object.assign(link, { href: url, download: name.replace(/^.*\//, "") });
   link.click();
@@ -66,7 +66,7 @@ export const FileList = ({ id, files: { all, image, notes }, failed }) => all.le
           button({ type: "button", onClick: fill }, "Full screen"))),
       ul(all.slice(0, SHOWN_MOST).map(({ name, bytes: size, modified }) => li({ key: name }, span({ class: "line" },
         button({ type: "button", class: "plain", "aria-label": "Download " + name,
-          onClick: () => download(id, name).catch(failed) }, name),
+          onClick: () => file(id, name).then((blob) => saveAs(blob, name)).catch(failed) }, name),
         small(bytes(size)), time({ dateTime: modified }, clock(modified))))))),
     all.length > SHOWN_MOST && p({ class: "quiet" }, "and " + (all.length - SHOWN_MOST) + " more (older)"),
     notes.map((note) => p({ class: "quiet" }, note)));

@@ -12,6 +12,8 @@ export function duration(seconds) {
   return Math.floor(whole / size) + " " + unit + (less && rest ? " " + rest + " " + less : "");
 }
 
+export const downtime = (seconds) => seconds < 10 ? Math.round(1000 * seconds) + " ms" : duration(seconds);
+
 export const since = (moment) => duration(Math.max(0, (Date.now() - new Date(moment)) / 1000));
 
 export const until = (moment) => duration(Math.max(1, (new Date(moment) - Date.now()) / 1000));
@@ -39,17 +41,15 @@ export const local = (text) =>
 
 export const count = (number, one, many = one + "s") => number.toLocaleString("en") + " " + (number === 1 ? one : many);
 
-/** A colour of its own for each job, the same on every node. */
-export function hue(id) {
-  let sum = 0;
-  for (const letter of id) { sum = (sum * 31 + letter.codePointAt(0)) % 100_003; }
-  return (sum * 137) % 360;
-}
+const MOVE_REASONS = { hand: "manual", balance: "load balancing", memory: "low memory", owner: "preempted", tunes: "tunes changed" };
+
+export const moveReason = ({ reason }) => MOVE_REASONS[reason] || reason;
 
 /** Resources by name: "1 core, 2 gpu". */
 export const amounts = (resources = {}) =>
   Object.entries(resources)
-    .map(([name, amount]) => amount + " " + (name === "cores" && amount === 1 ? "core" : name))
+    .map(([name, amount]) => name === "memory_mb" ? bytes(amount * 1024 * 1024) + " memory"
+      : amount + " " + (name === "cores" && amount === 1 ? "core" : name))
     .join(", ");
 
 /** A word as a shell takes it. */

@@ -13,6 +13,9 @@ export function administers() {
   return who === null || who.administrator;
 }
 
+/** Only administrators may put a job ahead of the default priority. */
+export const priorityMin = () => administers() ? 0 : 50;
+
 /** Asks for a token; entered() begins to read. */
 export function Login({ entered, refused }) {
   const submit = (event) => {

@@ -2,6 +2,17 @@
 import { get } from "./api.js";
 import { Component, div, h, input, label, p, small, span } from "./html.js";
 import { duration } from "./format.js";
+import { isMine } from "./login.js";
+import { slotsInUse } from "./states.js";
+
+export const canMigrate = (job) => job.state === "running" && !job.array && Boolean(job.move) && job.move !== "never"
+  && job.on?.length !== 1 && isMine(job);
+
+/** Returns the other nodes that accept tasks and that the job allows, least loaded first. */
+export const migrationTargets = (store, { host, on, not = [] }) => store.nodes
+  .filter((node) => node.state === "up" && node.mode === "open" && node.load !== undefined && node.slots > 0)
+  .filter(({ name }) => name !== host && (!on || on.includes(name)) && !not.includes(name))
+  .sort((one, other) => one.load - other.load);
 
 /** What a move to each node would bring, by its name; those of which nothing is known are missing. */
 async function prospects({ id }) {
@@ -37,7 +48,7 @@ class Choice extends Component {
     if (this.state.name === name) { this.setState({ text }); }
   }
 
-  render({ nodes, job }, { name, text, known }) {
+  render({ nodes, guests, job }, { name, text, known }) {
     return div({ class: "choice", role: "radiogroup", "aria-label": "Node" },
       nodes.map((node) => label({ key: node.name },
         input({ type: "radio", name: "node", required: true, checked: node.name === name,
@@ -45,7 +56,7 @@ class Choice extends Component {
         span(node.name),
         small({ class: "quiet" },
           known.has(node.name) && gain(known.get(node.name)) + ", ",
-          "load " + node.load.toFixed(2) + ", " + node.running + " of " + node.slots + " slots in use"))),
+          "load " + node.load.toFixed(2) + ", " + slotsInUse(guests.get(node.name)) + " of " + node.slots + " slots in use"))),
       p({ class: "forecast", role: "status" }, text),
       job.move === "restart" && p({ class: "bad" }, "The task will restart from the beginning and lose its progress."));
   }
@@ -54,16 +65,14 @@ class Choice extends Component {
 /** Asks where it is to go; a node on which it was dropped is chosen already. */
 export function askWhere(steer, store, job, target = null) {
   const wish = { target };
-  const nodes = store.nodes
-    .filter((node) => node.state === "up" && node.mode === "open" && node.name !== job.host && node.load !== undefined)
-    .sort((one, other) => one.load - other.load);
+  const nodes = migrationTargets(store, job);
   if (nodes.length === 0) {
     steer.say("Cannot migrate: no other node is accepting tasks.", true);
     return;
   }
   steer.ask({
     title: "Migrate " + job.id + " from " + job.host, does: "Start migration",
-    body: () => h(Choice, { wish, nodes, job }),
+    body: () => h(Choice, { wish, nodes, guests: store.guests, job }),
     run: () => steer.migrate(job, wish.target),
   });
 }
@@ -82,7 +91,7 @@ export class Drag {
   /** Returns whether it may be dropped there. */
   over(name) {
     const { drag } = this.store;
-    if (!drag || name === drag.process.host) { return false; }
+    if (!drag || !migrationTargets(this.store, drag.process).some((node) => node.name === name)) { return false; }
     if (name !== drag.name) {
       this.#set({ ...drag, name, text: "..." });
       forecast(drag.process, name, drag.known).catch((failed) => failed.message).then((text) => {

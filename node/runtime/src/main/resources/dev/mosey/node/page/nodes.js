@@ -1,7 +1,9 @@
 // The nodes, and on each what runs there. A process that moves is seen to move.
 import { a, article, Component, div, h, h2, h3, input, li, pure, section, span, ul } from "./html.js";
-import { duration, gib, hue } from "./format.js";
-import { isMine } from "./login.js";
+import { duration, gib } from "./format.js";
+import { LastMigration } from "./lists.js";
+import { canMigrate } from "./move.js";
+import { slotsInUse, stateName } from "./states.js";
 
 const DENSE_FROM = 40;
 const GUESTS_MOST = 12, GUESTS_MOST_DENSE = 40;
@@ -9,11 +11,11 @@ const FLIGHT_MS = 900;
 
 const still = matchMedia("(prefers-reduced-motion: reduce)");
 
-const meter = (name, share, text, dense) =>
+const meter = (name, share, text, dense, warnAbove = Infinity) =>
   div({ class: "meter", role: "meter", "aria-label": name, "aria-valuemin": 0, "aria-valuemax": 100,
     "aria-valuenow": Math.round(100 * share), "aria-valuetext": text, title: dense ? name + " " + text : null },
     !dense && span({ class: "name" }, name),
-    span({ class: "rail" }, span({ class: share > 0.95 ? "fill full" : "fill",
+    span({ class: "rail" }, span({ class: share > warnAbove ? "fill full" : "fill",
       style: { transform: "scaleX(" + Math.max(0, Math.min(1, share)).toFixed(3) + ")" } })),
     !dense && span({ class: "value" }, text));
 
@@ -34,14 +36,15 @@ class Guest extends Component {
 
   // With very many the keyboard would never get past them; the page of the node has them all.
   render({ process, dense, drag }) {
-    const { id, job, label, state } = process;
+    const { id, label, state } = process;
     const begin = (event) => {
       event.dataTransfer.setData("text/plain", id);
       drag.start(process);
     };
-    const looks = { class: "guest " + state, style: { "--hue": hue(job) }, href: "#/job/" + id,
-      title: [label, id, state].join(" · "), draggable: state === "running" && isMine(process), onDragStart: begin };
-    return dense ? a({ ...looks, tabIndex: -1 }) : li(a(looks, label));
+    const looks = { class: "guest " + state, href: "#/job/" + id,
+      title: [label, id, stateName(state)].join(" · "), draggable: canMigrate(process),
+      onDragStart: canMigrate(process) ? begin : null };
+    return dense ? a({ ...looks, tabIndex: -1 }) : li(a(looks, state === "frozen" && "suspended: ", label));
   }
 }
 
@@ -81,15 +84,26 @@ const resources = (node, processes, dense) => Object.entries(node.resources || {
   return meter(name, taken / all, taken + " of " + all, dense);
 });
 
+/** Full slots are normal; only overload and low memory get the warning colour. */
+export function meters(node, processes, dense) {
+  const slots = slotsInUse(processes), used = (node.memory_total_mb || 0) - (node.memory_free_mb || 0);
+  return [
+    !dense && node.slots > 0 && meter("slots", slots / node.slots, slots + " of " + node.slots, dense),
+    node.load !== undefined && meter("load", node.load, node.load.toFixed(2), dense, 1.5),
+    node.memory_total_mb > 0 && meter("memory", used / node.memory_total_mb,
+      gib(used) + " of " + gib(node.memory_total_mb) + " GiB", dense, 0.95),
+    node.resources && resources(node, processes, dense),
+  ];
+}
+
 /** How old the figures are, in steps that people care about: this need not change every second. */
-const age = (seconds) => seconds < 5 ? "now" : duration(5 * Math.round(seconds / 5)) + " ago";
+const age = (seconds) => duration(5 * Math.round(seconds / 5)) + " ago";
 
 const NONE = [];
 
 const Node = pure(({ node, processes = NONE, dense, drag, hint, under }) => {
   const up = node.state === "up";
   const mode = up ? node.mode || "up" : "away";
-  const used = (node.memory_total_mb || 0) - (node.memory_free_mb || 0);
   const over = (event) => { if (drag.over(node.name)) { event.preventDefault(); } };
   const drop = (event) => {
     event.preventDefault();
@@ -100,12 +114,10 @@ const Node = pure(({ node, processes = NONE, dense, drag, hint, under }) => {
     div({ class: "title" },
       h3({ title: node.name }, a({ href: "#/node/" + node.name }, node.name)),
       mode !== "open" && span({ class: "badge " + mode }, mode),
-      up && node.age_seconds !== undefined && (!dense || node.age_seconds > 10)
+      dense && node.slots > 0 && span({ class: "age", title: "Slots in use" }, slotsInUse(processes) + "/" + node.slots),
+      up && node.age_seconds !== undefined && node.age_seconds > 10
         && span({ class: "age", title: "Time since the last update from this node" }, age(node.age_seconds))),
-    node.load !== undefined && meter("load", node.load, node.load.toFixed(2), dense),
-    node.memory_total_mb > 0 && meter("memory", used / node.memory_total_mb,
-      gib(used) + " of " + gib(node.memory_total_mb) + " GiB", dense),
-    node.resources && resources(node, processes, dense),
+    meters(node, processes, dense),
     node.left_out && div({ class: "bad" }, "excluded: " + node.left_out),
     hint && div({ class: "hint" }, hint),
     processes.length > 0 && h(dense ? GuestsInView : Guests, { processes, name: node.name, drag, dense }));
@@ -117,13 +129,14 @@ const words = (node) => [node.name, node.state, node.mode, ...(node.labels || []
 export class Nodes extends Component {
   state = { word: "" };
 
-  render({ nodes, guests, drag }, { word }) {
+  render({ nodes, guests, moves, drag }, { word }) {
     const dense = nodes.length >= DENSE_FROM;
     const shown = word ? nodes.filter((node) => words(node).some((text) => text && text.includes(word))) : nodes;
     return section({ class: "nodes", "aria-labelledby": "nodes" },
       div({ class: "heading" },
         h2({ id: "nodes" }, "Nodes ", span({ class: "quiet", role: word ? "status" : null },
           (word ? shown.length + " of " : "") + nodes.length)),
+        h(LastMigration, { moves }),
         dense && input({ type: "search", placeholder: "Filter", "aria-label": "Filter nodes", value: word,
           onInput: ({ target }) => this.setState({ word: target.value.trim().toLowerCase() }) })),
       div({ class: dense ? "grid dense" : "grid" },

@@ -1,8 +1,10 @@
 // Both streams of a process, in its colours, searchable.
-import { Component, createRef, div, h, h2, input, label, p, pure, section, span } from "./html.js";
+import { wholeOutput } from "./api.js";
+import { saveAs } from "./files.js";
+import { button, Component, createRef, div, h, h2, input, p, pure, section, span } from "./html.js";
 import { bytes, count } from "./format.js";
 
-const NAMES = { stdout: "stdout", stderr: "stderr" };
+const NAMES = { stdout: "stdout", stderr: "stderr", log: "Daemon log" };
 
 const Line = pure(({ line }) => div({ class: "row" }, line.parts.map(({ text, look }) =>
   look.flags.size || look.ink || look.ground
@@ -20,7 +22,7 @@ const Found = pure(({ line, word }) => {
   return div({ class: "row" }, span({ class: "number" }, line.number), parts, text.slice(from));
 });
 
-class Stream extends Component {
+export class Stream extends Component {
   #place = createRef();
   #atEnd = true;
 
@@ -36,12 +38,20 @@ class Stream extends Component {
     this.#atEnd = target.scrollTop + target.clientHeight > target.scrollHeight - 30;
   };
 
-  render({ name, lines, skipped, word }) {
+  #download = async () => {
+    this.setState({ isDownloading: true });
+    await this.props.download();
+    this.setState({ isDownloading: false });
+  };
+
+  render({ name, lines, skipped, word }, { isDownloading }) {
     const found = word ? lines.filter((line) => line.text.toLowerCase().includes(word)) : lines;
     return section({ class: "stream " + name, "aria-label": NAMES[name] },
       div({ class: "title" }, h2(NAMES[name]),
         word ? span({ class: "quiet", role: "status" }, count(found.length, "matching line")) : null,
-        skipped > 0 && span({ class: "quiet" }, "first " + bytes(skipped) + " not shown")),
+        skipped > 0 && span({ class: "quiet" }, "first " + bytes(skipped) + " not shown"),
+        button({ type: "button", class: "plain", "aria-label": "Download " + name, disabled: isDownloading, onClick: this.#download },
+          isDownloading ? "Downloading ..." : "Download")),
       div({ class: "text", role: "group", "aria-label": NAMES[name], ref: this.#place, tabIndex: 0, onScroll: this.#scrolled },
         found.map((line) => word ? h(Found, { key: line.number, line, word }) : h(Line, { key: line.number, line }))));
   }
@@ -50,15 +60,16 @@ class Stream extends Component {
 export class Output extends Component {
   state = { word: "" };
 
-  render({ written }, { word }) {
-    const streams = Object.entries(written).filter(([name, { lines }]) => name === "stdout" || lines.all.length > 0);
-    return div({ class: "output" },
-      div({ class: "search" }, label({ for: "search" }, "Search"),
-        input({ id: "search", type: "search", value: word,
-          onInput: ({ target }) => this.setState({ word: target.value.toLowerCase() }) })),
-      streams.every(([, { lines }]) => lines.all.length === 0)
-        ? p({ class: "quiet" }, "No output yet.")
+  render({ id, written, emptyText, failed }, { word }) {
+    const streams = Object.entries(written).filter(([, { lines }]) => lines.all.length > 0);
+    const download = (name) => wholeOutput(id, name).then((blob) => saveAs(blob, id + "." + name + ".txt")).catch(failed);
+    return section({ class: "output" },
+      div({ class: "heading" }, h2("Log"),
+        streams.length > 0 && input({ id: "search", type: "search", placeholder: "Search", "aria-label": "Search the log", value: word,
+          onInput: ({ target }) => this.setState({ word: target.value }) })),
+      streams.length === 0
+        ? p({ class: "panel empty" }, emptyText)
         : div({ class: "streams" }, streams.map(([name, { lines, skipped }]) =>
-          h(Stream, { key: name, name, lines: lines.all, skipped, word }))));
+          h(Stream, { key: name, name, lines: lines.all, skipped, word: word.toLowerCase(), download: () => download(name) }))));
   }
 }

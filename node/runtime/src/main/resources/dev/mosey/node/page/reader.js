@@ -10,6 +10,9 @@ export class Reader {
   #again = false;
   #tookMs = [0, 0, 0];
   #ended = false;
+  #isDueSoon = false;
+  /** The delay of soon(), which limits the request rate during a burst of events. */
+  soonMs = 250;
 
   constructor(read, everyMs) {
     this.read = read;
@@ -18,6 +21,7 @@ export class Reader {
 
   async now() {
     clearTimeout(this.#timer);
+    this.#isDueSoon = false;
     if (this.#reading) {
       this.#again = true;
       return;
@@ -28,13 +32,19 @@ export class Reader {
     const goesOn = await this.read();
     this.#tookMs = [...this.#tookMs.slice(1), performance.now() - begun];
     this.#reading = false;
-    if (goesOn) { this.#next(this.#again ? 0 : this.everyMs); }
+    if (this.#again) { this.soon(); } else if (goesOn) { this.#next(this.everyMs); }
     this.#again = false;
   }
 
   /** Within a moment, so that many wishes are one. */
   soon() {
-    if (this.#reading) { this.#again = true; } else { this.#next(250); }
+    if (this.#reading) {
+      this.#again = true;
+    } else if (!this.#isDueSoon) {
+      // Restarting the timer would postpone the read for as long as events keep arriving.
+      this.#isDueSoon = true;
+      this.#next(this.soonMs);
+    }
   }
 
   end() {

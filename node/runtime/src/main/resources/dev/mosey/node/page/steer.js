@@ -1,8 +1,6 @@
 // What can be done, each with its question where it costs something, and what came of it.
 import { send } from "./api.js";
-import { button, Component, createRef, dialog, div, form, h, h2, input, label, p } from "./html.js";
-import { count } from "./format.js";
-import { isOver } from "./watch.js";
+import { button, Component, createRef, dialog, div, form, h, h2, p } from "./html.js";
 
 const SAID_MS = 12_000;
 
@@ -45,11 +43,6 @@ export class Steer {
       this.say(inWords(refused), true);
       return null;
     }
-  }
-
-  job(verb, { id }, body) {
-    return this.run(verb + " " + id, "POST", "/jobs/" + id + "/" + verb, body,
-      (job) => verb === "cancel" && !isOver(job) ? id + " is being cancelled" : id + " is " + job.state);
   }
 
   migrate({ id }, target) {
@@ -104,46 +97,4 @@ export class Question extends Component {
           button({ type: "button", onClick: close }, "Close"),
           button({ type: "submit", class: danger ? "danger" : "main", autofocus: !body && !danger, disabled: runs }, does))));
   }
-}
-
-const RUNS = new Set(["running", "starting", "moving"]);
-
-function cost({ tasks = {}, state, host }) {
-  if (tasks.running > 0) {
-    return count(tasks.running, "running task") + " will be killed and lose all progress. Pending tasks will not start.";
-  }
-  return RUNS.has(state) ? "The task on " + host + " will be killed and lose all progress." : "The job will not run.";
-}
-
-const cancel = (steer, job) => steer.ask({
-  title: "Cancel " + job.id + "?", does: "Yes, cancel", danger: true,
-  // It may start while one thinks about it.
-  text: () => cost((steer.store.watched && steer.store.watched.job) || job),
-  run: () => steer.job("cancel", job),
-});
-
-function prioritise(steer, job) {
-  let priority = job.priority;
-  steer.ask({
-    title: "Priority of " + job.id, does: "Set priority", text: "Jobs with lower values start first: 0 is urgent, 50 is the default.",
-    body: () => label("Priority ", input({ type: "number", min: 0, max: 1_000_000, required: true, autofocus: true,
-      defaultValue: priority, onInput: ({ target }) => { priority = target.valueAsNumber; } })),
-    run: () => steer.job("priority", job, { priority }),
-  });
-}
-
-/** What can be done with a job as it is now. */
-export function JobActions({ steer, job, move }) {
-  const does = (name, act, more) => button({ type: "button", onClick: act, ...more }, name);
-  const whole = Boolean(job.array), waits = job.state === "waiting" || job.state === "held";
-  return div({ class: "actions", role: "toolbar", "aria-label": "Actions for " + job.id },
-    job.task === undefined && waits && job.state !== "held" && does("Hold", () => steer.job("hold", job)),
-    job.task === undefined && job.state === "held" && does("Release", () => steer.job("release", job)),
-    job.task === undefined && waits && does("Priority", () => prioritise(steer, job)),
-    !whole && job.state === "running" && does("Freeze", () => steer.migrate(job, "freeze")),
-    !whole && job.state === "frozen" && does("Resume", () => steer.migrate(job, "continue")),
-    !whole && job.state === "running" && job.move !== "never" && does("Migrate", () => move(job)),
-    isOver(job) && job.state !== "done" && does(whole ? "Retry failed tasks" : "Retry",
-      () => steer.job("retry", job, whole ? { failed_only: true } : undefined)),
-    !isOver(job) && does("Cancel", () => cancel(steer, job), { class: "danger" }));
 }

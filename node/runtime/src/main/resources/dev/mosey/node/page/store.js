@@ -1,17 +1,23 @@
 // All that the page knows. Readings and events change it here alone; what is drawn only reads it.
 // An object or list that is the same as before need not be drawn again: a change makes a new one.
+import { quoted } from "./format.js";
+import { Listing } from "./listing.js";
+import { parseRoute } from "./route.js";
+import { countByGroup } from "./states.js";
 
 const MOVES_MOST = 1000;
+/** For a larger event, such as a cancelled array, rereading the running tasks is cheaper. */
+const EVENT_TASKS_MAX = 1000;
 
 /** What of a process is drawn wherever it is shown; the other figures are read from it when asked for. */
-const DRAWN = ["state", "host", "label", "frozen", "incarnation"];
+const DRAWN = ["state", "host", "label", "frozen", "incarnation", "move"];
 
 /** The numbers of "1-9:2,12%4". */
-export function indices(text) {
+export function indices(text, limit = Infinity) {
   const all = [];
   for (const part of text.split("%")[0].split(",")) {
     const [, from, to = from, step = 1] = /^(\d+)(?:-(\d+))?(?::(\d+))?$/.exec(part) || [];
-    for (let index = Number(from); index <= Number(to); index += Number(step)) { all.push(index); }
+    for (let index = Number(from); index <= Number(to) && all.length < limit; index += Number(step)) { all.push(index); }
   }
   return all;
 }
@@ -20,7 +26,7 @@ export function indices(text) {
 export function label(job) {
   if (job.name) { return job.name; }
   const words = job.command || [job.class_name || job.id];
-  return [words[0].replace(/^.*\//, ""), ...words.slice(1)].join(" ");
+  return [words[0].replace(/^.*\//, ""), ...words.slice(1).map(quoted)].join(" ");
 }
 
 const sameList = (one, other) =>
@@ -39,24 +45,23 @@ export class Store {
   processes = new Map();
   /** The same by host. */
   guests = new Map();
-  /** How many processes are in which state. */
-  states = {};
-  queue = [];
-  queueGoesOn = false;
-  /** Why nothing more of it starts, in one sentence; null when nothing waits. */
-  why = null;
-  ended = [];
+  listing = new Listing();
+  /** The user that this page's requests act as. */
+  user = null;
+  /** Why the jobs could not be read, or null. */
+  listingError = null;
   moves = [];
   curves = null;
-  /** The job that is looked at, as watch.js follows it; or the list: processes queue moves ended. */
+  /** The job that is looked at, as watch.js follows it. */
   watched = null;
-  list = null;
+  route = parseRoute("");
   /** What is asked before something is done, and what came of what was done last. */
   question = null;
   said = null;
   /** The process that is dragged, the node under it, and what is known of that move. */
   drag = null;
   #regroup = false;
+  #processStates = {};
   /** The moves of each process, by its id. */
   #moved = new Map();
 
@@ -70,18 +75,33 @@ export class Store {
     const before = this.processes;
     this.processes = new Map();
     for (const job of page.items) { this.#put(job, before.get(job.id)); }
-    this.missing = [...(page.notes || []), ...(page.next ? ["Too many tasks are running to show them all."] : [])];
+    this.missing = page.next ? ["Too many tasks are running to show them all."] : [];
     this.#regroup = true;
   }
 
-  queueRead(page) {
-    this.queue = page.items;
-    this.queueGoesOn = Boolean(page.next);
+  /** Returns the newest known version of each job. */
+  latest(jobs) {
+    const known = new Map([...this.listing.rows.items, this.watched?.job].map((job) => [job?.id, job]));
+    return jobs.map((job) => known.get(job.id) || job);
+  }
+
+  /** Counts the cluster's tasks by state, from the same data as the table and the open job's page. */
+  taskCounts() {
+    const { items, hasMore } = this.listing.active, shown = !this.watched?.problem && this.watched?.job;
+    if (hasMore) {
+      // Too many jobs to list. The nodes' totals do not distinguish held tasks.
+      const waiting = this.nodes.reduce((sum, node) => sum + (node.waiting || 0), 0);
+      return { ...countByGroup([{ tasks: this.#processStates }]), waiting };
+    }
+    return countByGroup(shown && shown.task === undefined ? [shown, ...items.filter(({ id }) => id !== shown.id)] : items);
   }
 
   movesRead(page) {
     this.moves = page.items;
     this.#moved = Map.groupBy(page.items.filter((move) => move.outcome === "moved"), (move) => move.id);
+    for (const [id, moves] of this.#moved) {
+      if (this.processes.has(id)) { this.processes.get(id).moved = moves.length; }
+    }
   }
 
   /** Something happened. Returns whether it is clear what has become of the processes, and what to call them. */
@@ -98,7 +118,9 @@ export class Store {
       case "job-requeued":
       case "job-ended": return this.#each(event, (id) => this.processes.delete(id));
       case "move":
-        this.moves = [{ ...event, id: event.job, outcome: event.state }, ...this.moves].slice(0, MOVES_MOST);
+        if (!this.moves.some(({ id, at }) => id === event.job && at === event.at)) {
+          this.movesRead({ items: [{ ...event, id: event.job, outcome: event.state }, ...this.moves].slice(0, MOVES_MOST) });
+        }
         return true;
       case "node-away":
         this.nodes = this.nodes.map((node) => node.name === event.to ? { ...node, state: "away" } : node);
@@ -108,14 +130,14 @@ export class Store {
   }
 
   #each(event, change) {
-    const job = this.queue.find((waiting) => waiting.id === event.job);
+    const job = this.listing.active.items.find(({ id }) => id === event.job);
     const tasks = event.tasks || (job && job.array);
-    if (!tasks && event.count > 1) { return false; }
+    if (!tasks && event.count > 1 || event.count > EVENT_TASKS_MAX) { return false; }
     let clear = true;
     for (const id of tasks ? indices(tasks).map((index) => event.job + "." + index) : [event.job]) {
       const known = this.processes.get(id);
       clear &&= Boolean(known || job || event.name) || event.event === "job-ended";
-      change(id, known || { command: job && job.command, class_name: job && job.class_name });
+      change(id, known || { command: job?.command, class_name: job?.class_name, move: job?.move, resources: job?.resources });
     }
     this.#regroup = true;
     return clear;
@@ -134,7 +156,7 @@ export class Store {
     this.#regroup = false;
     const states = {};
     for (const { state } of this.processes.values()) { states[state] = (states[state] || 0) + 1; }
-    this.states = states;
+    this.#processStates = states;
     const guests = Map.groupBy(this.processes.values(), (process) => process.host);
     for (const [host, processes] of guests) {
       const before = this.guests.get(host);

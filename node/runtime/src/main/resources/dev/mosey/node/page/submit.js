@@ -1,7 +1,8 @@
 // Gives work to the cluster, and shows the command line that does the same.
 import { send } from "./api.js";
 import { quoted } from "./format.js";
-import { button, code, Component, div, h, input, label, span, textarea } from "./html.js";
+import { button, code, Component, div, h, input, label, option as choice, p, select, span, textarea } from "./html.js";
+import { priorityMin } from "./login.js";
 
 const WORDS = /[\s,]+/;
 const words = (text) => text.split(WORDS).filter(Boolean);
@@ -12,17 +13,25 @@ const FIELDS = [
   ["cwd", "Directory", "", null, { required: true, pattern: "/.*", title: "An absolute path" }],
   ["cores", "Cores", 1, "--cores", { type: "number", min: 1 }],
   ["memory", "Memory (GiB)", "", "--memory", { type: "number", min: 0.1, step: "any" }],
-  ["need", "Resources, e.g. gpu=1", "", "--need", { pattern: "[\\w\\-]+(=[\\d.]+)?([\\s,]+[\\w\\-]+(=[\\d.]+)?)*", title: "NAME=NUMBER" }],
-  ["array", "Array, e.g. 1-100", "", "--array", { pattern: "[\\d,:%\\-]+", title: "FIRST-LAST[:STEP][%MAX]" }],
-  ["out", "Output files, e.g. *.png", "", "--out"],
-  ["priority", "Priority", 50, "--priority", { type: "number", min: 0 }],
+  ["need", "Resources", "", "--need", { placeholder: "e.g. gpu=1", pattern: "[\\w\\-]+(=[\\d.]+)?([\\s,]+[\\w\\-]+(=[\\d.]+)?)*", title: "NAME=NUMBER" }],
+  ["array", "Array tasks", "", "--array", { placeholder: "e.g. 1-100", pattern: "[\\d,:%\\-]+", title: "FIRST-LAST[:STEP][%MAX]" }],
+  ["out", "Output files", "", "--out", { placeholder: "e.g. *.png" }],
+  ["priority", "Priority", 50, "--priority", { type: "number", max: 1_000_000 }],
+  ["minutes", "Time limit (minutes)", "", "--time-limit", { type: "number", min: 0.1, step: "any" }],
+  ["move", "Migration", "auto", "--move"],
 ];
+
+const MOVE_MODES = { auto: "default", never: "never", live: "live: keep running", checkpoint: "checkpoint: program saves its state",
+  restart: "restart: start over" };
+
+const limitSeconds = (minutes) => Math.round(60 * minutes);
 
 /** What mosq is told for a field; it has its own words for amounts and lists. */
 const VALUES = {
   memory: (value) => [Math.round(1024 * value) + "M"],
   need: (value) => [words(value).join(",")],
   out: words,
+  minutes: (value) => [Number.isInteger(value) ? value + "m" : limitSeconds(value) + "s"],
 };
 
 /** What mosq takes for the same wish. */
@@ -33,14 +42,18 @@ export const line = (wish) => "cd " + quoted(wish.cwd) + " && mosq submit"
   + " -- sh -c " + quoted(wish.command);
 
 /** The same as the node takes it. */
-function request({ command, name, cwd, cores, memory, need, array, out, priority }) {
+function request({ command, name, cwd, cores, memory, need, array, out, priority, minutes, move }) {
   const needs = words(need).map((word) => word.split("=")).map(([what, amount = 1]) => [what, Number(amount)]);
   const resources = { ...(cores && { cores }), ...(memory && { memory_mb: Math.round(1024 * memory) }), ...Object.fromEntries(needs) };
   return { command: ["sh", "-c", command], cwd, resources, ...(priority !== "" && { priority }),
+    ...(minutes && { time_limit_seconds: limitSeconds(minutes) }), ...(move !== "auto" && { move }),
     ...(name && { name }), ...(array && { array }), ...(out && { out: words(out) }) };
 }
 
 class Wish extends Component {
+  /** Writing a parsed number back to its field would turn "1.0" into "1" while "1.05" is typed. */
+  #initial = { ...this.props.wish };
+
   #set(name, { type, value, valueAsNumber }) {
     this.props.wish[name] = type === "number" && value !== "" ? valueAsNumber : value;
     this.setState({ copied: false });
@@ -56,19 +69,28 @@ class Wish extends Component {
     }
   };
 
+  #control(name, attributes) {
+    const value = this.props.wish[name], update = ({ target }) => this.#set(name, target);
+    return name === "move"
+      ? select({ name, value, onChange: update }, Object.entries(MOVE_MODES).map(([mode, text]) => choice({ value: mode }, text)))
+      : input({ type: "text", name, defaultValue: this.#initial[name], onInput: update, autocapitalize: "off", ...attributes,
+        ...(name === "priority" && { min: priorityMin() }) });
+  }
+
   render({ wish }, { copied }) {
     return div({ class: "wish" },
-      label(span("Command"), textarea({ rows: 3, required: true, autofocus: true, spellcheck: false, value: wish.command,
+      label(span("Command"), textarea({ rows: 3, required: true, autofocus: true, spellcheck: false, autocapitalize: "off", value: wish.command,
         onInput: ({ target }) => this.#set("command", target) })),
-      div({ class: "fields" }, FIELDS.map(([name, text, none, option, more]) => label(span(text),
-        input({ type: "text", value: wish[name], onInput: ({ target }) => this.#set(name, target), ...more })))),
+      div({ class: "fields" }, FIELDS.map(([name, text, , , more]) => label(span(text), this.#control(name, more)))),
+      p({ class: "quiet" }, "In an array, {} is replaced by the task's index. The job gets a default HOME, LANG and PATH;"
+        + " to pass your shell's environment, run this instead:"),
       div({ class: "same" }, code(line(wish)), button({ type: "button", onClick: this.#copy }, copied ? "Copied" : "Copy")));
   }
 }
 
 /** Asks for a job; it begins where the last one did. */
 export function askForJob(steer, store) {
-  const last = store.queue[0] || store.ended[0];
+  const last = [store.watched?.job, ...store.listing.rows.items].find((job) => job?.cwd && job.user === store.user);
   const wish = { ...Object.fromEntries(FIELDS.map(([name, , none]) => [name, none])), command: "", cwd: (last && last.cwd) || "/tmp" };
   let sent = { text: null, key: null };
   steer.ask({
@@ -78,7 +100,7 @@ export function askForJob(steer, store) {
       // Whoever sends the same once more, since no answer came, wants one job.
       if (text !== sent.text) { sent = { text, key: crypto.randomUUID() }; }
       const { id, note, warning } = await send("POST", "/jobs", body, { "Idempotency-Key": sent.key });
-      steer.say(["Submitted " + id, note, warning].filter(Boolean).join("; "));
+      steer.say(["Submitted " + id, note, warning].filter(Boolean).join("\n"), Boolean(warning));
       steer.look();
       location.hash = "#/job/" + id;
     },

@@ -1,9 +1,11 @@
 // Follows one job as long as it is looked at: its state, why it waits or stays, its elements, its output.
 import { get, output } from "./api.js";
 import { Lines } from "./ansi.js";
+import { FAILURES_MAX, readFailures } from "./failures.js";
 import { Files } from "./files.js";
 import { isMine } from "./login.js";
 import { Reader } from "./reader.js";
+import { countTasks, FAILED, isOver } from "./states.js";
 import { indices } from "./store.js";
 
 const EVERY_MS = 1000;
@@ -15,9 +17,6 @@ const TAIL_BYTES = 256 * 1024;
 const ELEMENTS_MOST = 50_000;
 const STREAMS = ["stdout", "stderr"];
 
-const OVER = new Set(["done", "failed", "cancelled", "lost"]);
-export const isOver = (job) => OVER.has(job.state);
-
 /** Of a stream: its lines, how far it is read, what is left out before them, of which incarnation they are. */
 const nothing = () => ({ lines: new Lines(), offset: null, skipped: 0, seen: null });
 
@@ -27,6 +26,10 @@ export class Watch {
   problem = null;
   /** The state of each element in order: [{ index, state }]. */
   elements = [];
+  /** The first failed tasks of an array. */
+  failures = [];
+  /** True once the output or the array tasks have been read. */
+  isLoaded = false;
   written = Object.fromEntries(STREAMS.map((name) => [name, nothing()]));
   files = new Files();
   /** What it has used in the course of time: { at, cpu_seconds, rss_bytes }. */
@@ -50,7 +53,7 @@ export class Watch {
   async #follow() {
     let goesOn = true;
     try {
-      this.job = await get("/jobs/" + this.id);
+      this.job = await get("/jobs/" + encodeURIComponent(this.id));
       this.problem = null;
       goesOn = !isOver(this.job);
       this.why = await get("/jobs/" + this.id + "/why");
@@ -59,10 +62,11 @@ export class Watch {
       } else if (isMine(this.job)) {
         await Promise.all(STREAMS.map((name) => this.#read(name)));
       }
+      this.isLoaded = true;
       if (this.#readings++ % RARELY === 0 || !goesOn) { await this.#readMore(); }
     } catch (failed) {
       this.problem = failed;
-      goesOn = failed.status !== 404;
+      goesOn = ![400, 401, 404].includes(failed.status);
     }
     this.changed();
     return goesOn;
@@ -72,20 +76,22 @@ export class Watch {
   async #readMore() {
     const { job } = this;
     if (job.host) { this.usage = await get("/jobs/" + this.id + "/usage").catch(() => this.usage); }
-    if (job.out) { await this.files.read(this.id).catch(() => undefined); }
+    if (job.out && isMine(job)) { await this.files.read(this.id).catch(() => undefined); }
   }
 
   async #readElements() {
-    const elements = [];
+    const elements = [], failed = [], failuresWanted = Math.min(FAILURES_MAX, countTasks(this.job, FAILED));
     let after = "0";
-    while (after !== undefined && elements.length < ELEMENTS_MOST) {
+    while (after !== undefined && (elements.length < ELEMENTS_MOST || failed.length < failuresWanted)) {
       const page = await get("/jobs/" + this.id + "/elements?after=" + after);
       for (const { tasks, state } of page.items) {
-        for (const index of indices(tasks)) { elements.push({ index, state }); }
+        for (const index of indices(tasks, ELEMENTS_MOST - elements.length)) { elements.push({ index, state }); }
+        if (FAILED.includes(state)) { failed.push(...indices(tasks, FAILURES_MAX - failed.length)); }
       }
       after = page.next;
     }
-    this.elements = elements.slice(0, ELEMENTS_MOST);
+    this.elements = elements;
+    this.failures = await readFailures(this.job, failed, this.failures);
   }
 
   async #read(name) {

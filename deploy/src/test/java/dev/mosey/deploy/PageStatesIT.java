@@ -1,0 +1,195 @@
+package dev.mosey.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.openqa.selenium.By;
+import org.openqa.selenium.Keys;
+import org.openqa.selenium.Point;
+import org.openqa.selenium.WindowType;
+
+/**
+ * Tests the web page with fixed API responses, for states that take long to reach on real nodes.
+ */
+@ResourceLock(Installation.SHARED_CLUSTER_LOCK)
+class PageStatesIT extends WebPageTestSupport {
+  private final FakeCluster cluster = new FakeCluster(3, 0);
+
+  @Override
+  @BeforeEach
+  void openPage() {
+    Map<String, Object> pinned =
+        job(1, "running", Map.of("host", "n0", "move", "never", "resources", Map.of("cores", 4)));
+    Map<String, Object> movable = job(2, "running", Map.of("host", "n1", "user", "bob"));
+    Map<String, Object> frozen = job(3, "frozen", Map.of("frozen", "hand"));
+    Map<String, Object> yielded = job(4, "frozen", Map.of("frozen", "owner", "host", "n2"));
+    Map<String, Object> prefetched = job(5, "starting", Map.of("host", "n0"));
+    Object active = Map.of("items", List.of(pinned, movable, frozen, yielded, prefetched));
+    cluster.respond("jobs", active);
+    cluster.respond("processes", active);
+    cluster.respond(
+        "history",
+        Map.of(
+            "items",
+            List.of(
+                job(6, "failed", Map.of("cant_move", "attached")),
+                job(
+                    7,
+                    "cancelled",
+                    Map.of("array", "1-2", "tasks", Map.of("done", 1, "cancelled", 1))))));
+    browser.get(cluster.pageUrl());
+    awaitText(".link", "live");
+    awaitText(".jobs", "n0.7");
+  }
+
+  @AfterEach
+  void closeCluster() {
+    browser.get("about:blank");
+    cluster.close();
+  }
+
+  private static Map<String, Object> job(int number, String state, Map<String, Object> fields) {
+    Map<String, Object> job = FakeCluster.job(number, state, Instant.now().toString());
+    job.putAll(fields);
+    return job;
+  }
+
+  private static void awaitRows(String ids) {
+    mosey.await("the rows " + ids, () -> text(".list td.id").replace('\n', ' '), ids::equals);
+  }
+
+  @Test
+  void overviewShowsStatesAndSlots() {
+    awaitText(".summary", "2 running\n1 starting\n0 waiting\n2 suspended");
+    awaitText(nodeSelector("n0"), "4 of 32");
+    assertThat(text(rowSelector("n0.3") + " .badge")).isEqualTo("suspended");
+    assertThat(text(".guest[draggable=true]")).isEqualTo("simulation 2");
+    assertThat(
+            browser.findElements(By.cssSelector(".guest.running")).stream()
+                .map(task -> task.getCssValue("color"))
+                .distinct())
+        .hasSize(1);
+  }
+
+  @Test
+  void tabsStayInPlaceWhenCountsChange() {
+    Point before = browser.findElement(By.linkText("Jobs")).getLocation();
+    cluster.respond(
+        "jobs",
+        Map.of(
+            "items",
+            List.of(
+                job(
+                    8,
+                    "waiting",
+                    Map.of("array", "1-1000000", "tasks", Map.of("waiting", 1_000_000))))));
+    cluster.publish(Map.of("event", "job-submitted", "job", "n0.8"));
+    awaitText(".summary", "1,000,000 waiting");
+    assertThat(browser.findElement(By.linkText("Jobs")).getLocation()).isEqualTo(before);
+  }
+
+  @Test
+  void filtersJobsAndOpensReleasedLinks() {
+    navigateTo("machine/n1");
+    awaitRows("n0.2");
+    navigateTo("queue");
+    awaitRows("n0.3 n0.4");
+    navigateTo("ended");
+    awaitRows("n0.6 n0.7");
+    press("Failed");
+    awaitRows("n0.6");
+    navigateTo("processes");
+    awaitRows("n0.1 n0.2 n0.5");
+    press("Mine");
+    awaitRows("n0.1 n0.5");
+    browser.navigate().refresh();
+    awaitRows("n0.1 n0.5");
+  }
+
+  @Test
+  void offersOnlyPossibleActions() {
+    navigateTo("jobs");
+    assertActions("n0.1", "Freeze", "Cancel");
+    assertActions("n0.2", "Migrate", "Freeze", "Cancel");
+    assertActions("n0.3", "Resume", "Cancel");
+    assertActions("n0.4", "Cancel");
+    assertActions("n0.6");
+    assertActions("n0.7", "Retry all tasks");
+  }
+
+  private static void assertActions(String id, String... names) {
+    type(rowSelector(id) + " input", Keys.SPACE);
+    awaitText(".bulk", "1 selected");
+    awaitActions(names);
+    press("Clear");
+  }
+
+  @Test
+  void bulkActionContinuesAfterRefusalAndReportsIt() {
+    cluster.respond("processes/n0.2/migrate", Map.of("id", "n0.2"));
+    navigateTo("jobs");
+    type("thead input", Keys.SPACE);
+    press("Freeze (2)");
+    awaitText(".said .bad", "Suspended n0.2\nn0.1: request failed");
+  }
+
+  @Test
+  void readsHistoryOnlyAfterJobFinishes() {
+    browser.executeAsyncScript(
+        """
+        const done = arguments[0];
+        import(location.origin + "/page/listing.js").then(async ({ Listing }) => {
+          const listing = new Listing();
+          listing.limit = 77;
+          await listing.read();
+          await listing.read();
+          listing.onTaskEnded("n0.1");
+          await listing.read();
+          listing.onTaskEnded("n0.99");
+          await listing.read();
+        }).then(done);
+        """);
+    assertThat(cluster.countRequests("history.*limit=77"))
+        .as("at first, and for the job that is no longer active")
+        .isEqualTo(2);
+  }
+
+  @Test
+  void requestsOlderJobsByNameAndOnDemand() {
+    List<?> jobs = IntStream.range(100, 200).mapToObj(i -> job(i, "done", Map.of())).toList();
+    cluster.respond("history", Map.of("items", jobs, "next", "older"));
+    navigateTo("ended?q=a%26b");
+    press("Show more");
+    mosey.await(
+        "the second page",
+        () -> cluster.countRequests("history.name=a%26b&.*after=older"),
+        count -> count > 0);
+  }
+
+  @Test
+  void newTabSharesLoginAndLogout() {
+    String firstTab = browser.getWindowHandle();
+    browser.switchTo().newWindow(WindowType.TAB);
+    try {
+      browser.get(pageUrl.replaceAll("#.*", ""));
+      awaitText(".login", "Log in"); // Another port of the same machine gets no token.
+      browser.get(cluster.pageUrl().replaceAll("#.*", "#/jobs"));
+      awaitText(".jobs", "n0.7");
+      assertThat(browser.executeScript("return localStorage.length")).isEqualTo(0L);
+      assertThat(browser.manage().getCookies()).isEmpty();
+      press("Log out");
+      awaitText(".login", "Log in");
+    } finally {
+      browser.close();
+      browser.switchTo().window(firstTab);
+    }
+    awaitText(".login", "Log in");
+  }
+}

@@ -288,14 +288,14 @@ public final class SubmitCommand {
 
   /** Returns the given options among those that {@code mosq update} shares, as request fields. */
   public static JsonValue.Members updatableFields(CommandContext context) {
-    return new SubmitCommand(context).updatableFields();
+    return new SubmitCommand(context).updatableFields(/* allowsZero= */ true);
   }
 
-  private JsonValue.Members updatableFields() {
+  private JsonValue.Members updatableFields(boolean allowsZero) {
     JsonValue.Members body = new JsonValue.Members();
     body.put("name", arguments.text(NAME));
     body.put("priority", priority());
-    body.put("resources", resources());
+    body.put("resources", resources(allowsZero));
     body.put("exclusive", arguments.has(EXCLUSIVE) ? true : null);
     body.put("gpu_type", arguments.text(GPU_TYPE));
     body.put("time_limit_seconds", timeLimit());
@@ -316,7 +316,7 @@ public final class SubmitCommand {
   }
 
   private JsonValue.Members buildBody(SubmittedTasks tasks) {
-    JsonValue.Members body = updatableFields();
+    JsonValue.Members body = updatableFields(/* allowsZero= */ false);
     body.put("command", tasks.command()).put("kind", arguments.has(JAR) ? "java" : "command");
     body.put("array", tasks.array());
     body.put("values", tasks.values());
@@ -393,7 +393,8 @@ public final class SubmitCommand {
     return factor;
   }
 
-  private JsonValue.Members resources() {
+  /** In an update, an amount of 0 withdraws the request for a named resource. */
+  private JsonValue.Members resources(boolean allowsZero) {
     JsonValue.Members resources = new JsonValue.Members();
     if (arguments.has(CORES)) {
       double cores = parseNumber(arguments.text(CORES));
@@ -426,7 +427,7 @@ public final class SubmitCommand {
       if (name.equals("cores") || name.equals("memory_mb")) {
         throw Failure.usage("--need cannot request " + name, "use --cores or --memory");
       }
-      if (name.isEmpty() || !(amount > 0 && amount <= 1e12)) {
+      if (name.isEmpty() || !(amount > 0 && amount <= 1e12 || allowsZero && amount == 0)) {
         throw Failure.usage(
             "invalid value '" + need + "' for --need: expected NAME or NAME=N",
             "run 'features' to list each node's resources");

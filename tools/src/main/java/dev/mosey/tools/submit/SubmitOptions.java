@@ -81,9 +81,7 @@ public final class SubmitOptions {
               + " UTC.");
   public static final Option TIME_LIMIT =
       Option.value(
-          "-t, --time, --time-limit",
-          "TIME",
-          "Kill and fail a task that runs longer than this, e.g. 30m.");
+          "-t, --time, --time-limit", "TIME", "Kill and fail a task after TIME, e.g. 30m.");
   static final Option IDLE_LIMIT =
       Option.value(
           "--idle-limit",
@@ -232,21 +230,11 @@ public final class SubmitOptions {
   public static Command<CommandContext> addTo(Command<CommandContext> submit) {
     return submit
         .optionGroup(
-            "Common options",
-            NAME,
-            CORES,
-            MEMORY,
-            TIME_LIMIT,
-            NEED,
-            PRIORITY,
-            AFTER,
-            RETRIES,
-            SCRIPT,
-            WAIT,
-            FOLLOW)
+            "Common options", NAME, CORES, MEMORY, TIME_LIMIT, NEED, AFTER, SCRIPT, WAIT, FOLLOW)
         .optionGroup("Job arrays", ARRAY, EACH_LINE, NULL, EACH, CHUNK)
         .optionGroup(
             "When and where to start",
+            PRIORITY,
             AFTER_ANY,
             AFTER_NOT_OK,
             AFTER_START,
@@ -280,6 +268,7 @@ public final class SubmitOptions {
             LEASE,
             GRACE,
             IDLE_LIMIT,
+            RETRIES,
             RETRY_MEMORY)
         .optionGroup(
             "Other options", NOTIFY, PROGRESS, WaitCommand.TIMEOUT, KEY, DRY_RUN, JAR, CLASS);

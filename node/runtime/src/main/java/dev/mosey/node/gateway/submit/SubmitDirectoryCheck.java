@@ -157,6 +157,12 @@ public final class SubmitDirectoryCheck {
               + path
               + ", so the job uses whatever its host has under that path");
     }
+    String userRefusal = users.refusalReason(spec.user());
+    if (userRefusal != null) {
+      throw ApiException.refused(
+          "the job cannot use " + path + " on " + clusterQueries.self() + ": " + userRefusal,
+          "submit as a user who can run jobs on that node");
+    }
     throw ApiException.refused(
         "no node could confirm that it shares your directory " + path,
         "submit from a shared directory, send the files with 'mosq submit --in' and '--out', or set"

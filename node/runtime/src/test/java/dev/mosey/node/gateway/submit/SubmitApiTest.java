@@ -132,7 +132,7 @@ class SubmitApiTest {
     JobSpec spec = GuestSamples.spec(MoveMode.NEVER, Resources.NONE);
     alphaReachable = false;
     assertThat(check.warning(spec)).isNull();
-    assertThat(check.warning(spec.toBuilder().on(List.of(BETA)).build()))
+    assertThat(check.warning(spec.toBuilder().on(List.of(ALPHA, BETA)).build()))
         .contains("beta (no such user: ann)");
   }
 

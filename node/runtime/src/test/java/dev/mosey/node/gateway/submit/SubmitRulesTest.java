@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.spec.SpecFields;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.SubmitRequest;
@@ -246,5 +247,13 @@ class SubmitRulesTest {
             NodeRequirements.unknownNodeWarning(
                 toSpec("{'command':['x'],'cwd':'/','on':['btea']}"), List.of(NodeName.of("beta"))))
         .contains("did you mean beta?");
+  }
+
+  @Test
+  void withdrawingGpusAlsoDropsTheirType() {
+    JobSpec spec = toSpec("{'command':['x'],'cwd':'/','gpu_type':'a100'}");
+    byte[] changes = "{\"resources\":{\"gpu\":0}}".getBytes(StandardCharsets.UTF_8);
+    assertThat(SpecFields.update(spec, Json.parse(changes, SubmitRequest.class), NOW).resources())
+        .isEqualTo(Resources.of(1, 0));
   }
 }

@@ -298,7 +298,8 @@ public final class LoadMonitor {
                 "mosey_load_samples_total", (double) sampleCount,
                 "mosey_gossip_sent_total", (double) gossipSent,
                 "mosey_gossip_received_total", (double) gossipReceived,
-                "mosey_gossip_reports_merged_total", (double) reportsMerged));
+                "mosey_gossip_reports_merged_total", (double) reportsMerged),
+            usageTable);
     read.replyTo().tell(read.query().apply(view));
   }
 

@@ -2,6 +2,7 @@ package dev.mosey.node.load;
 
 import dev.mosey.policy.gossip.GossipFormulas;
 import dev.mosey.policy.gossip.GossipPolicy;
+import dev.mosey.policy.gossip.UsageTable;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.TuneView;
@@ -26,7 +27,8 @@ public record LoadView(
     Duration gossipInterval,
     long bootMillis,
     long wallMillis,
-    Map<String, Double> counters) {
+    Map<String, Double> counters,
+    UsageTable usage) {
   /** Returns this node's latest report. */
   public LoadReport localReport() {
     return table.get(self, bootMillis);

@@ -246,7 +246,7 @@ class ClientsIT {
         mosey.folder().resolve("slurm.sh"),
         """
         #!/bin/bash
-        #SBATCH -J sweep -a 3-4 -o %x-%A_%a.txt -w beta
+        #SBATCH -J sweep -n 2 -a 3-4 -o %x-%A_%a.txt -w beta
         echo out; echo err >&2
         until [ -e go ]; do sleep 0.05; done
         srun -n 2 sh -c 'echo $SLURM_PROCID' | sort
@@ -258,6 +258,7 @@ class ClientsIT {
             PATH=%s:$PATH
             id=$(sbatch --parsable slurm.sh)
             until [ $(cat sweep-*.txt 2>/dev/null | grep -c err) = 2 ]; do sleep 0.05; done
+            while [ -n "$(squeue -h -t CF -j $id)" ]; do sleep 0.05; done
             squeue -h -j $id -o %%i:%%t | sed s/$id//; touch go; mosq wait $id >wait
             sacct -nP -j $id -o JobID,State,ExitCode | sed s/$id//; cat sweep-${id}_4.txt
             """

@@ -23,6 +23,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  * @param constraint the constraint exactly as the user gave it, or null
  * @param nice the priority adjustment, or null
  * @param script the absolute path of the batch script at submission, or null
+ * @param input the absolute path of the file that was copied as stdin, or null
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record SlurmSpec(
@@ -40,7 +41,7 @@ public record SlurmSpec(
     Integer cpusPerTask,
     String constraint,
     Integer nice,
-    String script) {
+    String script, String input) {
   /** The maximum length of each recorded text, because listings carry these settings. */
   public static final int TEXT_LENGTH_MAX = 1024;
 
@@ -72,6 +73,6 @@ public record SlurmSpec(
         null,
         null,
         null,
-        null);
+        null, null);
   }
 }

@@ -70,7 +70,7 @@ public record Allocation(
   }
 
   private static void requireSingleNode(OptionValues values) {
-    Matcher range = NODE_RANGE.matcher(values.text("nodes", "1-"));
+    Matcher range = NODE_RANGE.matcher(values.text("nodes", "1").replaceFirst("^-", "1-"));
     int minNodes = range.matches() ? Integer.parseInt(range.group(1)) : 0;
     if (minNodes == 0 || (range.group(2) != null && Integer.parseInt(range.group(2)) < minNodes)) {
       throw values.invalid("nodes", "expected a positive number or a range such as 1-4");

@@ -14,6 +14,9 @@ import java.util.function.ToIntBiFunction;
 
 /** Builds a Slurm-compatible command, with its help and manual page, from an option table. */
 public final class SlurmCommand {
+  /** Workflow tools look for "slurm" in the version output. */
+  public static final String VERSION = "slurm 22.05.8 (Mosey)";
+
   private static final String COMMON_HELP =
       "Long options may be abbreviated, and unknown options are rejected. Set"
           + " MOSEY_NODE to choose the node to connect to, and MOSEY_KEY_DIR to choose the cluster"
@@ -83,8 +86,7 @@ public final class SlurmCommand {
     OptionValues values =
         table.parse(context.arguments().operands(), context.caller().environment());
     if (values.has("version")) {
-      // Workflow tools look for "slurm" in the version output.
-      context.out().println("slurm 22.05.8 (Mosey)");
+      context.out().println(VERSION);
       return 0;
     }
     if (values.has("help")) {

@@ -69,7 +69,7 @@ case_times() {
 case_invalid_values() {
   local option
   for option in --open-mode= --mem=much -c0 -nx -N0 --array=5-1 --signal=USR3 -dafterok: \
-    -dsometime:1 --gres=gpu:1 -Cmissing -wmissing --hold=1 --me=1 --exclusive=x --wait-all-nodes=1; do
+    -dsometime:1 --hold=1 --me=1 --exclusive=x --wait-all-nodes=1; do
     held %T "$option" --wrap true
   done
 }

@@ -1,5 +1,6 @@
 package dev.mosey.tools.slurm.option;
 
+import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
@@ -8,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 
 /** Translates partitions, constraints and node lists to the placement fields of a request. */
 public final class NodeSelection {
@@ -16,6 +18,12 @@ public final class NodeSelection {
   /** Returns {@code on}, {@code not}, {@code where} and {@code where_any}, omitting empty ones. */
   public static JsonValue.Members fields(OptionValues values, CommandContext context) {
     List<String> allowed = nodes(values, values.has("nodefile") ? "nodefile" : "nodelist", context);
+    List<String> excluded = nodes(values, "exclude", context);
+    if (!allowed.isEmpty() && Set.copyOf(excluded).containsAll(allowed)) {
+      throw Failure.usage(
+          values.describe("exclude") + " excludes every requested node",
+          "remove a node from --exclude, or add one to --nodelist");
+    }
     List<List<String>> clauses = new ArrayList<>();
     Partitions partitions = existingPartitions(values, context);
     if (!partitions.nodes().isEmpty() && !partitions.nodes().containsKey(Partitions.DEFAULT)) {
@@ -27,7 +35,7 @@ public final class NodeSelection {
     JsonValue.Members fields =
         new JsonValue.Members()
             .put("on", allowed)
-            .put("not", nodes(values, "exclude", context))
+            .put("not", excluded)
             .put(
                 "where",
                 clauses.stream().filter(labels -> labels.size() == 1).map(List::getFirst).toList())

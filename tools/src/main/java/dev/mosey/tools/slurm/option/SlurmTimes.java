@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 /** Parses durations and points in time in Slurm's notation. */
 public final class SlurmTimes {
   private static final long SECONDS_PER_DAY = 86_400;
+  private static final long LIMIT_SECONDS_MAX = 10 * 365 * SECONDS_PER_DAY;
   private static final Pattern LIMIT =
       Pattern.compile("(?:(\\d{1,9})-)?(\\d{1,9}(?::\\d{1,9}){0,2})");
   private static final Pattern RELATIVE = Pattern.compile("now(?: *([+-]\\d{1,9}) *([a-z]*))?");
@@ -47,7 +48,8 @@ public final class SlurmTimes {
       seconds += Long.parseLong(field) * unitSeconds;
       unitSeconds /= 60;
     }
-    return seconds == 0 ? null : seconds;
+    // Scripts write limits such as 9999-0 to mean none.
+    return seconds == 0 || seconds > LIMIT_SECONDS_MAX ? null : seconds;
   }
 
   /** Parses a time. Without a date or year, it means the next such time. */

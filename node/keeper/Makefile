@@ -1,4 +1,4 @@
-# Builds mosd-keeper, mosd-session, mosd-view, mosd-live and mosd-guard: `make OUT=DIR` (default: target).
+# Builds mosd-keeper, mosd-session, mosd-view, mosd-step, mosd-pmix, mosd-live and mosd-guard: `make OUT=DIR` (default: target).
 # Links statically if a static C library is installed, and dynamically otherwise.
 CC ?= cc
 CFLAGS ?= -O2
@@ -8,7 +8,7 @@ STATIC := $(shell echo 'int main(void) { return 0; }' | $(CC) -static -x c - -o 
 SOURCES = $(wildcard src/*.c)
 LIVE = $(filter-out live/guard.c,$(wildcard live/*.c))
 # Live migration manipulates CPU registers and supports only x86-64.
-PROGRAMS = mosd-keeper mosd-session mosd-view $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard)
+PROGRAMS = mosd-keeper mosd-session mosd-view mosd-step mosd-pmix $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard)
 
 all: $(addprefix $(OUT)/,$(PROGRAMS))
 
@@ -25,6 +25,17 @@ $(OUT)/mosd-session: $(SESSION) $(wildcard src/*.h) Makefile
 $(OUT)/mosd-view: $(wildcard view/*) Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(wildcard view/*.c)
+
+STEP = $(filter-out step/mosd-pmix.c,$(wildcard step/*.c)) src/tree.c
+$(OUT)/mosd-step: $(STEP) step/step.h src/keeper.h Makefile
+	@mkdir -p $(OUT)
+	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(STEP)
+
+# Always linked dynamically, because it loads the machine's PMIx library.
+PMIX = step/mosd-pmix.c step/util.c
+$(OUT)/mosd-pmix: $(PMIX) step/step.h Makefile
+	@mkdir -p $(OUT)
+	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(PMIX) -ldl -pthread
 
 $(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h Makefile
 	@mkdir -p $(OUT)

@@ -191,6 +191,10 @@ static void use_private_dir(void) {
   char *directory = translate_path(options->directory);
   if (directory != options->directory && chdir(directory) == 0) setenv("PWD", directory, 1);
   if (access(PRIVATE_DIR "/tmp", X_OK) == 0) setenv("TMPDIR", PRIVATE_DIR "/tmp", 1);
+  if (getenv("MOSEY_STEP_DIR") && access(PRIVATE_DIR, W_OK) == 0) {
+    setenv("MOSEY_STEP_DIR", PRIVATE_DIR, 1);
+    setenv("MOSEY_STEP_LIVE", "1", 1);
+  }
 }
 
 /* Waits for the program's exec, because the job cannot be checkpointed before that. Returns 0 or an errno. */

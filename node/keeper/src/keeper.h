@@ -128,11 +128,15 @@ void log_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* tree.c: finding, stopping and killing process trees */
 
+/* The name of the process that runs a job step is this prefix and the step's ID. */
+#define STEP_NAME_PREFIX "srun:"
+
 struct process {
   pid_t pid, parent;
   int threads;
   char state;
   bool selected;
+  bool is_step;
   bool exiting; /* the process has called exit or was killed, and the kernel is tearing it down */
   uint64_t cpu_ticks;
   uint64_t rss_pages;
@@ -147,6 +151,7 @@ size_t tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count);
 /* Freezes and then kills root's descendants. Returns how many were still alive. */
 size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count);
 void tree_signal(pid_t root, int number);
+bool tree_has_step(pid_t root);
 /*
  * Counts root's children, except the excluded one and those that are exiting. Sets *busy if a child may be about to
  * exit, because it is runnable, in uninterruptible sleep or already exiting.

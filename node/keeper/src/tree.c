@@ -49,6 +49,7 @@ static bool parse_stat(char *text, struct process *process) {
   process->cpu_ticks = utime + stime + (uint64_t)cutime + (uint64_t)cstime;
   process->rss_pages = rss > 0 ? (uint64_t)rss : 0;
   process->selected = false;
+  process->is_step = strstr(text, " (" STEP_NAME_PREFIX);
   return true;
 }
 
@@ -211,6 +212,15 @@ uint32_t tree_count_children(pid_t root, pid_t excluded, bool *busy) {
     children += !process->exiting;
   }
   return children;
+}
+
+bool tree_has_step(pid_t root) {
+  struct process *processes;
+  size_t count = tree_scan(&processes);
+  tree_select(processes, count, root, NULL, 0);
+  for (size_t i = 0; i < count; i++)
+    if (processes[i].selected && processes[i].is_step && !is_dead(&processes[i])) return true;
+  return false;
 }
 
 bool is_exiting(pid_t pid) {

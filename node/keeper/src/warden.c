@@ -39,6 +39,7 @@ enum {
   WATCHDOG_DELAY_MS = 100, /* counted from lease expiry; shorter than the home's safety margin */
   GRACE_PERIOD_MS = 100,   /* time for helper processes to exit after the main process */
   GRACE_PERIODS_MAX = 10,  /* the grace period repeats while they may be waiting for a CPU */
+  STEP_GRACE_PERIODS_MAX = 300,
 };
 
 struct output {
@@ -141,7 +142,9 @@ static void kill_leftovers(void) {
     kill_due = session_holder ? session_deadline : monotonic_ms();
     return;
   }
-  if (busy && ++grace_periods < GRACE_PERIODS_MAX) {
+  /* SIGTERM kills a batch script at once, while its steps may still be saving their work. */
+  bool awaits_step = (signals_sent >> (SIGTERM - 1) & 1) && tree_has_step(getpid());
+  if ((busy || awaits_step) && ++grace_periods < (awaits_step ? STEP_GRACE_PERIODS_MAX : GRACE_PERIODS_MAX)) {
     kill_due = monotonic_ms() + GRACE_PERIOD_MS;
     return;
   }

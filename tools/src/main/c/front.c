@@ -59,9 +59,10 @@ extern char **environ;
 
 static const char *const forwarded_tools[] = {"mosq",        "mosps",       "mosctl", "migrate", "mosmigrate",
                                               "bestnode",    "mosbestnode", "tune",   "mostune",
-                                              "sbatch",      "squeue",      "scancel", "sacct",  "scontrol",    "sinfo", NULL};
+                                              "sbatch",      "squeue",      "scancel", "sacct",  "scontrol",    "sinfo",
+                                              "sshare",      "sacctmgr",    "seff",   NULL};
 /* These tools run a remote program that is attached to this process's streams and signals. */
-static const char *const attached_tools[] = {"mosrun", "mosenv", "mosqueue", NULL};
+static const char *const attached_tools[] = {"mosrun", "mosenv", "mosqueue", "srun", "salloc", NULL};
 static const int forwarded_signals[] = {SIGHUP, SIGINT, SIGTERM, SIGTSTP, SIGCONT, SIGWINCH};
 enum { STATUS_TOOL_FAILED = 125, STDERR_CLOSED = 113 /* a pseudo signal: SIGPIPE for stderr */ };
 
@@ -368,6 +369,10 @@ static void install_signal_handlers(void) {
     /* Signals that the caller has set to be ignored, as nohup does, stay ignored. */
     if (sigaction(forwarded_signals[i], NULL, &previous) == 0 && previous.sa_handler != SIG_IGN)
       sigaction(forwarded_signals[i], &action, NULL);
+  if (strcmp(tool, "srun") == 0) {
+    sigaction(SIGUSR1, &action, NULL);
+    sigaction(SIGUSR2, &action, NULL);
+  }
 }
 
 static struct termios saved_termios;
@@ -512,6 +517,20 @@ broken:
   exit(is_attached ? STATUS_TOOL_FAILED : 1);
 }
 
+static int is_in_slurm_job(void) {
+  const char *task = getenv("MOSEY_ID"), *job = getenv("SLURM_JOB_ID");
+  return task && *task && job && *job;
+}
+
+/* Inside a job, srun is a native program, so that it adds no JVM to the job's memory. */
+static _Noreturn void run_step(void) {
+  char program[PATH_MAX + 32];
+  snprintf(program, sizeof program, "%s/lib/node/native/mosd-step", install_dir);
+  execv(program, arguments);
+  fprintf(stderr, "%s: cannot run %s: %s\n", tool, program, strerror(errno));
+  exit(126);
+}
+
 int main(int argc, char **argv) {
   char path[PATH_MAX];
   const char *slash = strrchr(argv[0], '/');
@@ -535,6 +554,9 @@ int main(int argc, char **argv) {
     execl("/bin/sh", "/bin/sh", argv[1], argv[2], (char *)NULL);
     return 126;
   }
+  if (is_in_slurm_job() && strcmp(tool, "srun") == 0) run_step();
+  /* A job that requeues itself gets SIGTERM before scontrol has received the reply. */
+  if (is_in_slurm_job() && strcmp(tool, "scontrol") == 0 && argc > 1 && strncmp(argv[1], "requeue", 7) == 0) signal(SIGTERM, SIG_IGN);
   read_umask_and_limits();
   struct sockaddr_un address = {.sun_family = AF_UNIX};
   if (!is_forwarded(argc, argv) || !socket_path(path, sizeof path) ||

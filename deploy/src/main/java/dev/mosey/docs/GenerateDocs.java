@@ -45,6 +45,8 @@ public final class GenerateDocs {
     for (String name :
         List.of(
             "sbatch",
+            "srun",
+            "salloc",
             "squeue",
             "scancel",
             "sacct",
@@ -55,7 +57,6 @@ public final class GenerateDocs {
             "seff")) {
       programs.add(Tools.find(name));
     }
-    programs.add(SrunManual.command());
     return programs;
   }
 

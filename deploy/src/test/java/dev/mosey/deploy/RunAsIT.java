@@ -122,6 +122,13 @@ class RunAsIT {
   }
 
   @Test
+  void jobStepRunsAsSubmitter() {
+    Path srun = mosey.binDirectory().resolveSibling("share/slurm/bin/srun");
+    assertThat(outputAs(BOB, srun + " -O -n2 sh -c 'test -w $MOSEY_STEP_SOCKET && id -un'"))
+        .isEqualTo((BOB + "\n").repeat(2));
+  }
+
+  @Test
   void resultFilesBelongToSubmitter() throws IOException {
     outputAs(
         ANN,

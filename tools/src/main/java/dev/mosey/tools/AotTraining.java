@@ -49,6 +49,7 @@ public final class AotTraining {
           "mosq lsit",
           "mosq --help",
           "mosps",
+          "srun --test-only -n 2 true",
           "migrate alpha.1 beta",
           "mosctl status",
           "mosctl block beta",

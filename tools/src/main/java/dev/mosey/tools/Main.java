@@ -148,7 +148,9 @@ public final class Main {
       }
     }
     boolean usesProgramStatus =
-        Mosrun.NAMES.contains(name) || name.equals("mosq") && exitsWithProgramStatus(arguments);
+        Mosrun.NAMES.contains(name)
+            || (Tools.isAttached(name) && failure.exit() != Failure.USAGE)
+            || name.equals("mosq") && exitsWithProgramStatus(arguments);
     return usesProgramStatus && failure.exit() <= Failure.UNREACHED ? Failure.OWN : failure.exit();
   }
 

@@ -27,6 +27,8 @@ import dev.mosey.tools.slurm.Seff;
 import dev.mosey.tools.slurm.Sinfo;
 import dev.mosey.tools.slurm.Squeue;
 import dev.mosey.tools.slurm.Sshare;
+import dev.mosey.tools.slurm.step.Salloc;
+import dev.mosey.tools.slurm.step.Srun;
 import java.util.List;
 
 /** The registry of command-line tools. */
@@ -63,6 +65,11 @@ public final class Tools {
     return NAMES;
   }
 
+  /** True if the tool relays the streams of a program and exits with its status. */
+  public static boolean isAttached(String name) {
+    return Mosrun.NAMES.contains(name) || name.equals("srun") || name.equals("salloc");
+  }
+
   /**
    * Returns the tool with this name or alias, or null. Builds only that tool, to keep startup fast.
    */
@@ -91,6 +98,8 @@ public final class Tools {
       case "mosqueue" -> Mosrun.mosqueueCommand();
       case "native", "mosnative" -> Native.command();
       case "sbatch" -> Sbatch.command();
+      case "srun" -> Srun.command();
+      case "salloc" -> Salloc.command();
       case "squeue" -> Squeue.command();
       case "scancel" -> Scancel.command();
       case "sacct" -> Sacct.command();

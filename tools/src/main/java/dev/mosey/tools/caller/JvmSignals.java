@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.List;
-import java.util.Map;
 import java.util.function.IntConsumer;
 
 /**
@@ -12,8 +11,7 @@ import java.util.function.IntConsumer;
  * accessed by reflection to avoid compiler warnings.
  */
 final class JvmSignals implements Signals {
-  private static final Map<String, Integer> NUMBERS_BY_NAME =
-      Map.of("HUP", HUP, "INT", INT, "TERM", TERM, "CONT", CONT, "TSTP", TSTP, "WINCH", WINCH);
+  private static final List<String> NAMES = List.of("HUP", "INT", "TERM", "CONT", "TSTP", "WINCH");
 
   private final Tty terminal = new SttyTerminal();
 
@@ -29,13 +27,17 @@ final class JvmSignals implements Signals {
               (proxy, method, arguments) -> {
                 if (method.getName().equals("handle")) {
                   listener.accept(
-                      NUMBERS_BY_NAME.get(
-                          (String) signalClass.getMethod("getName").invoke(arguments[0])));
+                      (Integer) signalClass.getMethod("getNumber").invoke(arguments[0]));
                 }
                 return null;
               });
-      for (String name : List.copyOf(NUMBERS_BY_NAME.keySet())) {
+      for (String name : NAMES) {
         installHandler(signalClass, handlerClass, name, handlerProxy);
+      }
+      // For srun, the launcher makes the JVM use another signal in place of SIGUSR2.
+      if (System.getenv("_JAVA_SR_SIGNUM") != null) {
+        installHandler(signalClass, handlerClass, "USR1", handlerProxy);
+        installHandler(signalClass, handlerClass, "USR2", handlerProxy);
       }
     } catch (ReflectiveOperationException e) {
       // Without handlers, SIGINT and SIGTERM terminate this process and, as a result, the program.

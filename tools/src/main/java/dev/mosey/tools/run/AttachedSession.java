@@ -60,6 +60,7 @@ final class AttachedSession {
   private final Tty terminal;
   private final boolean detached;
   private final LongSupplier nanoTime;
+  private Runnable startListener = () -> {};
   private InputStream in;
   private long stdoutOffset;
   private long stderrOffset;
@@ -214,6 +215,18 @@ final class AttachedSession {
     return hasStarted;
   }
 
+  /** Sets a listener that runs once, before the local terminal enters raw mode. */
+  void setStartListener(Runnable listener) {
+    startListener = listener;
+  }
+
+  private void markStarted() {
+    if (!hasStarted) {
+      hasStarted = true;
+      startListener.run();
+    }
+  }
+
   private void runUnlessStarted(Runnable onSlowStart) {
     if (!hasStarted) {
       Thread.ofPlatform().daemon().name("late").start(onSlowStart);
@@ -277,7 +290,7 @@ final class AttachedSession {
   private void onFrame(AttachFrame frame) throws IOException {
     switch (frame.kind()) {
       case AttachFrame.INPUT_AT -> {
-        hasStarted = true;
+        markStarted();
         if (isReattach && in != null) {
           inputSender.startAt(frame.number());
         }
@@ -291,6 +304,7 @@ final class AttachedSession {
         }
       }
       case AttachFrame.TERMINAL -> {
+        markStarted();
         attachTerminal();
         stopCount = stopCount < 0 ? frame.number() : stopCount;
         onStopCount(frame.number());

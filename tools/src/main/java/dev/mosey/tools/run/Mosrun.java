@@ -10,6 +10,7 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Parser;
 import dev.mosey.protocol.option.Values;
+import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.caller.Tty;
 import dev.mosey.tools.client.Client;
@@ -19,6 +20,7 @@ import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.node.Migrate;
 import dev.mosey.tools.queue.Mosq;
+import dev.mosey.tools.slurm.option.SlurmFallback;
 import dev.mosey.tools.submit.WorkingDirectory;
 import java.io.InputStream;
 import java.security.SecureRandom;
@@ -182,6 +184,7 @@ public final class Mosrun {
   }
 
   private static int run(CommandContext context, boolean queued) {
+    printIgnoredOptions(context);
     for (Option option : List.of(RESUME, INSPECT)) {
       if (context.arguments().has(option)) {
         return resumeOrInspect(context, option);
@@ -224,7 +227,12 @@ public final class Mosrun {
                 new RunRequest(context, queued).buildCheckedBody(context.arguments().operands()));
     AttachedSession.Options options =
         new AttachedSession.Options(
-            input(context), terminal(context), context.arguments().has(DETACH), isReattach);
+            context.arguments().has(NO_STDIN)
+                ? InputStream.nullInputStream()
+                : readableInput(context.caller()),
+            context.arguments().has(NO_TERMINAL) ? null : terminalOf(context.caller()),
+            context.arguments().has(DETACH),
+            isReattach);
     AttachedSession session =
         new AttachedSession(context.client(), id, context.caller(), options, System::nanoTime);
     if (options.detached()) {
@@ -244,7 +252,7 @@ public final class Mosrun {
    * Forwards signals to the session once it exists. Until then, a second terminating signal exits
    * immediately.
    */
-  private static CompletableFuture<AttachedSession> forwardSignals(CommandContext context) {
+  static CompletableFuture<AttachedSession> forwardSignals(CommandContext context) {
     CompletableFuture<AttachedSession> sessionFuture = new CompletableFuture<>();
     AtomicInteger earlySignalCount = new AtomicInteger();
     context
@@ -273,22 +281,30 @@ public final class Mosrun {
   /**
    * Returns empty input for a background JVM, which would be stopped if it read from the terminal.
    */
-  private static InputStream input(CommandContext context) {
-    Signals signals = context.caller().signals();
+  static InputStream readableInput(Caller caller) {
+    Signals signals = caller.signals();
     boolean wouldBeStopped =
         signals.isCurrentProcess()
-            && context.caller().terminal().in()
+            && caller.terminal().in()
             && !signals.terminal().isInForeground();
-    return wouldBeStopped || context.arguments().has(NO_STDIN)
-        ? InputStream.nullInputStream()
-        : context.caller().in();
+    return wouldBeStopped ? InputStream.nullInputStream() : caller.in();
   }
 
-  private static Tty terminal(CommandContext context) {
-    boolean isInteractive = context.caller().terminal().in() && context.caller().terminal().out();
-    return isInteractive && !context.arguments().has(NO_TERMINAL)
-        ? context.caller().signals().terminal()
-        : null;
+  /** Returns the caller's terminal if both stdin and stdout are connected to it, or null. */
+  static Tty terminalOf(Caller caller) {
+    return caller.terminal().in() && caller.terminal().out() ? caller.signals().terminal() : null;
+  }
+
+  private static void printIgnoredOptions(CommandContext context) {
+    List<String> names =
+        RunOptions.IGNORED_OPTIONS.stream()
+            .filter(context.arguments()::has)
+            .map(Option::name)
+            .toList();
+    if (!names.isEmpty()) {
+      context.printNote(
+          "ignoring options that have no effect in Mosey: " + String.join(" ", names));
+    }
   }
 
   /** Submits a program with a random idempotency key and returns the job id. */
@@ -300,7 +316,11 @@ public final class Mosrun {
         WorkingDirectory.submit(
                 body,
                 () ->
-                    client.submit(Request.json("POST", "/jobs", body).with("Idempotency-Key", key)))
+                    SlurmFallback.send(
+                        body,
+                        () ->
+                            client.submit(
+                                Request.json("POST", "/jobs", body).with("Idempotency-Key", key))))
             .json();
     if (result.has("warning")) {
       context.printNote("warning: " + result.text("warning"));
@@ -310,7 +330,7 @@ public final class Mosrun {
   }
 
   /** Tells the user why the program has not started yet. */
-  private static void printPendingReason(
+  static void printPendingReason(
       CommandContext context, String id, AttachedSession session, boolean queued) {
     try (Client client = session.copyClient()) {
       String reason =

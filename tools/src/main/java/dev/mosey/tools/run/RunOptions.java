@@ -109,8 +109,8 @@ final class RunOptions {
                   + " program.")
           .of(Values.FILE);
 
-  /** MOSIX options that are accepted for compatibility but lack their original effect. */
-  static final List<Option> COMPATIBILITY_OPTIONS =
+  /** MOSIX options that are ignored with a notice. */
+  static final List<Option> IGNORED_OPTIONS =
       List.of(
           Option.maybe(
               "-G", "CLASS", "Ignored: use setcl to choose the clusters where jobs may run."),
@@ -125,7 +125,11 @@ final class RunOptions {
                   "Ignored: files are always written on the node where the program runs.")
               .many(),
           Option.value(
-              "-d", "DECAY", "Ignored: load statistics decay at the same rate for all programs."),
+              "-d", "DECAY", "Ignored: load statistics decay at the same rate for all programs."));
+
+  /** MOSIX flags that a shell takes too, or that do not change how a program runs in Mosey. */
+  static final List<Option> COMPATIBILITY_OPTIONS =
+      List.of(
           SHELL_COMMAND,
           Option.flag("-n", "Ignored: in MOSIX, this option undid -c."),
           SHELL_ERREXIT,
@@ -182,6 +186,7 @@ final class RunOptions {
                 CHECKPOINT_FILE,
                 RESUME,
                 INSPECT));
+    options.addAll(IGNORED_OPTIONS);
     options.addAll(COMPATIBILITY_OPTIONS);
     return options.toArray(Option[]::new);
   }

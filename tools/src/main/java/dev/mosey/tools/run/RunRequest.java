@@ -87,8 +87,6 @@ final class RunRequest {
     boolean isMigratable = terminal == null && isMigratable();
     body.put("move", isMigratable ? "live" : "never");
     body.put("node_loss", "fail");
-    // srun sets this variable.
-    body.put("slurm", context.caller().variable("MOSEY_SLURM") == null ? null : Map.of());
     body.put("lock", isLocked() ? true : null);
     List<String> allowedNodes =
         targetTaskId == null ? allowedNodes() : List.of(hostOf(targetTaskId));

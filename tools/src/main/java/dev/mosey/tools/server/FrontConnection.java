@@ -2,11 +2,11 @@ package dev.mosey.tools.server;
 
 import dev.mosey.tools.Main;
 import dev.mosey.tools.RawArguments;
+import dev.mosey.tools.Tools;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.caller.CallerEnvironment;
 import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.caller.Tty;
-import dev.mosey.tools.run.Mosrun;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -109,7 +109,7 @@ final class FrontConnection {
       send(FRAME_FALL_BACK);
       return;
     }
-    boolean isAttached = Mosrun.NAMES.contains(tool);
+    boolean isAttached = Tools.isAttached(tool);
     if (isAttached && ATTACHED_COUNT.incrementAndGet() > ATTACHED_MAX) {
       ATTACHED_COUNT.decrementAndGet();
       send(FRAME_FALL_BACK);

@@ -10,6 +10,7 @@ import dev.mosey.node.host.java.InProcessWorkload;
 import dev.mosey.node.host.java.WorkerPool;
 import dev.mosey.node.host.java.WorkerWorkload;
 import dev.mosey.node.host.live.LiveProbe;
+import dev.mosey.node.host.step.PlannerSocket;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.GuestFiles;
 import dev.mosey.node.host.workload.HostHandoverState;
@@ -80,6 +81,7 @@ public final class WorkloadFactory {
   private final GuestFiles files;
   private final WorkloadServices services;
   private final WorkerPool pool;
+  private final PlannerSocket stepSocket;
   private final EnvironmentCache environments;
   private final BaseImages baseImages;
   private final ImageChangeRate changeRate;
@@ -126,6 +128,7 @@ public final class WorkloadFactory {
             dependencies.peerCompatibility(),
             files,
             dependencies.rollback());
+    this.stepSocket = new PlannerSocket(files.stepSocket());
     this.pool = new WorkerPool(dependencies.keeper(), dependencies.settings(), files);
     this.environments = new EnvironmentCache(dependencies.blobs());
     this.baseImages = new BaseImages(dependencies.blobSource(), files.imagesDirectory());
@@ -398,6 +401,9 @@ public final class WorkloadFactory {
     if (refusal != null) {
       return ProcessCommand.Ready.refused(refusal);
     }
+    if (spec.slurm() != null) {
+      stepSocket.open();
+    }
     try {
       Map<String, String> environment = environments.load(spec.env());
       Path cwd = Path.of(spec.cwd());
@@ -655,6 +661,7 @@ public final class WorkloadFactory {
 
   void close() {
     pool.close();
+    stepSocket.close();
     stepExecutor.shutdown();
   }
 }

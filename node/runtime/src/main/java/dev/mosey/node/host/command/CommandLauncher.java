@@ -2,6 +2,7 @@ package dev.mosey.node.host.command;
 
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.live.CriuCheckpointer;
+import dev.mosey.node.host.step.StepEnvironment;
 import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.host.workload.MountedFiles;
 import dev.mosey.node.host.workload.WorkloadEvent;
@@ -50,7 +51,10 @@ final class CommandLauncher {
   }
 
   boolean needsDirectory() {
-    return checkpointer != null || workDirectory != null || request.spec().script() != null;
+    return checkpointer != null
+        || workDirectory != null
+        || request.spec().script() != null
+        || request.spec().slurm() != null;
   }
 
   /** Whether the program is started by a helper, which reports on the control channel. */
@@ -93,6 +97,7 @@ final class CommandLauncher {
     Account account = services.files().users().account(spec.user());
     Map<String, String> environment =
         CommandLine.environment(request, services.node().toString(), checkpointDirectory, account);
+    StepEnvironment.addTo(environment, request, services.files().stepSocket());
     if (checkpointer != null) {
       checkpointer.addEnvironmentDefaults(environment);
     }

@@ -4,7 +4,6 @@ import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.MoveMode;
-import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.text.CommandTemplate;
 import dev.mosey.protocol.text.ProgressPattern;
 import java.io.IOException;
@@ -46,21 +45,10 @@ public final class CommandLine {
     } else {
       Files.createSymbolicLink(script, request.visiblePath(storedScript.toAbsolutePath()));
     }
-    List<String> command = new ArrayList<>(ignoreSignalPrefix(request.spec().slurm()));
-    command.addAll(interpreter(storedScript));
+    List<String> command = new ArrayList<>(interpreter(storedScript));
     command.add(request.visiblePath(script).toString());
     command.addAll(of(request).subList(1, request.spec().command().size()));
     return command;
-  }
-
-  /**
-   * Returns a command prefix that makes the batch script ignore the Slurm warning signal, if that
-   * signal is meant only for the steps started by srun.
-   */
-  private static List<String> ignoreSignalPrefix(SlurmSpec slurm) {
-    return slurm == null || slurm.signal() == null || Boolean.TRUE.equals(slurm.batch())
-        ? List.of()
-        : List.of("/bin/sh", "-c", "trap '' " + slurm.signal() + "; exec \"$0\" \"$@\"");
   }
 
   /** Parses the shebang line into a program and at most one argument, the rest of the line. */
@@ -122,9 +110,6 @@ public final class CommandLine {
   private static void addSlurmVariables(
       WorkloadRequest request, String host, Map<String, String> environment) {
     SlurmVariables.addTo(environment, request, host);
-    if (!ignoreSignalPrefix(request.spec().slurm()).isEmpty()) {
-      environment.put("MOSEY_WARNED_BY", request.spec().slurm().signal().toString());
-    }
     String stdout = request.spec().stdoutFile();
     String stderr = request.spec().stderrFile();
     if (stdout != null && (stderr == null || stderr.equals(stdout))) {

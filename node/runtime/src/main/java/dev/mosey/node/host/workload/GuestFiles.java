@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
  *   lent/USER-FILE/    in a shared cluster, a blob that this user's programs open by path
  *   undo-1/            in a shared cluster, the undo logs of this node's file servers
  *   images/            in a shared cluster, base images that the daemon pre-copies
+ *   steps.sock         the socket on which the daemon parses the options of srun
  * </pre>
  *
  * In a shared cluster, root owns everything except guest directories and exposed blobs. Other users
@@ -38,6 +39,7 @@ public final class GuestFiles {
   private static final Logger LOG = LoggerFactory.getLogger(GuestFiles.class);
   private static final String EXPOSED_DIRECTORY = "lent";
   private static final String IMAGES_DIRECTORY = "images";
+  private static final String STEP_SOCKET = "steps.sock";
   private static final String LINK_NAME = "content";
   private static final String COPY_NAME = "copy";
 
@@ -74,6 +76,10 @@ public final class GuestFiles {
     return isShared() ? root : root.getParent();
   }
 
+  public Path stepSocket() {
+    return root.resolve(STEP_SOCKET);
+  }
+
   private boolean isShared() {
     return users != Users.SINGLE_USER;
   }
@@ -108,9 +114,11 @@ public final class GuestFiles {
     }
   }
 
-  /** Only a shared cluster has entries that do not belong to a guest. */
   private boolean belongsToGuest(Path path) {
     String name = path.getFileName().toString();
+    if (name.equals(STEP_SOCKET)) {
+      return false;
+    }
     return !isShared()
         || Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
             && !name.equals(UndoLogs.DIRECTORY)

@@ -1,0 +1,193 @@
+package dev.mosey.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mosey.machines.SeparateMachines;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs job steps on beta, for a submitter on alpha with which it shares no files. */
+@ResourceLock(TestMachines.SHARED_MACHINES_LOCK)
+class JobStepsIT {
+  private static final String PREAMBLE =
+      """
+      cd "$(mktemp -d -p "$HOME")"
+      PATH=%s/share/slurm/bin:$PATH
+      echo 'until [ -e "$1" ]; do sleep 0.05; done' >await
+      """
+          .formatted(SeparateMachines.DISTRIBUTION);
+
+  private final TestMachines mosey = TestMachines.shared();
+
+  private List<String> run(String script) {
+    return mosey.runOn("alpha", PREAMBLE + script).ok().out().lines().toList();
+  }
+
+  /** Returns the stdout of a batch script whose submitted PATH has no srun. */
+  private List<String> runJob(String options, String script) {
+    return run(
+        """
+        cat >job <<'END'
+        #!/bin/bash
+        %s
+        END
+        sbatch -Q --wait -w beta -o out -e err --export=ALL,PATH=/usr/bin:/bin %s job
+        status=$?; cat out; cat err >&2; exit $status
+        """
+            .formatted(script, options));
+  }
+
+  @Test
+  void passesOnStreamsAndExitStatus() {
+    String script =
+        """
+        echo data | srun -l cat | sort
+        seq 200000 | srun sh -c '[ $SLURM_PROCID = 1 ] || { wc -l; touch read; }; sh await read'
+        srun -o both printenv SLURM_PROCID; sort both | xargs
+        srun -o 'part-%s-%2t' true; echo part-*
+        srun -l sh -c 'exit $((4 - SLURM_PROCID))'; echo status $?
+        srun -K sh -c '[ $SLURM_PROCID = 0 ] || exit 3; sleep 600'; echo killed $?
+        srun -t 0:01 sleep 600; echo limit $?
+        srun ./typo; echo typo $?
+        srun -o /dev/full echo lost; echo full $?
+        srun yes | head -1
+        A=1 B=2 srun -n1 --export=A,C=3 sh -c 'echo export $A$B$C'
+        MOSEY_STEP_SOCKET= srun -n1 echo without daemon
+        """;
+    assertThat(runJob("-n2", script))
+        .containsExactly(
+            "0: data",
+            "1: data",
+            "200000",
+            "0 1",
+            "part-3-00 part-3-01",
+            "status 4",
+            "killed 3",
+            "limit 143",
+            "typo 127",
+            "full 1",
+            "y",
+            "export 13",
+            "without daemon");
+  }
+
+  @Test
+  void queuesStepsWithoutAddingAJvmToTheJob() {
+    String script =
+        """
+        srun -n1 --gres=gpu:1 sh -c 'touch running; sh await never' & holder=$!
+        sh await running
+        srun -n1 --gres=gpu:1 ls released & srun ls released &
+        srun -I true || echo busy
+        srun -n1 srun -n2 echo nested
+        srun --overlap -n1 -c2 echo overlapping
+        touch released; kill -KILL $holder; wait
+        """;
+    assertThat(runJob("-J queue -n2 --gres=gpu:1 --mem=20M", script))
+        .containsExactly(
+            "busy", "nested", "nested", "overlapping", "released", "released", "released");
+    assertThat(mosey.json("mosq", "show", "queue").path("rss_bytes").asLong())
+        .isBetween(1L, 40L << 20);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"never", "live"})
+  void signalsOnlyTheChosenProcesses(String move) {
+    String script =
+        """
+        cat >listen <<'END'
+        for s in USR1 USR2 HUP; do trap "echo $name $s >>log; touch $name-$s" $s; done
+        touch $name
+        while :; do sleep 0.05; done
+        END
+        id=$(MOSEY_MOVE=%s sbatch --parsable -w beta -n2 --wrap '
+          (trap "" HUP; srun -n1 sh -c "touch first; sleep 600"; echo $? >>log; touch ended) &
+          sh await first
+          name=task srun -n1 sh listen &
+          name=script; . ./listen')
+        sh await script; sh await task
+        scancel $id.0; sh await ended
+        scancel -s USR1 $id; sh await task-USR1
+        scancel -b -s USR2 $id; sh await script-USR2
+        scancel -f -s HUP $id; sh await script-HUP; sh await task-HUP
+        scancel $id; sort log
+        """
+            .formatted(move);
+    assertThat(run(script))
+        .containsExactly("137", "script HUP", "script USR2", "task HUP", "task USR1");
+  }
+
+  @Test
+  void letsAStepCleanUpAfterItsJobIsCancelled() {
+    String script =
+        """
+        echo 'trap "sleep 1.2; echo saved; exit" TERM; touch ready; sleep 600 & wait' >task
+        id=$(sbatch --parsable -w beta -o out --wrap 'srun sh task; echo next line')
+        sh await ready; scancel $id; mosq logs -f $id || true
+        """;
+    assertThat(run(script)).containsExactly("saved");
+  }
+
+  @Test
+  void migratesWithItsRunningAndQueuedSteps() {
+    String script =
+        """
+        id=$(MOSEY_MOVE=live sbatch --parsable -x alpha -n2 -o out --wrap '
+          srun -l sh -c "touch ready; sh await go; echo first" &
+          sh await ready; echo $MOSEY_HOST >host
+          srun -n1 ls go 2>notice
+          srun -n1 printenv SLURM_STEP_ID')
+        until [ -s notice ]; do sleep 0.05; done
+        migrate $id $(grep -q beta host && echo gamma || echo beta) >&2 || exit
+        touch go; mosq wait $id >&2; LC_ALL=C sort out
+        """;
+    assertThat(run(script)).containsExactly("0: first", "1: first", "2", "go");
+  }
+
+  @Test
+  void submitsAJobOutsideAnAllocation() {
+    String script =
+        """
+        echo data | srun -w beta -n2 -l --mem=1GB cat | sort
+        umask 027
+        srun -w beta -o /tmp/step-%j printenv SLURM_JOB_ID
+        stat -c %a /tmp/step-$(cat /tmp/step-*)
+        srun -w beta sh -c 'trap "exit 9" USR2; touch ready; sleep 600 & wait' &
+        sh await ready; kill -USR2 $!; wait $!; echo $?
+        salloc -w beta -n2 sh -c 'srun hostname; exit 4'; echo $?
+        """;
+    assertThat(run(script))
+        .containsExactly("0: data", "1: data", "640", "9", "pc-beta", "pc-beta", "4");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"mpich", "openmpi"})
+  void startsOneMpiWorld(String mpi) throws IOException {
+    assumeTrue(Files.exists(Path.of("/usr/bin/mpicc." + mpi)), "needs lib" + mpi + "-dev");
+    Path source = mosey.newFolder().resolve("ranks.c");
+    try (InputStream in = JobStepsIT.class.getResourceAsStream("ranks.c")) {
+      Files.copy(in, source);
+    }
+    String script =
+        """
+        mpicc.%1$s -o ranks %2$s
+        srun sh -c './ranks; true'
+        mpirun.%1$s -n 2 ./ranks
+        srun -n1 ./ranks
+        srun ./ranks abort; echo $?
+        srun ./ranks crash; echo $?
+        """
+            .formatted(mpi, source);
+    assertThat(runJob("-n3", script))
+        .containsExactly(
+            "size=3 local=3 sum=3", "size=2 local=2 sum=1", "size=1 local=1 sum=0", "7", "5");
+  }
+}

@@ -1,0 +1,24 @@
+/* Prints the size of the MPI world and the sum of its ranks. With "abort" or "crash", rank 1 fails first. */
+#include <mpi.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+int main(int argc, char **argv) {
+  int rank, size, sum, local_size;
+  MPI_Comm node;
+  MPI_Init(&argc, &argv);
+  MPI_Comm_rank(MPI_COMM_WORLD, &rank);
+  MPI_Comm_size(MPI_COMM_WORLD, &size);
+  if (argc > 1) {
+    MPI_Barrier(MPI_COMM_WORLD);
+    if (rank != 1) sleep(600);
+    if (strcmp(argv[1], "abort") == 0) MPI_Abort(MPI_COMM_WORLD, 7);
+    _exit(5);
+  }
+  MPI_Allreduce(&rank, &sum, 1, MPI_INT, MPI_SUM, MPI_COMM_WORLD);
+  MPI_Comm_split_type(MPI_COMM_WORLD, MPI_COMM_TYPE_SHARED, 0, MPI_INFO_NULL, &node);
+  MPI_Comm_size(node, &local_size);
+  if (rank == 0) printf("size=%d local=%d sum=%d\n", size, local_size, sum);
+  return MPI_Finalize();
+}

@@ -1,0 +1,238 @@
+/*
+ * mosd-step is srun inside a job. It takes srun's arguments, waits for the step's share of the job's resources, runs the
+ * tasks and exits with their highest status. The tasks are its children, so they share the job's user, limits,
+ * accounting and mounts.
+ *
+ *   batch script -- mosd-step -+- task 0, task 1, ...
+ *                              +- relay       if tasks share or label a stream (relay.c)
+ *                              +- mosd-pmix   if the tasks may need it (pmix.c)
+ *
+ * The process of a running step is named "srun:ID", by which the daemon and the warden find it.
+ *
+ * Each task has its own process group, so a signal to the script's group reaches it once, through this process. On a
+ * terminal, the tasks stay in srun's group instead, where they can read input and the shell's job control applies.
+ */
+#define _GNU_SOURCE
+#include "../src/keeper.h"
+#include "step.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum {
+  TERMINATION_GRACE_MS = 30000, /* between SIGTERM and SIGKILL at the time limit */
+  LEFTOVER_GRACE_MS = 100,      /* for processes that outlive their task, such as a tee */
+  BUSY_LEFTOVER_GRACE_MS = 1000,
+  LEFTOVER_POLL_MS = 5,
+  PMIX_EXIT_TIMEOUT_MS = 2000,
+  POLL_MS_MAX = 3600000,
+  SIGNAL_STATUS_BASE = 128,
+};
+enum { RELAY, PMIX_SERVER, HELPER_COUNT };
+
+static const int FORWARDED_SIGNALS[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM, SIGURG, SIGXCPU, SIGCONT, SIGWINCH};
+
+static struct plan plan;
+static struct step step;
+static struct task *tasks;
+static long running_count;
+static pid_t helpers[HELPER_COUNT]; /* 0: not running */
+static int pmix_events = -1;
+static bool has_terminal, is_killed;
+static int64_t limit_due, kill_due; /* 0: not scheduled */
+static int failure_status;          /* the exit status if no task has failed by itself */
+
+static int shell_status(int status) { return WIFSIGNALED(status) ? SIGNAL_STATUS_BASE + WTERMSIG(status) : WEXITSTATUS(status); }
+
+static void signal_tasks(int number) {
+  for (long rank = 0; rank < plan.tasks; rank++)
+    if (tasks[rank].pid && kill(-tasks[rank].pid, number) < 0) kill(tasks[rank].pid, number);
+}
+
+static void report_termination(const char *reason, int status) {
+  fprintf(stderr, "srun: error: terminating step %s.%ld: %s\n", variable_or("SLURM_JOB_ID", ""), step.id, reason);
+  failure_status = status;
+}
+
+static void kill_step(const char *reason, int status) {
+  if (is_killed || running_count == 0) return;
+  is_killed = true;
+  for (long rank = 0; rank < plan.tasks; rank++) tasks[rank].was_killed = tasks[rank].pid;
+  tree_kill(getpid(), helpers, HELPER_COUNT);
+  report_termination(reason, status);
+}
+
+static void on_child_exit(pid_t pid, int status) {
+  if (pid == helpers[RELAY] && status) failure_status = STATUS_FAILED;
+  for (int i = 0; i < HELPER_COUNT; i++)
+    if (helpers[i] == pid) helpers[i] = 0;
+  for (long rank = 0; rank < plan.tasks; rank++) {
+    if (tasks[rank].pid != pid) continue;
+    tasks[rank].pid = 0;
+    tasks[rank].status = status;
+    running_count--;
+    if (plan.straggler_seconds && !kill_due) kill_due = now_ms() + plan.straggler_seconds * 1000;
+  }
+}
+
+/* Returns true if any child is left. */
+static bool reap(void) {
+  int status;
+  pid_t pid;
+  while ((pid = waitpid(-1, &status, WNOHANG)) > 0) on_child_exit(pid, status);
+  return pid == 0;
+}
+
+/* The other ranks of an MPI program would wait forever for one that has exited early. */
+static void check_failures(void) {
+  bool uses_mpi = false;
+  for (long rank = 0; rank < plan.tasks; rank++) uses_mpi |= tasks[rank].mpi == MPI_INITIALIZED;
+  for (long rank = 0; rank < plan.tasks && !is_killed; rank++) {
+    const struct task *task = &tasks[rank];
+    if (task->mpi == MPI_ABORTED)
+      kill_step(format("task %ld aborted the MPI program", rank), task->abort_status & 255 ? task->abort_status & 255 : STATUS_FAILED);
+    else if (task->status && (plan.kills_on_failure || (uses_mpi && task->mpi != MPI_FINALIZED)))
+      kill_step(format("task %ld failed", rank), STATUS_FAILED);
+    else if (!task->pid && uses_mpi && task->mpi == MPI_UNUSED)
+      kill_step(format("task %ld exited without joining the MPI program; use --mpi=none for independent tasks", rank), STATUS_FAILED);
+  }
+}
+
+static void run_timers(void) {
+  int64_t now = now_ms();
+  if (limit_due && now >= limit_due && running_count > 0) {
+    limit_due = 0;
+    if (!kill_due || kill_due > now + TERMINATION_GRACE_MS) kill_due = now + TERMINATION_GRACE_MS;
+    signal_tasks(SIGTERM);
+    report_termination("CANCELLED DUE TO TIME LIMIT", SIGNAL_STATUS_BASE + SIGTERM);
+  }
+  if (kill_due && now >= kill_due) {
+    kill_due = 0;
+    kill_step("the remaining tasks did not exit in time", SIGNAL_STATUS_BASE + SIGKILL);
+  }
+}
+
+static int timeout_ms(void) {
+  int64_t due = kill_due && (!limit_due || kill_due < limit_due) ? kill_due : limit_due, remaining = due - now_ms();
+  return !due ? -1 : remaining < 0 ? 0 : remaining > POLL_MS_MAX ? POLL_MS_MAX : (int)remaining;
+}
+
+static int open_signals(void) {
+  sigset_t mask;
+  struct sigaction hangup;
+  sigemptyset(&mask);
+  for (size_t i = 0; i < sizeof FORWARDED_SIGNALS / sizeof *FORWARDED_SIGNALS; i++) sigaddset(&mask, FORWARDED_SIGNALS[i]);
+  for (int number = SIGRTMIN; number <= SIGRTMAX; number++) sigaddset(&mask, number);
+  if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler == SIG_IGN) sigdelset(&mask, SIGHUP); /* nohup */
+  sigaddset(&mask, SIGCHLD);
+  int fd = signalfd(-1, &mask, SFD_NONBLOCK | SFD_CLOEXEC);
+  if (fd < 0) fail("signalfd: %m");
+  sigaddset(&mask, SIGPIPE);
+  sigprocmask(SIG_BLOCK, &mask, NULL);
+  return fd;
+}
+
+static void read_signals(int signals) {
+  struct signalfd_siginfo info;
+  while (read(signals, &info, sizeof info) == sizeof info) {
+    bool is_from_terminal = has_terminal && info.ssi_code == SI_KERNEL && info.ssi_signo != SIGHUP;
+    if (info.ssi_signo != SIGCHLD && !is_from_terminal) signal_tasks((int)info.ssi_signo);
+  }
+  reap();
+}
+
+static void supervise(int signals) {
+  struct pollfd *polled = allocate((size_t)plan.tasks + 2, sizeof *polled);
+  while (running_count > 0) {
+    for (long rank = 0; rank < plan.tasks; rank++) polled[rank] = (struct pollfd){.fd = tasks[rank].pmi_fd, .events = POLLIN};
+    polled[plan.tasks] = (struct pollfd){.fd = signals, .events = POLLIN};
+    polled[plan.tasks + 1] = (struct pollfd){.fd = pmix_events, .events = POLLIN};
+    if (poll(polled, (nfds_t)plan.tasks + 2, timeout_ms()) < 0 && errno != EINTR) fail("poll: %m");
+    for (long rank = 0; rank < plan.tasks; rank++)
+      if (polled[rank].revents) pmi_serve(tasks, plan.tasks, rank);
+    if (polled[plan.tasks].revents) read_signals(signals);
+    pmix_read_events(&pmix_events, tasks, plan.tasks);
+    check_failures();
+    run_timers();
+  }
+}
+
+static void await_helper(int helper) {
+  int status;
+  if (helpers[helper] && waitpid(helpers[helper], &status, 0) > 0) on_child_exit(helpers[helper], status);
+}
+
+static void stop_pmix_server(void) {
+  if (!helpers[PMIX_SERVER]) return;
+  if (shutdown(pmix_events, SHUT_WR) == 0) poll(&(struct pollfd){.fd = pmix_events}, 1, PMIX_EXIT_TIMEOUT_MS);
+  kill(helpers[PMIX_SERVER], SIGKILL);
+  await_helper(PMIX_SERVER);
+}
+
+/* Processes that outlive their task would use resources that the next step has reserved. */
+static void kill_leftovers(void) {
+  bool is_busy;
+  for (int64_t start = now_ms(); reap() && tree_count_children(getpid(), helpers[RELAY], &is_busy) > 0; poll(NULL, 0, LEFTOVER_POLL_MS)) {
+    if (now_ms() - start < (is_busy ? BUSY_LEFTOVER_GRACE_MS : LEFTOVER_GRACE_MS)) continue;
+    if (tree_kill(getpid(), helpers, HELPER_COUNT) > 0 && !plan.is_quiet) fputs("srun: killed processes that the step's tasks left running\n", stderr);
+    return;
+  }
+}
+
+static int report_tasks(void) {
+  int highest = 0;
+  for (long rank = 0; rank < plan.tasks; rank++) {
+    int status = tasks[rank].status;
+    if (!status || (tasks[rank].was_killed && WIFSIGNALED(status))) continue;
+    if (shell_status(status) > highest) highest = shell_status(status);
+    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGPIPE) continue;
+    fprintf(stderr, "srun: error: %s: task %ld: %s\n", variable_or("SLURMD_NODENAME", "localhost"), rank,
+            WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : format("Exited with exit code %d", WEXITSTATUS(status)));
+  }
+  return highest ? highest : failure_status;
+}
+
+static void enter_directory(const char *directory) {
+  char *path = chdir(directory) < 0 ? NULL : getcwd(NULL, 0);
+  if (!path) fail("cannot enter the directory %s: %m", directory);
+  setenv("PWD", path, 1);
+}
+
+int main(int argc, char **argv) {
+  prctl(PR_SET_NAME, "srun");
+  signal(SIGCHLD, SIG_DFL);
+  plan = plan_fetch(argc, argv);
+  if (plan.directory) enter_directory(plan.directory);
+  step = queue_wait(&plan);
+  prctl(PR_SET_NAME, format(STEP_NAME_PREFIX "%ld", step.id));
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
+  int terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK);
+  has_terminal = terminal >= 0 && close(terminal) == 0;
+  tasks = allocate((size_t)plan.tasks, sizeof *tasks);
+  task_raise_file_limit();
+  streams_open(&plan, &step, tasks);
+  int signals = open_signals();
+  helpers[RELAY] = relay_start(&plan);
+  if (plan.serves_mpi) helpers[PMIX_SERVER] = pmix_start(&plan, tasks, &pmix_events);
+  for (; running_count < plan.tasks; running_count++) task_start(&plan, &step, &tasks[running_count], running_count, has_terminal);
+  relay_close_task_ends();
+  if (plan.limit_seconds) limit_due = now_ms() + plan.limit_seconds * 1000;
+
+  supervise(signals);
+
+  stop_pmix_server();
+  kill_leftovers();
+  relay_finish();
+  await_helper(RELAY);
+  _exit(report_tasks());
+}

@@ -1,0 +1,158 @@
+/*
+ * Has srun's arguments parsed by the option table of the Java tools. The host's daemon does so on the socket
+ * MOSEY_STEP_SOCKET, because a JVM inside the job would count against its memory limit. Without a compatible daemon,
+ * libexec/step-planner answers instead. SrunPlanner.java describes the request, and StepPlan.java the reply.
+ */
+#define _GNU_SOURCE
+#include "step.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* The options come first, so the rest of a long command line need not be sent. */
+enum { ARGUMENT_BYTES_MAX = 256 << 10, RESTART_TIMEOUT_MS = 15000, RETRY_MS = 100 };
+
+static const char VERSION[] = "step-1", END[] = "end=";
+
+static bool is_planner_input(const char *variable) {
+  return !strncmp(variable, "SLURM", 5) || !strncmp(variable, "SRUN_", 5) || !strncmp(variable, "MOSEY_GPU=", 10) ||
+         !strncmp(variable, "USER=", 5);
+}
+
+/* Returns the reply, or NULL if it is incomplete. Closes the socket. */
+static char *exchange(int planner, int argc, char **argv) {
+  char *request;
+  size_t size = 0;
+  int count = 0;
+  while (count + 1 < argc && size < ARGUMENT_BYTES_MAX) size += strlen(argv[++count]) + 1;
+  FILE *out = open_memstream(&request, &size);
+  if (!out) fail("out of memory");
+  fprintf(out, "%s%c%d%c", VERSION, 0, count, 0);
+  for (int i = 1; i <= count; i++) fprintf(out, "%s%c", argv[i], 0);
+  for (char **variable = environ; *variable; variable++)
+    if (is_planner_input(*variable)) fprintf(out, "%s%c", *variable, 0);
+  fclose(out);
+  for (size_t offset = 0; offset < size;) {
+    ssize_t sent = send(planner, request + offset, size - offset, MSG_NOSIGNAL);
+    if (sent < 0) break;
+    offset += (size_t)sent;
+  }
+  free(request);
+  shutdown(planner, SHUT_WR);
+  char *reply = read_all(planner, &size);
+  close(planner);
+  const char *last = size > sizeof END ? reply + size - sizeof END : NULL;
+  if (last && !last[-1] && !strcmp(last, END)) return reply;
+  free(reply);
+  return NULL;
+}
+
+/* Connects through /proc, because the path may not fit into a socket address. */
+static int connect_to(const char *path) {
+  struct sockaddr_un address = {.sun_family = AF_UNIX};
+  int file = open(path, O_PATH | O_CLOEXEC);
+  if (file < 0) return -1;
+  snprintf(address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d", file);
+  int planner = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  int error = connect(planner, (struct sockaddr *)&address, sizeof address) < 0 ? errno : 0;
+  close(file);
+  if (error) close(planner);
+  errno = error;
+  return error ? -1 : planner;
+}
+
+/* Retries while the daemon is busy or restarting. */
+static char *ask_daemon(int argc, char **argv) {
+  for (int64_t deadline = now_ms() + RESTART_TIMEOUT_MS; now_ms() < deadline; poll(NULL, 0, RETRY_MS)) {
+    int planner = connect_to(variable_or("MOSEY_STEP_SOCKET", ""));
+    if (planner < 0 && errno != ECONNREFUSED) break;
+    char *reply = planner < 0 ? NULL : exchange(planner, argc, argv);
+    if (reply) return strcmp(reply, "incompatible=1") ? reply : NULL;
+  }
+  return NULL;
+}
+
+static char *ask_launcher(int argc, char **argv) {
+  char *program = sibling_program("../../../libexec/step-planner");
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) fail("cannot create a socket: %m");
+  pid_t pid = fork_child();
+  if (pid == 0) {
+    if (dup2(ends[1], 0) == 0 && dup2(ends[1], 1) == 1) execl(program, program, (char *)NULL);
+    _exit(STATUS_FAILED);
+  }
+  close(ends[1]);
+  char *reply = exchange(ends[0], argc, argv);
+  waitpid(pid, NULL, 0);
+  if (!reply) fail("cannot parse the options: neither this node's daemon nor %s answers", program);
+  return reply;
+}
+
+static void set_number(struct plan *plan, const char *key, long value) {
+  const struct {
+    const char *key;
+    long *field;
+  } numbers[] = {
+      {"tasks", &plan->tasks},
+      {"cpus", &plan->request.cpus},
+      {"memory_mb", &plan->request.memory_mb},
+      {"gpus", &plan->request.gpus},
+      {"gpus_per_task", &plan->gpus_per_task},
+      {"job_cpus", &plan->allocation.cpus},
+      {"job_memory_mb", &plan->allocation.memory_mb},
+      {"job_gpus", &plan->allocation.gpus},
+      {"queue_seconds", &plan->queue_seconds},
+      {"limit_seconds", &plan->limit_seconds},
+      {"straggler_seconds", &plan->straggler_seconds},
+      {"overlap", &plan->overlaps},
+      {"kill_on_failure", &plan->kills_on_failure},
+      {"label", &plan->labels},
+      {"unbuffered", &plan->is_unbuffered},
+      {"append", &plan->appends},
+      {"mpi", &plan->serves_mpi},
+      {"pmix", &plan->expects_pmix},
+      {"quiet", &plan->is_quiet},
+      {"clear_environment", &plan->clears_environment},
+      {"input_task", &plan->streams[0].task},
+      {"output_task", &plan->streams[1].task},
+      {"error_task", &plan->streams[2].task},
+  };
+  for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+    if (strcmp(key, numbers[i].key)) continue;
+    *numbers[i].field = value;
+    return;
+  }
+  fail("internal error: unknown field '%s' in the step's plan", key);
+}
+
+struct plan plan_fetch(int argc, char **argv) {
+  struct plan plan = {.streams = {{.task = ALL_TASKS}, {.task = ALL_TASKS}, {.task = ALL_TASKS}}};
+  char *next = ask_daemon(argc, argv);
+  if (!next) next = ask_launcher(argc, argv);
+  while (strcmp(next, END)) {
+    char *value = next;
+    next += strlen(next) + 1;
+    const char *key = strsep(&value, "=");
+    if (!value) fail("internal error: malformed plan");
+    if (!strcmp(key, "print")) write_all(1, value, strlen(value));
+    else if (!strcmp(key, "message")) fprintf(stderr, "%s\n", value);
+    else if (!strcmp(key, "exit")) _exit(atoi(value));
+    else if (!strcmp(key, "command")) plan.command = argv + 1 + atoi(value);
+    else if (!strcmp(key, "directory")) plan.directory = value;
+    else if (!strcmp(key, "input")) plan.streams[0].file = value;
+    else if (!strcmp(key, "output")) plan.streams[1].file = value;
+    else if (!strcmp(key, "error")) plan.streams[2].file = value;
+    else if (!strcmp(key, "set")) append(&plan.assignments, value);
+    else if (!strcmp(key, "keep")) append(&plan.kept_variables, value);
+    else set_number(&plan, key, atol(value));
+  }
+  return plan;
+}

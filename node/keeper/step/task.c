@@ -1,0 +1,127 @@
+/* Starts one task of a step with its streams, environment and GPUs. */
+#define _GNU_SOURCE
+#include "step.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* Shell scripts that wrap an MPI program use the descriptors below this for their own redirections. */
+enum { PMI_FD_MIN = 20, STATUS_NOT_EXECUTABLE = 126, STATUS_NOT_FOUND = 127 };
+
+static const char *const DEVICE_VARIABLES[] = {"MOSEY_GPU", "CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", NULL};
+/* Variables with these prefixes describe the job, so --export does not remove them. */
+static const char *const JOB_PREFIXES[] = {"SLURM", "MOSEY_", "CUDA_VISIBLE_DEVICES=", "CUDA_DEVICE_ORDER=", "ROCR_VISIBLE_DEVICES=", NULL};
+/* Variables with these prefixes would join a task to the MPI world of an enclosing step. */
+static const char *const WORLD_PREFIXES[] = {"PMI_FD=", "PMI_RANK=", "PMI_SIZE=", "PMIX_RANK=", "PMIX_NAMESPACE=", "PMIX_SERVER_", NULL};
+
+static struct rlimit original_file_limit;
+
+/* srun needs several descriptors per task. The tasks get the original limit back. */
+void task_raise_file_limit(void) {
+  getrlimit(RLIMIT_NOFILE, &original_file_limit);
+  setrlimit(RLIMIT_NOFILE, &(struct rlimit){original_file_limit.rlim_max, original_file_limit.rlim_max});
+}
+
+static bool has_prefix(const char *variable, const char *const *prefixes) {
+  for (; prefixes && *prefixes; prefixes++)
+    if (!strncmp(variable, *prefixes, strlen(*prefixes))) return true;
+  return false;
+}
+
+static void filter_environment(const struct plan *plan) {
+  char **kept = environ;
+  for (char **variable = environ; *variable; variable++) {
+    bool is_exported = !plan->clears_environment || has_prefix(*variable, JOB_PREFIXES) ||
+                       has_prefix(*variable, (const char *const *)plan->kept_variables);
+    if (is_exported && !has_prefix(*variable, WORLD_PREFIXES)) *kept++ = *variable;
+  }
+  *kept = NULL;
+}
+
+static void set_number(const char *name, long value) { putenv(format("%s=%ld", name, value)); }
+
+static void set_all(char **assignments) {
+  for (; assignments && *assignments; assignments++) putenv(*assignments);
+}
+
+static void select_gpus(const struct plan *plan, const struct step *step, long rank) {
+  char *remaining = format("%s", variable_or("MOSEY_GPU", ""));
+  const char *visible = "", *all = "";
+  long index = 0;
+  for (uint64_t mask = step->gpu_mask; mask && remaining; mask >>= 1) {
+    const char *device = strsep(&remaining, ",");
+    if (!(mask & 1)) continue;
+    all = format("%s%s%s", all, *all ? "," : "", device);
+    if (!plan->gpus_per_task || index++ / plan->gpus_per_task == rank) visible = format("%s%s%s", visible, *visible ? "," : "", device);
+  }
+  setenv("SLURM_STEP_GPUS", all, 1);
+  for (const char *const *name = DEVICE_VARIABLES; *name; name++)
+    if (getenv(*name)) setenv(*name, visible, 1);
+}
+
+static void set_environment(const struct plan *plan, const struct step *step, const struct task *task, long rank) {
+  filter_environment(plan);
+  if (plan->request.gpus) select_gpus(plan, step, rank);
+  set_all(plan->assignments);
+  set_all(task->pmix_variables);
+  set_number("SLURM_STEP_ID", step->id);
+  set_number("SLURM_STEPID", step->id);
+  set_number("SLURM_PROCID", rank);
+  set_number("SLURM_LOCALID", rank);
+  set_number("SLURM_TASK_PID", getpid());
+  /* MPICH 5 refuses to choose when both PMI and PMIx are offered. */
+  if (task->pmix_variables) setenv("MPIR_CVAR_PMI_VERSION", "1", 0);
+}
+
+static void connect_streams(const struct task *task) {
+  int copies[3];
+  for (int fd = 0; fd < 3; fd++) copies[fd] = fcntl(task->streams[fd], F_DUPFD_CLOEXEC, 3);
+  for (int fd = 0; fd < 3; fd++)
+    if (dup2(copies[fd], fd) < 0) fail("cannot connect a task's streams: %m");
+}
+
+/* Searches srun's own PATH, which --export may hide from the task, and then the working directory, as Slurm does. */
+static _Noreturn void execute(char **command, const char *path) {
+  char **task_environment = environ;
+  environ = (char *[]){format("PATH=%s:.", path), NULL};
+  execvpe(command[0], command, task_environment);
+  int error = errno;
+  fprintf(stderr, "srun: error: cannot run %s: %m\n", command[0]);
+  _exit(error == ENOENT ? STATUS_NOT_FOUND : STATUS_NOT_EXECUTABLE);
+}
+
+void task_start(const struct plan *plan, const struct step *step, struct task *task, long rank, bool has_terminal) {
+  bool serves_pmi = plan->serves_mpi && (plan->tasks > 1 || plan->expects_pmix);
+  int pmi[2] = {-1, -1};
+  if (serves_pmi && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pmi) < 0) fail("cannot create a socket: %m");
+  task->pmi_fd = pmi[0];
+  task->pid = fork_child();
+  if (!has_terminal) setpgid(task->pid, task->pid); /* in both processes, because either may run first */
+  if (task->pid > 0) {
+    if (serves_pmi) close(pmi[1]);
+    return;
+  }
+  prctl(PR_SET_NAME, "srun-task");
+  const char *path = variable_or("PATH", "/usr/bin:/bin");
+  connect_streams(task);
+  set_environment(plan, step, task, rank);
+  if (serves_pmi) {
+    set_number("PMI_FD", fcntl(pmi[1], F_DUPFD, PMI_FD_MIN));
+    set_number("PMI_RANK", rank);
+    set_number("PMI_SIZE", plan->tasks);
+  }
+  setrlimit(RLIMIT_NOFILE, &original_file_limit);
+  for (int number = 1; number < NSIG && !has_terminal; number++) signal(number, SIG_DFL);
+  sigset_t none;
+  sigemptyset(&none);
+  sigprocmask(SIG_SETMASK, &none, NULL);
+  execute(plan->command, path);
+}

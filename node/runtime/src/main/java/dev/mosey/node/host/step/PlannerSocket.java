@@ -1,0 +1,142 @@
+package dev.mosey.node.host.step;
+
+import dev.mosey.protocol.attach.StepPlanner;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Map;
+import java.util.ServiceLoader;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import jdk.net.ExtendedSocketOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves the {@link StepPlanner} on a Unix domain socket, once this host runs a Slurm job. The
+ * planner only transforms its input, so any local user may connect.
+ */
+public final class PlannerSocket implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PlannerSocket.class);
+  private static final int REQUEST_BYTES_MAX = 1 << 20;
+  private static final int CONNECTIONS_PER_USER_MAX = 16;
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(200);
+
+  private final Path path;
+  private final Supplier<StepPlanner> plannerLoader;
+  private final Map<String, Semaphore> connectionsByUser = new ConcurrentHashMap<>();
+
+  /** Null until the socket is needed. */
+  private ServerSocketChannel server;
+
+  /** Uses the planner of the installed tools. */
+  public PlannerSocket(Path path) {
+    this(path, () -> ServiceLoader.load(StepPlanner.class).findFirst().orElse(null));
+  }
+
+  PlannerSocket(Path path, Supplier<StepPlanner> plannerLoader) {
+    this.path = path;
+    this.plannerLoader = plannerLoader;
+  }
+
+  /** Starts listening if necessary. After a failure, srun runs the planner in a JVM of its own. */
+  public synchronized void open() {
+    StepPlanner planner = server == null ? plannerLoader.get() : null;
+    if (planner == null) {
+      return;
+    }
+    try {
+      ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+      server = channel;
+      bind(channel);
+      Thread.ofVirtual().name("step-planner").start(() -> serve(channel, planner));
+    } catch (IOException e) {
+      LOG.warn("event=step-socket-failed path={} reason=\"{}\"", path, e.toString());
+      close();
+    }
+  }
+
+  /** Binds through a short link, because a socket address has only 108 bytes. */
+  private void bind(ServerSocketChannel channel) throws IOException {
+    Path newSocket = path.resolveSibling(path.getFileName() + ".new");
+    Files.createDirectories(path.getParent());
+    Files.deleteIfExists(newSocket);
+    Path link = Files.createTempDirectory(Path.of("/tmp"), "mosey-").resolve("link");
+    try {
+      Files.createSymbolicLink(link, path.getParent());
+      channel.bind(UnixDomainSocketAddress.of(link.resolve(newSocket.getFileName())));
+    } finally {
+      Files.deleteIfExists(link);
+      Files.delete(link.getParent());
+    }
+    Files.setPosixFilePermissions(newSocket, PosixFilePermissions.fromString("rw-rw-rw-"));
+    Files.move(newSocket, path, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private void serve(ServerSocketChannel listener, StepPlanner planner) {
+    while (listener.isOpen()) {
+      try {
+        SocketChannel channel = listener.accept();
+        Thread.ofVirtual().name("step-plan").start(() -> answer(channel, planner));
+      } catch (IOException e) {
+        // Without a free descriptor, accept would spin.
+        LockSupport.parkNanos(RETRY_DELAY.toNanos());
+      }
+    }
+  }
+
+  /** A client that is disconnected without a reply tries again. */
+  private void answer(SocketChannel channel, StepPlanner planner) {
+    try (channel) {
+      String user = channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
+      Semaphore connections =
+          connectionsByUser.computeIfAbsent(user, _ -> new Semaphore(CONNECTIONS_PER_USER_MAX));
+      if (!connections.tryAcquire()) {
+        return;
+      }
+      try {
+        CompletableFuture.delayedExecutor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .execute(() -> closeQuietly(channel));
+        byte[] request = Channels.newInputStream(channel).readNBytes(REQUEST_BYTES_MAX);
+        if (request.length < REQUEST_BYTES_MAX) {
+          Channels.newOutputStream(channel).write(planner.plan(request));
+        }
+      } finally {
+        connections.release();
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("event=step-plan-failed reason=\"{}\"", e.toString());
+    }
+  }
+
+  private static void closeQuietly(Closeable channel) {
+    try {
+      channel.close();
+    } catch (IOException e) {
+      // The channel is being discarded anyway.
+    }
+  }
+
+  /** Leaves the socket's file, so that srun waits for a restarting daemon. */
+  @Override
+  public synchronized void close() {
+    if (server != null) {
+      closeQuietly(server);
+      server = null;
+    }
+  }
+}

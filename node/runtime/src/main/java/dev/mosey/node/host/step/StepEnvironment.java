@@ -1,0 +1,54 @@
+package dev.mosey.node.host.step;
+
+import dev.mosey.node.host.workload.WorkloadRequest;
+import dev.mosey.protocol.job.JobSpec;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** Sets the variables through which a job finds this host's {@code srun} and its other steps. */
+public final class StepEnvironment {
+  private static final String SOCKET = "MOSEY_STEP_SOCKET";
+  private static final String DIRECTORY = "MOSEY_STEP_DIR";
+  private static final String COMMANDS = "share/slurm/bin";
+
+  private StepEnvironment() {}
+
+  /** Updates a task's environment. */
+  public static void addTo(Map<String, String> environment, WorkloadRequest request, Path socket) {
+    JobSpec spec = request.spec();
+    if (spec.slurm() == null) {
+      if (spec.attached() == null || spec.attached().beside() == null) {
+        // A job that was submitted from a Slurm job must not use that job's step queue.
+        environment.keySet().removeAll(List.of(SOCKET, DIRECTORY));
+      }
+      return;
+    }
+    environment.put(SOCKET, request.visiblePath(socket).toString());
+    environment.put(DIRECTORY, request.visiblePath(request.directory()).toString());
+    String installation = System.getProperty("mosey.home");
+    if (installation != null) {
+      Path commands = request.visiblePath(Path.of(installation, COMMANDS));
+      environment.put("PATH", withCommands(environment.get("PATH"), commands.toString()));
+    }
+  }
+
+  /**
+   * Inserts this host's Slurm commands before the submitter's, which may not exist here. The user's
+   * own wrappers keep their precedence.
+   */
+  static String withCommands(String path, String commands) {
+    List<String> directories = new ArrayList<>(List.of(path.split(":", -1)));
+    int index =
+        IntStream.range(0, directories.size())
+            .filter(i -> directories.get(i).endsWith(COMMANDS))
+            .findFirst()
+            .orElse(0);
+    if (!directories.get(index).equals(commands)) {
+      directories.add(index, commands);
+    }
+    return String.join(":", directories);
+  }
+}

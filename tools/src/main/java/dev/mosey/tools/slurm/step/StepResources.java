@@ -1,0 +1,192 @@
+package dev.mosey.tools.slurm.step;
+
+import dev.mosey.protocol.option.Failure;
+import dev.mosey.tools.slurm.option.Allocation;
+import dev.mosey.tools.slurm.option.HostList;
+import dev.mosey.tools.slurm.option.OptionValues;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Sizes a job step, and checks it against the job that the {@code SLURM_...} variables describe.
+ */
+final class StepResources {
+  /** The ledger of {@code mosd-step} has one bit per GPU. */
+  private static final int GPUS_MAX = 64;
+
+  /** Bounds the memory that expanding a host list takes in the daemon. */
+  private static final int HOST_LIST_LENGTH_MAX = 256;
+
+  private final OptionValues values;
+  private final Map<String, String> job;
+  private final Allocation request;
+
+  StepResources(OptionValues options, Map<String, String> job) {
+    // Every job has SLURM_NTASKS, even if its submitter did not choose a task count.
+    boolean overridesTaskCount =
+        options.isFromEnvironment("ntasks")
+            && (options.has("ntasks-per-node")
+                || options.has("ntasks-per-gpu")
+                || options.text("ntasks").equals("1"));
+    this.values = overridesTaskCount ? options.without("ntasks") : options;
+    this.job = job;
+    this.request = Allocation.of(values);
+  }
+
+  int tasks() {
+    return request.tasks();
+  }
+
+  void addTo(StepPlan plan) {
+    checkNode();
+    if (isLauncher()) {
+      plan.flag("overlap", true).flag("mpi", false);
+      addVariables(plan);
+      return;
+    }
+    addCores(plan);
+    addMemory(plan);
+    addGpus(plan);
+    addVariables(plan);
+    plan.flag("overlap", values.has("overlap") || values.has("oversubscribe"));
+    for (String name : request.named().keySet()) {
+      plan.note("ignoring the request for " + name + ": all steps share the job's " + name);
+    }
+  }
+
+  /** An mpirun starts one proxy through srun, which then starts all ranks. */
+  private boolean isLauncher() {
+    return values.has("external-launcher")
+        || values
+            .operands()
+            .getFirst()
+            .matches("(.*/)?(hydra_(pmi|bstrap)_proxy|pmi_proxy|orted|prted)");
+  }
+
+  private void checkNode() {
+    List<String> names =
+        List.of(
+            job.getOrDefault("SLURMD_NODENAME", ""), job.getOrDefault("SLURM_JOB_NODELIST", ""));
+    for (String key : List.of("nodelist", "exclude", "nodefile")) {
+      String text = values.text(key, "");
+      if (text.isEmpty()) {
+        continue;
+      }
+      if (key.equals("nodefile") || text.contains("/")) {
+        throw values.unsupported(
+            key, "a step always runs on its job's only node", "remove the option");
+      }
+      if (text.length() > HOST_LIST_LENGTH_MAX) {
+        throw Failure.usage(
+            "the list of --" + key + " is too long",
+            "remove the option: a step always runs on its job's only node");
+      }
+      boolean isListed =
+          HostList.expand(text).stream()
+              .anyMatch(
+                  host -> names.stream().anyMatch(name -> (name + ".").startsWith(host + ".")));
+      if (isListed == key.equals("exclude")) {
+        throw cannotCreate(
+            "Requested node configuration is not available",
+            values.describe(key) + " rules out the job's only node, " + names.getFirst());
+      }
+    }
+  }
+
+  private void addCores(StepPlan plan) {
+    long jobCores =
+        number("SLURM_JOB_CPUS_PER_NODE", number("SLURM_CPUS_ON_NODE", request.cores()));
+    if (request.cores() > jobCores && !values.has("overcommit")) {
+      throw cannotCreate(
+          "More processors requested than permitted",
+          "the step needs "
+              + request.cores()
+              + " cores and the job has "
+              + jobCores
+              + "; request more, or add --overcommit");
+    }
+    boolean isExact =
+        values.has("exact")
+            || request.isExclusive()
+            || values.has("cpus-per-task")
+            || values.has("cpus-per-gpu");
+    long wantedCores = request.cores() * (isExact ? 1 : number("SLURM_CPUS_PER_TASK", 1));
+    long cores = values.has("whole") ? jobCores : Math.min(jobCores, wantedCores);
+    plan.put("cpus", cores)
+        .put("job_cpus", jobCores)
+        .set("SLURM_CPUS_ON_NODE", isExact ? cores : null)
+        .set("SLURM_CPUS_PER_TASK", values.has("cpus-per-task") ? request.cpusPerTask() : null)
+        .note(
+            values.has("verbose") ? "starting a step: tasks=" + tasks() + " cores=" + cores : null);
+  }
+
+  /** A job without a memory request has no limit that its steps could divide. */
+  private void addMemory(StepPlan plan) {
+    long jobMemory = number("SLURM_MEM_PER_NODE", 0);
+    if (jobMemory > 0 && request.memoryMb() > jobMemory) {
+      throw cannotCreate(
+          "Memory required by task is not available",
+          "the step needs " + request.memoryMb() + " MB and the job has " + jobMemory + " MB");
+    }
+    plan.put("memory_mb", Math.min(request.memoryMb(), jobMemory)).put("job_memory_mb", jobMemory);
+  }
+
+  private void addGpus(StepPlan plan) {
+    String devices = job.getOrDefault("MOSEY_GPU", "");
+    long jobGpus =
+        Math.min(
+            GPUS_MAX,
+            devices.isEmpty() ? number("SLURM_GPUS_ON_NODE", 0) : devices.split(",").length);
+    if (values.text("gres", "").matches("(?i)none|gpu:0") || "0".equals(values.text("gpus"))) {
+      plan.set("CUDA_VISIBLE_DEVICES", "").set("ROCR_VISIBLE_DEVICES", "");
+      return;
+    }
+    if (request.gpus() > jobGpus) {
+      throw cannotCreate(
+          "Invalid generic resource (gres) specification",
+          "the step requests gpu:" + request.gpus() + " and the job has gpu:" + jobGpus);
+    }
+    int gpusPerTask =
+        values.has("gpus-per-task") && !"none".equals(values.text("gpu-bind"))
+            ? Allocation.of(values.without("gres", "gpus", "gpus-per-node").with("ntasks", "1"))
+                .gpus()
+            : 0;
+    plan.put("gpus", request.gpus())
+        .put("job_gpus", jobGpus)
+        .put("gpus_per_task", gpusPerTask)
+        .set("SLURM_GPUS_ON_NODE", request.gpus() > 0 ? request.gpus() : null);
+  }
+
+  private void addVariables(StepPlan plan) {
+    if (!values.has("preserve-env")) {
+      plan.set("SLURM_NTASKS", tasks()).set("SLURM_NPROCS", tasks());
+      // An mpirun that is the only task takes its number of slots from the job's value.
+      plan.set("SLURM_TASKS_PER_NODE", tasks() > 1 ? tasks() : null);
+    }
+    plan.set("SLURM_STEP_NUM_TASKS", tasks())
+        .set("SLURM_STEP_TASKS_PER_NODE", tasks())
+        .set("SLURM_NTASKS_PER_NODE", values.text("ntasks-per-node"))
+        .set("SLURM_STEP_NUM_NODES", 1)
+        .set("SLURM_STEP_NODELIST", job.get("SLURM_JOB_NODELIST"))
+        .set(
+            "SLURM_GTIDS",
+            IntStream.range(0, tasks())
+                .mapToObj(Integer::toString)
+                .collect(Collectors.joining(",")))
+        .set("SLURM_LAUNCH_NODE_IPADDR", "127.0.0.1")
+        .set("SLURM_SRUN_COMM_HOST", "127.0.0.1");
+  }
+
+  private long number(String variable, long defaultValue) {
+    String text = job.getOrDefault(variable, "");
+    return text.matches("\\d{1,9}") ? Long.parseLong(text) : defaultValue;
+  }
+
+  /** Uses Slurm's wording, for which scripts search. */
+  private Failure cannotCreate(String reason, String hint) {
+    return Failure.refused(
+        "error: Unable to create step for job " + job.get("SLURM_JOB_ID") + ": " + reason, hint);
+  }
+}

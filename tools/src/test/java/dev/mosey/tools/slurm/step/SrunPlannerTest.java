@@ -1,0 +1,127 @@
+package dev.mosey.tools.slurm.step;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.protocol.job.ByteText;
+import dev.mosey.tools.slurm.option.OptionTable;
+import dev.mosey.tools.slurm.option.SlurmManual;
+import dev.mosey.tools.slurm.option.SlurmOption;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the plans for steps of a job with two tasks, four cores, 1000 MB and two GPUs. */
+class SrunPlannerTest {
+  private static final String JOB =
+      "SLURM_JOB_ID=77 SLURM_NTASKS=2 SLURM_CPUS_PER_TASK=2 SLURM_JOB_CPUS_PER_NODE=4"
+          + " SLURM_MEM_PER_NODE=1000 MOSEY_GPU=3,5 SLURMD_NODENAME=beta SLURM_JOB_NODELIST=pc2.lab"
+          + " SLURM_JOB_NAME=5%t";
+
+  private static List<String> plan(String arguments) {
+    return reply("step-1 " + arguments.split(" ").length + " " + arguments + " " + JOB);
+  }
+
+  private static List<String> reply(String request) {
+    byte[] reply = new SrunPlanner().plan(ByteText.bytes(request.replace(' ', '\0')));
+    return List.of(ByteText.of(reply).split("\0"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          true                         | tasks=2 cpus=4 memory_mb=0 gpus=0 mpi=1 command=0
+          -n1 true                     | tasks=1 cpus=2
+          -n1 --exclusive true         | cpus=1
+          -n1 --whole true             | cpus=4
+          -n3 true                     | tasks=3 cpus=4
+          -O -n12 true                 | tasks=12
+          --ntasks-per-node=1 true     | tasks=1
+          -c1 --mem-per-cpu=100 true   | cpus=2 memory_mb=200
+          --gpus-per-task=1 true       | gpus=2 gpus_per_task=1
+          --gres=none true             | set=CUDA_VISIBLE_DEVICES=
+          -W 60 echo -n5               | straggler_seconds=60 command=2 tasks=2
+          -K -t 1:30 -I true           | kill_on_failure=1 limit_seconds=90 queue_seconds=1
+          -K0 --cpu-bind=q true        | kill_on_failure=0
+          -w pc[1-2] -x alpha true     | tasks=2
+          --export=A,B=1 true          | clear_environment=1 keep=A= set=B=1
+          -o %x-%4j-%J-%2t-%q% true    | output=5%%t-0077-77.%s-%2t-%%q%%
+          -o \\%j -i 1 true             | output=%%j error=%%j input_task=1
+          --pty bash -i                | input_task=0 output_task=0 mpi=0
+          -n1 /bin/hydra_pmi_proxy     | overlap=1
+          cut -d : -n -f1              | command=0
+          """)
+  void translatesOptions(String arguments, String fields) {
+    assertThat(plan(arguments))
+        .contains(fields.split(" "))
+        .noneMatch(field -> field.matches("(exit|message)=.*"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "-n12",
+        "-c3",
+        "--mem=2G",
+        "--gres=gpu:3",
+        "-x beta",
+        "-w alpha",
+        "-N2",
+        "-r1",
+        "--jobid=78",
+        "--nonsense=1",
+        "--container-image=x",
+        "-K2",
+        "-W x",
+        "-t x",
+        "--open-mode=x",
+        "-O -n5000",
+        "a : -n 2"
+      })
+  void rejectsWhatTheJobCannotRun(String options) {
+    assertThat(plan(options + " true")).containsAnyOf("exit=1", "exit=2").hasSizeLessThan(5);
+  }
+
+  /** An option that leaves the plan unchanged was neither obeyed nor reported. */
+  @Test
+  void dropsNoOptionSilently() {
+    for (SlurmOption option : SrunOptions.STEP.options()) {
+      if (option.support() == SlurmOption.Support.SATISFIED) {
+        continue;
+      }
+      String value =
+          switch (option.key()) {
+            case "exclude" -> "=beta";
+            case "exclusive" -> "=1";
+            default -> option.syntax().isFlag() ? "" : "=3";
+          };
+      String others = option.key().matches("whole|mincpus") ? "-c1 " : "-G2 ";
+      assertThat(plan(others + option.name() + value + " true"))
+          .as(option.name())
+          .isNotEqualTo(plan(others + "--mpi=pmi2 true"));
+    }
+  }
+
+  @Test
+  void declinesAnotherVersion() {
+    assertThat(reply("step-0 1 true")).containsExactly("incompatible=1", "end=");
+  }
+
+  @Test
+  void tablesCoverSlurmsManualPages() {
+    SlurmManual.assertCovers(SrunOptions.JOB);
+    SlurmManual.assertCovers(Salloc.OPTIONS);
+    for (OptionTable table : List.of(SrunOptions.JOB, Salloc.OPTIONS)) {
+      assertThat(SlurmManual.undeclaredVariables(table, "INPUT ENVIRONMENT VARIABLES"))
+          .filteredOn(name -> !SrunOptions.IGNORED_VARIABLES.contains(name))
+          .as("variables that only tune Slurm's own implementation")
+          .allMatch(
+              name ->
+                  name.matches(
+                      ".*(PMI_|_MSG).*|SLURM_(CONF|DEBUG_FLAGS|DIST_PLANESIZE|TEST_EXEC)"));
+    }
+  }
+}

@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -30,6 +31,10 @@ public final class UsageTable {
 
   private final HostId self;
   private final Map<NodeName, HomeUse> usageByHome = new HashMap<>();
+
+  /** Unlike the usage, these entries outlive a home's membership. */
+  private final Map<NodeName, Set<String>> activeUsersByHome = new HashMap<>();
+
   private boolean changed;
 
   /** The cached totals, or null if they must be recomputed. */
@@ -71,9 +76,15 @@ public final class UsageTable {
                 && update.seq() > previous.seq();
     if (isNewer && !home.equals(self.node())) {
       usageByHome.put(home, update);
+      activeUsersByHome.put(home, Set.copyOf(update.loads().keySet()));
       changed = true;
       snapshot = null;
     }
+  }
+
+  /** Returns the users with unfinished jobs in the last report of each remote home. */
+  public Map<NodeName, Set<String>> activeUsersByHome() {
+    return Map.copyOf(activeUsersByHome);
   }
 
   /** Removes the remote homes that do not match the predicate. */

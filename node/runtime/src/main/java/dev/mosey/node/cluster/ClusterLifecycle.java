@@ -47,8 +47,11 @@ import org.slf4j.LoggerFactory;
 public final class ClusterLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterLifecycle.class);
 
+  /** The capability to use and resolve assigned job numbers. */
+  public static final String JOB_NUMBERS = "job-numbers";
+
   /** The protocol capabilities that this version adds to those of the first release. */
-  public static final Set<String> CAPABILITIES = Set.of(HelloExchange.ONE_PORT);
+  public static final Set<String> CAPABILITIES = Set.of(HelloExchange.ONE_PORT, JOB_NUMBERS);
 
   private final Dependencies dependencies;
   private final ReachabilityProbe probe;

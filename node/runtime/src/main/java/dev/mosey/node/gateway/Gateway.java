@@ -30,8 +30,11 @@ import dev.mosey.node.gateway.nodes.LoadHistoryApi;
 import dev.mosey.node.gateway.nodes.NodesApi;
 import dev.mosey.node.gateway.nodes.PartnersApi;
 import dev.mosey.node.gateway.nodes.TunesApi;
+import dev.mosey.node.gateway.number.NumberAllocator;
+import dev.mosey.node.gateway.number.NumberDirectory;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.HomeActivity;
 import dev.mosey.node.gateway.query.HomeReader;
 import dev.mosey.node.gateway.query.JobNumbers;
 import dev.mosey.node.gateway.query.NodeActors;
@@ -64,9 +67,11 @@ import dev.mosey.protocol.wire.Call;
 import dev.mosey.protocol.wire.CallAnswer;
 import dev.mosey.protocol.wire.Envelope;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -77,7 +82,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.ServerBinding;
 
 /**
- * Serves the node's HTTP API and the calls from other nodes' gateways. The gateway holds no cluster
+ * Serves the node's HTTP API and the calls from other nodes' gateways. The gateway holds no job
  * state: it queries the local actors, or the gateway of the node that has the data.
  */
 public final class Gateway {
@@ -133,7 +138,13 @@ public final class Gateway {
       boolean isDeputy,
       FileService files) {}
 
+  private static final Duration UPKEEP_INTERVAL = Duration.ofSeconds(5);
+
   private final PeerGateways peerGateways;
+  private final ActorQueries queries;
+  private final Executor blockingExecutor;
+  private final HomeActivity activity;
+  private final NumberAllocator numberAllocator;
   private final ClusterQueries clusterQueries;
   private final HomeReader reader;
   private final JobsApi jobs;
@@ -155,13 +166,10 @@ public final class Gateway {
     GatewaySettings settings = dependencies.settings();
     NodeName self = dependencies.transport().self().node();
     this.peerGateways = new PeerGateways(dependencies.transport(), settings.callTimeout());
-    ActorQueries queries = new ActorQueries(system, dependencies.actors(), settings.askTimeout());
-    this.clusterQueries =
-        new ClusterQueries(
-            self,
-            dependencies.cluster()::view,
-            peerGateways,
-            home -> queries.queryLoads(view -> view.pendingTasksAt(home)));
+    this.blockingExecutor = blockingExecutor;
+    this.activity = new HomeActivity(dependencies.dataDirectory().resolve("home-activity"));
+    this.queries = new ActorQueries(system, dependencies.actors(), settings.askTimeout());
+    this.clusterQueries = createClusterQueries(self, dependencies);
     this.system = system;
     this.reader =
         new HomeReader(queries, dependencies.history(), dependencies.output(), blockingExecutor);
@@ -173,8 +181,8 @@ public final class Gateway {
             clusterQueries,
             historyTotals,
             new FileAccessExplainer(clusterQueries, dependencies.files().mounts()));
-    JobNumbers numbers = new JobNumbers(self, clusterQueries::nodeNames, jobs::find);
-    api.setIdResolver(numbers::resolve);
+    this.numberAllocator = createNumberAllocator(dependencies.dataDirectory());
+    JobNumbers numbers = registerNumbers();
     ForgetNodeApi forgetNodeApi =
         new ForgetNodeApi(queries, self, dependencies.cluster(), jobs, clusterQueries);
     forgetNodeApi.register(api);
@@ -196,11 +204,11 @@ public final class Gateway {
     this.rollback =
         new RollbackApi(clusterQueries, dependencies.files().exports(), blockingExecutor);
     rollback.register(api);
-    this.jobFiles = createJobFiles(dependencies, queries, blockingExecutor);
-    createSubmitApi(dependencies, queries, numbers, blockingExecutor).register(api);
+    this.jobFiles = createJobFiles(dependencies);
+    createSubmitApi(dependencies, numbers).register(api);
     jobs.register(api);
     nodes.register(api);
-    registerStandaloneApis(dependencies, queries, blockingExecutor);
+    registerStandaloneApis(dependencies);
     this.links =
         new LinksApi(
             queries,
@@ -220,9 +228,49 @@ public final class Gateway {
         HttpRoutes.createServer(queries, dependencies, clusterQueries, jobs, api, blockingExecutor);
   }
 
+  private ClusterQueries createClusterQueries(NodeName self, Dependencies dependencies) {
+    return new ClusterQueries(
+        self,
+        dependencies.cluster()::view,
+        peerGateways,
+        home -> queries.queryLoads(view -> view.pendingTasksAt(home)),
+        () -> refreshActivity().thenApply(current -> current::wasIdle));
+  }
+
+  private NumberAllocator createNumberAllocator(Path dataDirectory) {
+    return new NumberAllocator(
+        clusterQueries,
+        reader::jobAtOrBelow,
+        dataDirectory.resolve("job-numbers"),
+        new Random(),
+        blockingExecutor);
+  }
+
+  private JobNumbers registerNumbers() {
+    NumberDirectory directory =
+        new NumberDirectory(clusterQueries, numberAllocator, reader::jobAtOrBelow);
+    directory.register(api);
+    JobNumbers numbers = new JobNumbers(clusterQueries::nodeNames, jobs::find, directory);
+    api.setIdResolver(numbers::resolve);
+    return numbers;
+  }
+
+  private CompletableFuture<HomeActivity> refreshActivity() {
+    return queries.queryLoads(
+        view -> {
+          activity.update(view.usage().activeUsersByHome(), clusterQueries.nodes());
+          return activity;
+        });
+  }
+
+  /** Runs periodically, so a failed step is simply repeated. */
+  private void upkeep() {
+    numberAllocator.announce();
+    refreshActivity().thenAcceptAsync(HomeActivity::save, blockingExecutor);
+  }
+
   /** Registers the APIs that are only reached through the route table. */
-  private void registerStandaloneApis(
-      Dependencies dependencies, ActorQueries queries, Executor blockingExecutor) {
+  private void registerStandaloneApis(Dependencies dependencies) {
     NodeName self = dependencies.transport().self().node();
     new MigrateApi(queries, self, reader, clusterQueries, dependencies.clock()).register(api);
     new MovesApi(queries, clusterQueries).register(api);
@@ -264,11 +312,7 @@ public final class Gateway {
         .register(api);
   }
 
-  private SubmitApi createSubmitApi(
-      Dependencies dependencies,
-      ActorQueries queries,
-      JobNumbers numbers,
-      Executor blockingExecutor) {
+  private SubmitApi createSubmitApi(Dependencies dependencies, JobNumbers numbers) {
     GatewaySettings settings = dependencies.settings();
     return new SubmitApi(
         dependencies.isHome(),
@@ -295,8 +339,7 @@ public final class Gateway {
         blockingExecutor);
   }
 
-  private JobFiles createJobFiles(
-      Dependencies dependencies, ActorQueries queries, Executor blockingExecutor) {
+  private JobFiles createJobFiles(Dependencies dependencies) {
     return new SubmitterFiles(
         clusterQueries.self(),
         directories.verifier(),
@@ -329,6 +372,10 @@ public final class Gateway {
   public void onOpened(String url, BooksId books) {
     nodes.onOpened(url, books);
     links.scheduleRefresh(system);
+    system
+        .scheduler()
+        .scheduleWithFixedDelay(
+            Duration.ZERO, UPKEEP_INTERVAL, this::upkeep, system.executionContext());
   }
 
   /**

@@ -8,9 +8,11 @@ import dev.mosey.node.store.table.HistoryStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -22,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * stay in the home's state and snapshots, and are queued again after a restart.
  *
  * <p>A task's output is copied to the requested files before its row is written, so a crash may
- * repeat the copy but never skips it. Notifications are sent after the row is written.
+ * repeat the copy but never skips it. Notifications are sent after the row is written. Between
+ * writes, the thread indexes the rows of older releases.
  */
 final class HistoryProjection implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryProjection.class);
@@ -78,7 +81,11 @@ final class HistoryProjection implements AutoCloseable {
     try {
       while (running) {
         group.clear();
-        group.add(queue.take());
+        if (store.isIndexed() || isClosing) {
+          group.add(queue.take());
+        } else {
+          writeWithRetries(HistoryStore::extendIndex);
+        }
         queue.drainTo(group, GROUP_MAX);
         running = !group.remove(STOP);
         if (!group.isEmpty()) {
@@ -87,9 +94,12 @@ final class HistoryProjection implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (StoreException e) {
-      LOG.error("event=history-broken why=\"{}\"", e.getMessage(), e);
-      onFatalError.accept(e.getMessage());
+    } catch (RuntimeException | Error e) {
+      // Without this thread, finished jobs would pile up until the home stops accepting work.
+      String message =
+          e instanceof StoreException ? e.getMessage() : "cannot write the job history: " + e;
+      LOG.error("event=history-broken why=\"{}\"", message, e);
+      onFatalError.accept(message);
     }
   }
 
@@ -104,28 +114,36 @@ final class HistoryProjection implements AutoCloseable {
       }
     }
     long sequenceNumber = group.getLast().sequenceNumber;
+    boolean isUrgent = hasWaiters;
+    if (writeWithRetries(history -> history.put(entries, sequenceNumber, isUrgent))) {
+      onProjected.accept(sequenceNumber);
+      entries.stream().filter(HistoryStore.Entry::open).forEach(notifier::sendIfRequested);
+    }
+  }
+
+  /** Returns false if the projection was closed before the write succeeded. */
+  private boolean writeWithRetries(Function<HistoryStore, CompletableFuture<Void>> write)
+      throws InterruptedException {
     long backoffMillis = RETRY_MILLIS_MIN;
-    while (!tryPut(entries, sequenceNumber, hasWaiters)) {
+    while (!awaitWrite(write.apply(store))) {
       if (isClosing) {
-        return;
+        return false;
       }
       // sleeps because there is no signal that disk space has been freed
       Thread.sleep(backoffMillis);
       backoffMillis = Math.min(2 * backoffMillis, RETRY_MILLIS_MAX);
       store = storeSupplier.get();
     }
-    onProjected.accept(sequenceNumber);
-    entries.stream().filter(HistoryStore.Entry::open).forEach(notifier::sendIfRequested);
+    return true;
   }
 
   /**
    * Returns true once the entries are durable, or false if the write was rejected because the disk
    * or the write queue is full.
    */
-  private boolean tryPut(
-      List<HistoryStore.Entry> entries, long sequenceNumber, boolean hasWaiters) {
+  private static boolean awaitWrite(CompletableFuture<Void> write) {
     try {
-      store.put(entries, sequenceNumber, hasWaiters).join();
+      write.join();
       return true;
     } catch (CompletionException e) {
       if (e.getCause() instanceof StoreException cause) {

@@ -4,6 +4,7 @@ import dev.mosey.node.home.history.HistoryRow;
 import dev.mosey.node.home.history.HomeQuery;
 import dev.mosey.node.home.history.JobViews;
 import dev.mosey.node.home.history.ListCursor;
+import dev.mosey.node.home.history.NumberedJob;
 import dev.mosey.policy.home.BooksView;
 import dev.mosey.policy.home.HomeLinks;
 import dev.mosey.policy.home.books.Books;
@@ -20,6 +21,7 @@ import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.api.ShareView;
+import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -38,6 +40,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -48,7 +51,7 @@ public final class HomeView {
   private static final double MILLIS_PER_SECOND = 1000.0;
 
   /** The maximum number of users whose usage is shared with other homes. */
-  private static final int SHARED_USERS_MAX = 32;
+  public static final int SHARED_USERS_MAX = 32;
 
   private final Books books;
   private final SortedMap<Long, List<HistoryRow>> unprojectedRows;
@@ -154,10 +157,42 @@ public final class HomeView {
     return Optional.ofNullable(books.job(jobNumber)).map(job -> view.tasksByState(job, now));
   }
 
-  /** Returns the arrays in the job records that have at least one finished task. */
+  /**
+   * Returns the job with the highest assigned number up to {@code number}, ignoring the history.
+   */
+  public Optional<NumberedJob> jobAtOrBelow(int number) {
+    Stream<NumberedJob> recorded =
+        Stream.ofNullable(books.jobAtOrBelow(number))
+            .map(
+                job ->
+                    new NumberedJob(
+                        new JobId(books.home(), job.number()),
+                        job.spec().number(),
+                        job.spec().array()));
+    Stream<NumberedJob> unprojected =
+        unprojectedRows.values().stream()
+            .flatMap(List::stream)
+            .filter(row -> !row.id().isElement())
+            .map(HistoryRow::view)
+            .filter(job -> job.number() != null && job.number() <= number)
+            .map(NumberedJob::of);
+    return Stream.concat(recorded, unprojected).max(Comparator.comparingLong(NumberedJob::first));
+  }
+
+  /** True if the job or task exists and has not finished. */
+  public boolean isActive(ProcessId id) {
+    Job job = books.job(id.job());
+    if (job == null || job.isEnded()) {
+      return false;
+    }
+    int position = job.positionOf(id.task());
+    return !id.isElement() || (position >= 0 && job.exitOf(position) == null);
+  }
+
+  /** Returns the unfinished arrays that have at least one finished task. */
   public List<JobView> arraysWithFinishedTasks() {
     return books.jobs().stream()
-        .filter(job -> job.spec().array() != null && job.endedCount() > 0)
+        .filter(job -> job.spec().array() != null && job.endedCount() > 0 && !job.isEnded())
         .map(job -> views.job(job, view, now, /* reason= */ null))
         .toList();
   }
@@ -356,10 +391,7 @@ public final class HomeView {
         continue;
       }
       int firstPosition = isContinuation ? cursor.position() + 1 : 0;
-      for (int position = firstPosition; position < job.size(); position++) {
-        if (job.exitOf(position) != null) {
-          continue;
-        }
+      for (int position : positionsToList(job, query, firstPosition, limit + 1)) {
         if (items.size() == limit) {
           return pageEndingAt(lastCursor, sortByQueuePosition(items, queue, query));
         }
@@ -371,6 +403,21 @@ public final class HomeView {
       }
     }
     return Page.of(sortByQueuePosition(items, queue, query));
+  }
+
+  /** Returns the first unfinished tasks in the requested states, without visiting the others. */
+  private int[] positionsToList(Job job, HomeQuery query, int firstPosition, int max) {
+    return view.tasksByState(job, now).entrySet().stream()
+        .filter(
+            tasks ->
+                !tasks.getKey().isEnd()
+                    && (query.states().isEmpty() || query.states().contains(tasks.getKey())))
+        .flatMap(tasks -> tasks.getValue().ranges().stream())
+        .sorted(Comparator.comparingInt(Run::from))
+        .flatMapToInt(
+            range -> IntStream.rangeClosed(Math.max(firstPosition, range.from()), range.to()))
+        .limit(max)
+        .toArray();
   }
 
   private static Page<JobView> pageEndingAt(ListCursor cursor, List<JobView> items) {
@@ -454,7 +501,7 @@ public final class HomeView {
   }
 
   private boolean matches(Job job, HomeQuery query) {
-    if (query.user() != null && !query.user().equals(job.spec().user())) {
+    if (!query.matchesUserAndName(job.spec().user(), job.spec().name())) {
       return false;
     }
     if (query.expandArrays() || query.states().isEmpty()) {

@@ -16,6 +16,7 @@ import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Cause;
@@ -153,6 +154,30 @@ class HomeHistoryTest {
       ConditionWait.until(() -> home.history().find(job.process(ProcessId.SINGLE)).isPresent());
       assertThat(attempts).hasValueGreaterThan(3);
       assertThat(home.fatalErrors).isEmpty();
+    }
+  }
+
+  @Test
+  void reportsUnexpectedFailureOfHistoryWriter() {
+    try (NodeStore other = StoreFixtures.open(directory.resolve("other"));
+        TestHome home =
+            new TestHome(
+                directory.resolve("data"),
+                TestHome.SETTINGS,
+                dependencies ->
+                    TestSettings.withHistory(
+                        dependencies,
+                        () ->
+                            new HistoryStore(
+                                other.books(),
+                                NodeName.of("other"),
+                                StoreFixtures.settings().books())))) {
+      FakeHost beta = home.addHost("beta", 1, true);
+      home.awaitOpen();
+      home.placeOn(beta.id());
+      home.submit(spec("true"));
+      ConditionWait.until(() -> !home.fatalErrors.isEmpty());
+      assertThat(home.fatalErrors.toString()).contains("does not belong to home node");
     }
   }
 
@@ -391,8 +416,7 @@ class HomeHistoryTest {
       List<HistoryRow> unwrittenRows = home.read(HomeView::unprojectedRows);
       JobHistory.HistoryPage page =
           home.history()
-              .list(
-                  query, unwrittenRows, cursor.orElse(null), query.limit(), id -> Optional.empty());
+              .list(query.withPage(cursor.orElse(null), query.limit()), unwrittenRows, List.of());
       assertThat(page.views().size()).isLessThanOrEqualTo(query.limit());
       page.views().forEach(view -> ids.add(view.id()));
       cursor = page.next();

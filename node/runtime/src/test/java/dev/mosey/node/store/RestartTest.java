@@ -7,12 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.store.table.Commit;
 import dev.mosey.node.store.table.Commit.Family;
+import dev.mosey.node.store.table.HistoryKey;
 import dev.mosey.node.store.table.HistoryStore;
+import dev.mosey.node.store.table.HistoryWindow;
 import dev.mosey.node.store.table.RowKeys;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
@@ -53,8 +54,9 @@ class RestartTest {
     try (NodeStore store = open(directory.resolve("data"))) {
       assertThat(store.books().get(Family.SNAPSHOTS, key)).contains(snapshot);
       assertThat(store.history().count()).isEqualTo(FINISHED_JOBS);
-      HistoryStore.Page page = store.history().page(Optional.empty(), 100);
-      assertThat(page.entries().getFirst().processId()).isEqualTo(processId(FINISHED_JOBS));
+      HistoryWindow page = new HistoryWindow(HistoryKey.at(0), HistoryKey.at(Long.MAX_VALUE), 100);
+      store.history().collect(page);
+      assertThat(page.newestFirst().getFirst().job()).isEqualTo(FINISHED_JOBS);
       assertThat(store.output().processes()).hasSize(FINISHED_JOBS);
       assertThat(store.output().read(processId(FINISHED_JOBS / 2), 1, 0, 99).bytes()).hasSize(60);
       Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);

@@ -6,9 +6,11 @@ import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.home.history.HomeQuery;
+import dev.mosey.node.store.table.HistoryKey;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.json.Json;
@@ -32,8 +34,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Answers cluster-wide queries by querying each node, merging the results and listing the nodes
@@ -47,22 +51,44 @@ public final class ClusterQueries {
   private final Supplier<MembershipView> membership;
   private final PeerGateways peerGateways;
   private final Function<NodeName, CompletableFuture<Long>> pendingTaskLookup;
+  private final Supplier<CompletableFuture<BiPredicate<NodeName, String>>> idleLookup;
+
+  /** Creates queries for which no unreachable home is known to be idle. */
+  public ClusterQueries(
+      NodeName self,
+      Supplier<MembershipView> membership,
+      PeerGateways peerGateways,
+      Function<NodeName, CompletableFuture<Long>> pendingTaskLookup) {
+    this(
+        self,
+        membership,
+        peerGateways,
+        pendingTaskLookup,
+        () -> CompletableFuture.completedFuture(ClusterQueries::noneIdle));
+  }
 
   /**
    * Creates queries based on this node's view of the membership.
    *
    * @param pendingTaskLookup returns the last known number of pending tasks at a home, or 0 if
    *     unknown
+   * @param idleLookup returns an up-to-date {@link HomeActivity#wasIdle}
    */
   public ClusterQueries(
       NodeName self,
       Supplier<MembershipView> membership,
       PeerGateways peerGateways,
-      Function<NodeName, CompletableFuture<Long>> pendingTaskLookup) {
+      Function<NodeName, CompletableFuture<Long>> pendingTaskLookup,
+      Supplier<CompletableFuture<BiPredicate<NodeName, String>>> idleLookup) {
+    this.idleLookup = idleLookup;
     this.self = self;
     this.membership = membership;
     this.peerGateways = peerGateways;
     this.pendingTaskLookup = pendingTaskLookup;
+  }
+
+  private static boolean noneIdle(NodeName home, String user) {
+    return false;
   }
 
   public NodeName self() {
@@ -279,8 +305,9 @@ public final class ClusterQueries {
       HomeQuery homeQuery = query.withPage(cursors.get(name), query.limit());
       if (isSelf(member.name())) {
         futures.add(
-            localReader
-                .list(homeQuery, request.flag("history"))
+            (request.flag("history")
+                    ? readHistory(localReader, homeQuery, new ArrayList<>())
+                    : localReader.list(homeQuery, /* historyOnly= */ false))
                 .thenApply(rows -> new HomeResult(member, rows.items(), rows.next(), null)));
       } else if (!member.reachable()) {
         futures.add(
@@ -299,7 +326,64 @@ public final class ClusterQueries {
                             "node " + member.name() + " is not responding")));
       }
     }
-    return allOf(futures).thenApply(results -> merge(results, query));
+    return allOf(futures)
+        .thenApply(
+            results ->
+                request.flag("history") ? newestOf(results, cursors, query.limit()) : results)
+        .thenCompose(
+            results ->
+                results.stream().allMatch(result -> result.missingReason() == null)
+                    ? CompletableFuture.completedFuture(
+                        merge(results, query, ClusterQueries::noneIdle))
+                    : idleLookup
+                        .get()
+                        .exceptionally(failure -> ClusterQueries::noneIdle)
+                        .thenApply(wasIdle -> merge(results, query, wasIdle)));
+  }
+
+  /** Reads until the limit, because {@link #newestOf} needs every home's newest rows. */
+  private static CompletableFuture<Page<JobView>> readHistory(
+      JobReader reader, HomeQuery query, List<JobView> results) {
+    return reader
+        .list(query, /* historyOnly= */ true)
+        .thenCompose(
+            page -> {
+              results.addAll(page.items());
+              int remaining = query.limit() - page.items().size();
+              return page.next() == null || remaining <= 0
+                  ? CompletableFuture.completedFuture(page.withItems(results))
+                  : readHistory(reader, query.withPage(page.next(), remaining), results);
+            });
+  }
+
+  /** Keeps the newest rows of all homes, and moves each home's cursor back to its last kept row. */
+  private static List<HomeResult> newestOf(
+      List<HomeResult> results, Map<String, String> cursors, int limit) {
+    Set<String> newestIds =
+        results.stream()
+            .flatMap(result -> result.items().stream())
+            .sorted(NEWEST_FIRST)
+            .limit(limit)
+            .map(JobView::id)
+            .collect(Collectors.toSet());
+    List<HomeResult> trimmed = new ArrayList<>();
+    for (HomeResult result : results) {
+      List<JobView> kept =
+          result.items().stream().filter(job -> newestIds.contains(job.id())).toList();
+      String next = result.next();
+      if (kept.size() < result.items().size()) {
+        next =
+            kept.isEmpty()
+                ? cursors.getOrDefault(
+                    result.member().name().value(), HomeReader.HISTORY_CURSOR_PREFIX)
+                : HomeReader.HISTORY_CURSOR_PREFIX
+                    + HistoryKey.of(
+                        kept.getLast().ended().toEpochMilli(),
+                        ProcessId.parse(kept.getLast().id()));
+      }
+      trimmed.add(new HomeResult(result.member(), kept, next, result.missingReason()));
+    }
+    return trimmed;
   }
 
   /**
@@ -326,7 +410,10 @@ public final class ClusterQueries {
                 throw ApiException.unavailable("request to node " + node + " failed", null);
               }
               Page<JobView> page = parseJobPage(response);
-              results.addAll(page.items());
+              // Older homes ignore the name.
+              page.items().stream()
+                  .filter(job -> query.matchesUserAndName(job.user(), job.name()))
+                  .forEach(results::add);
               boolean isComplete = page.next() == null || results.size() >= query.limit();
               return isComplete
                   ? CompletableFuture.completedFuture(new Page<>(results, page.next(), null, null))
@@ -351,7 +438,9 @@ public final class ClusterQueries {
   private record HomeResult(
       MembershipView.Node member, List<JobView> items, String next, String missingReason) {}
 
-  private static Page<JobView> merge(List<HomeResult> homeResults, HomeQuery query) {
+  private static Page<JobView> merge(
+      List<HomeResult> homeResults, HomeQuery query, BiPredicate<NodeName, String> wasIdle) {
+    List<String> idle = new ArrayList<>();
     List<JobView> items = new ArrayList<>();
     List<String> incomplete = new ArrayList<>();
     List<String> notes = new ArrayList<>();
@@ -361,6 +450,10 @@ public final class ClusterQueries {
       if (result.missingReason() != null) {
         incomplete.add(result.member().name().value());
         notes.add(result.missingReason());
+        MembershipView.Node node = result.member();
+        if ((node.member() && !node.isHome()) || wasIdle.test(node.name(), query.user())) {
+          idle.add(node.name().value());
+        }
       }
       if (result.next() != null) {
         nextCursors.put(result.member().name().value(), result.next());
@@ -375,7 +468,7 @@ public final class ClusterQueries {
         nextCursors.isEmpty()
             ? null
             : Base64.getUrlEncoder().withoutPadding().encodeToString(Json.bytes(nextCursors));
-    return new Page<>(items, cursor, incomplete, notes);
+    return new Page<>(items, cursor, incomplete, notes, idle);
   }
 
   private static final Comparator<JobView> NEWEST_FIRST =
@@ -415,17 +508,38 @@ public final class ClusterQueries {
           .thenComparing(job -> job.priority() == null ? 50 : job.priority())
           .thenComparing(JobView::submitted, Comparator.nullsLast(Comparator.naturalOrder()));
 
+  /** Looks up several jobs whose numbers have all been resolved. */
+  public CompletableFuture<Page<JobView>> findByIds(
+      List<String> ids, Function<String, CompletableFuture<Optional<JobView>>> jobLookup) {
+    return findByIds(
+        ApiRequest.get("/jobs").withParameter("ids", String.join(",", ids)), jobLookup);
+  }
+
   /**
    * Looks up several jobs by ID. An unknown job produces a note. An unreachable home is listed as
    * missing, because no other node knows its jobs.
    */
   public CompletableFuture<Page<JobView>> findByIds(
-      List<String> ids, Function<String, CompletableFuture<Optional<JobView>>> jobLookup) {
+      ApiRequest request, Function<String, CompletableFuture<Optional<JobView>>> jobLookup) {
     Set<String> incomplete = new ConcurrentSkipListSet<>();
     Set<String> notes = new ConcurrentSkipListSet<>();
+    List<String> unanswered =
+        List.of(request.text(JobNumbers.UNANSWERED_PARAMETER).orElse("").split(","));
     List<CompletableFuture<Optional<JobView>>> lookups = new ArrayList<>();
-    for (String id : ids) {
+    for (String id : request.text("ids").orElseThrow().split(",")) {
+      if (id.matches("[0-9]+")) {
+        notes.add("no such job: " + id);
+        continue;
+      }
       NodeName home = TaskSelection.parse(id).job().home();
+      if (unanswered.contains(home.value())) {
+        incomplete.add(home.value());
+        notes.add(
+            node(home).reachable()
+                ? "node " + home + " is not responding"
+                : unreachableNote(node(home)));
+        continue;
+      }
       lookups.add(
           CompletableFuture.completedFuture(id)
               .thenCompose(jobLookup)

@@ -7,6 +7,7 @@ import dev.mosey.node.home.history.HistoryRow;
 import dev.mosey.node.home.history.HistoryTotals;
 import dev.mosey.node.home.history.HomeQuery;
 import dev.mosey.node.home.history.JobHistory;
+import dev.mosey.node.home.history.NumberedJob;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.files.DirectoryRules;
@@ -26,21 +27,21 @@ import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Reads this node's home: active jobs from the job records, finished jobs from the history, and
  * output from the output store.
  */
 public final class HomeReader implements JobReader {
-  private static final String HISTORY_CURSOR_PREFIX = "h:";
+  static final String HISTORY_CURSOR_PREFIX = "h:";
 
   private final ActorQueries queries;
   private final QueueOutlook outlook;
@@ -60,27 +61,29 @@ public final class HomeReader implements JobReader {
   @Override
   public CompletableFuture<Optional<JobView>> find(JobId job, int taskIndex) {
     record Lookup(
-        Optional<JobView> task, Optional<JobView> pendingHistory, Optional<JobView> wholeJob) {}
-    ProcessId processId = job.process(taskIndex);
+        Optional<JobView> active, Optional<JobView> pendingHistory, Optional<JobView> array) {}
+    ProcessId id = job.process(taskIndex);
     return queries
         .queryHome(
-            view -> {
-              Optional<JobView> task = view.find(job.number(), taskIndex);
-              return isActive(task)
-                  ? new Lookup(task, Optional.empty(), Optional.empty())
-                  : new Lookup(
-                      task,
-                      view.findUnprojected(processId),
-                      view.find(job.number(), ProcessId.SINGLE));
-            })
+            view ->
+                view.isActive(id)
+                    ? new Lookup(
+                        view.find(job.number(), taskIndex), Optional.empty(), Optional.empty())
+                    : new Lookup(
+                        Optional.empty(), view.findUnprojected(id), unstoredArrayOf(id, view)))
         .thenApplyAsync(
             lookup ->
-                isActive(lookup.task())
-                    ? lookup.task()
-                    : history
-                        .find(processId, lookup.pendingHistory(), id -> lookup.wholeJob())
-                        .or(lookup::task),
+                lookup
+                    .active()
+                    .or(() -> history.find(id, lookup.pendingHistory(), arrayId -> lookup.array()))
+                    .map(history::withTotals),
             blockingExecutor)
+        // The job records may still have a job that the history has pruned.
+        .thenCompose(
+            found ->
+                found.isPresent()
+                    ? CompletableFuture.completedFuture(found)
+                    : queries.queryHome(view -> view.find(job.number(), taskIndex)))
         .thenCompose(outlook::correct);
   }
 
@@ -98,8 +101,30 @@ public final class HomeReader implements JobReader {
             blockingExecutor);
   }
 
-  private static boolean isActive(Optional<JobView> job) {
-    return job.filter(jobView -> !State.of(jobView.state()).isEnd()).isPresent();
+  /** Returns the array of a task, unless the history has the array's current row. */
+  private static Optional<JobView> unstoredArrayOf(ProcessId task, HomeView view) {
+    if (!task.isElement()) {
+      return Optional.empty();
+    }
+    ProcessId array = task.jobId().process(ProcessId.SINGLE);
+    return view.isActive(array)
+        ? view.find(array.job(), ProcessId.SINGLE)
+        : view.findUnprojected(array);
+  }
+
+  /** Returns this home's job with the highest assigned number up to {@code number}. */
+  public CompletableFuture<Optional<NumberedJob>> jobAtOrBelow(int number) {
+    return queries
+        .queryHome(view -> view.jobAtOrBelow(number))
+        .thenApplyAsync(
+            recent ->
+                recent
+                    .filter(job -> job.last() >= number)
+                    .or(
+                        () ->
+                            Stream.concat(recent.stream(), history.jobAtOrBelow(number).stream())
+                                .max(Comparator.comparingLong(NumberedJob::first))),
+            blockingExecutor);
   }
 
   @Override
@@ -135,6 +160,13 @@ public final class HomeReader implements JobReader {
 
   @Override
   public CompletableFuture<Page<JobView>> list(HomeQuery query, boolean historyOnly) {
+    return listRows(query, historyOnly)
+        .thenApplyAsync(
+            page -> page.withItems(page.items().stream().map(history::withTotals).toList()),
+            blockingExecutor);
+  }
+
+  private CompletableFuture<Page<JobView>> listRows(HomeQuery query, boolean historyOnly) {
     String cursor = query.cursor();
     if (historyOnly || (cursor != null && cursor.startsWith(HISTORY_CURSOR_PREFIX))) {
       String historyCursor =
@@ -179,22 +211,28 @@ public final class HomeReader implements JobReader {
    */
   private CompletableFuture<Page<JobView>> listHistory(
       HomeQuery query, String historyCursor, int limit) {
-    record Snapshot(Map<JobId, JobView> arrays, List<HistoryRow> pendingHistory) {}
+    record Snapshot(List<JobView> arrays, List<HistoryRow> pendingHistory) {}
     return queries
-        .queryHome(view -> new Snapshot(partlyFinishedArrays(view), view.unprojectedRows()))
+        .queryHome(
+            view ->
+                new Snapshot(
+                    query.expandArrays() ? view.arraysWithFinishedTasks() : List.of(),
+                    view.unprojectedRows()))
         .thenApplyAsync(
-            snapshot -> {
-              Function<JobId, Optional<JobView>> arrays =
-                  id -> Optional.ofNullable(snapshot.arrays.get(id));
-              JobHistory.HistoryPage page =
-                  history.list(query, snapshot.pendingHistory, historyCursor, limit, arrays);
-              return new Page<>(
-                  page.views(),
-                  page.next().map(next -> HISTORY_CURSOR_PREFIX + next).orElse(null),
-                  null,
-                  null);
-            },
-            blockingExecutor);
+            snapshot ->
+                history.list(
+                    query.withPage(historyCursor, limit), snapshot.pendingHistory, snapshot.arrays),
+            blockingExecutor)
+        .thenCompose(page -> queries.queryHome(view -> withoutRetried(page, view)));
+  }
+
+  /** A retried job keeps its old row until it finishes again, but must not look finished. */
+  private static Page<JobView> withoutRetried(JobHistory.HistoryPage page, HomeView view) {
+    return new Page<>(
+        page.views().stream().filter(job -> !view.isActive(ProcessId.parse(job.id()))).toList(),
+        page.next().map(next -> HISTORY_CURSOR_PREFIX + next).orElse(null),
+        /* incomplete= */ null,
+        /* notes= */ null);
   }
 
   @Override
@@ -218,12 +256,6 @@ public final class HomeReader implements JobReader {
     } catch (NumberFormatException e) {
       throw new IllegalArgumentException("invalid history cursor '" + cursor + "'", e);
     }
-  }
-
-  private static Map<JobId, JobView> partlyFinishedArrays(HomeView view) {
-    Map<JobId, JobView> arrays = new TreeMap<>();
-    view.arraysWithFinishedTasks().forEach(job -> arrays.put(JobId.parse(job.id()), job));
-    return arrays;
   }
 
   @Override

@@ -8,21 +8,53 @@ import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.json.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Replaces each {@link JobNumber} in a request with the job's ID. */
+/** Numbers new jobs, and replaces each {@link JobNumber} in a request with the job's ID. */
 public final class JobNumbers {
   private static final List<String> DEPENDENCY_FIELDS =
       List.of("after", "after_any", "after_each", "after_not_ok", "after_start");
 
-  private final NodeName self;
+  /** An internal parameter with the homes that did not answer while {@code ids} was resolved. */
+  static final String UNANSWERED_PARAMETER = "unanswered";
+
+  /** The cluster's assigned numbers. */
+  public interface Assigned {
+    /** Returns the first of {@code count} new numbers, or empty if none can be assigned. */
+    CompletableFuture<Optional<Integer>> allocate(int count);
+
+    /**
+     * Returns the jobs or tasks that have the number, or fails with {@link UnansweredException}.
+     */
+    CompletableFuture<List<ProcessId>> find(int number);
+  }
+
+  /** A home that may have the job did not answer. */
+  public static final class UnansweredException extends ApiException {
+    private final NodeName home;
+
+    public UnansweredException(NodeName home, Throwable failure) {
+      super(
+          503,
+          "away",
+          ClusterQueries.describeFailure(home, failure),
+          "try again when the node is back");
+      this.home = home;
+    }
+  }
+
+  private final Assigned assigned;
+
   private final Supplier<List<NodeName>> homes;
   private final Function<ProcessId, CompletableFuture<Optional<JobView>>> jobLookup;
 
@@ -32,12 +64,28 @@ public final class JobNumbers {
    * @param jobLookup looks up a job at its home; called only if a number is ambiguous
    */
   public JobNumbers(
-      NodeName self,
       Supplier<List<NodeName>> homes,
-      Function<ProcessId, CompletableFuture<Optional<JobView>>> jobLookup) {
-    this.self = self;
+      Function<ProcessId, CompletableFuture<Optional<JobView>>> jobLookup,
+      Assigned assigned) {
+    this.assigned = assigned;
+
     this.homes = homes;
     this.jobLookup = jobLookup;
+  }
+
+  /** Creates a resolver for derived numbers only. */
+  public JobNumbers(
+      NodeName unusedSelf,
+      Supplier<List<NodeName>> homes,
+      Function<ProcessId, CompletableFuture<Optional<JobView>>> jobLookup) {
+    this(homes, jobLookup, /* assigned= */ null);
+  }
+
+  /** Gives a new job of this home its number, with one more for each array task. */
+  public CompletableFuture<JobSpec> assign(JobSpec spec) {
+    return assigned
+        .allocate(spec.array() == null ? 1 : spec.tasks() + 1)
+        .thenApply(number -> spec.withNumber(number.orElse(null)));
   }
 
   /** Resolves job numbers in the request's path or {@code ids} parameter. */
@@ -54,16 +102,35 @@ public final class JobNumbers {
               });
     }
     if (isNumber(ids) || ids.contains(",") && Stream.of(ids.split(",")).anyMatch(this::isNumber)) {
-      // A number that matches no home is looked up at this home, which reports it as unknown.
+      Set<String> unanswered = ConcurrentHashMap.newKeySet();
       return ClusterQueries.allOf(
               Stream.of(ids.split(","))
-                  .map(
-                      reference ->
-                          resolveId(reference).thenApply(id -> id.orElse(self + "." + reference)))
+                  .map(reference -> resolveListed(reference, unanswered))
                   .toList())
-          .thenApply(resolvedIds -> request.withParameter("ids", String.join(",", resolvedIds)));
+          .thenApply(resolvedIds -> request.withParameter("ids", String.join(",", resolvedIds)))
+          .thenApply(
+              resolved ->
+                  unanswered.isEmpty()
+                      ? resolved
+                      : resolved.withParameter(UNANSWERED_PARAMETER, String.join(",", unanswered)));
     }
     return CompletableFuture.completedFuture(request);
+  }
+
+  /**
+   * Resolves one of several IDs for {@link ClusterQueries#findByIds}, which reports the failures.
+   */
+  private CompletableFuture<String> resolveListed(String reference, Set<String> unanswered) {
+    return resolveId(reference)
+        .thenApply(id -> id.orElse(jobPart(reference)))
+        .exceptionallyCompose(
+            failure -> {
+              if (failure.getCause() instanceof UnansweredException e) {
+                unanswered.add(e.home.value());
+                return CompletableFuture.completedFuture(e.home + "." + reference);
+              }
+              return CompletableFuture.failedFuture(failure);
+            });
   }
 
   /** Resolves job numbers in a submit's dependencies. Returns empty if there are none. */
@@ -103,7 +170,7 @@ public final class JobNumbers {
 
   private boolean isNumber(String text) {
     String job = jobPart(text);
-    return JobNumber.isLike(job)
+    return JobNumber.isNumber(job)
         && homes.get().stream().noneMatch(home -> home.value().equals(job));
   }
 
@@ -127,15 +194,10 @@ public final class JobNumbers {
       return CompletableFuture.completedFuture(Optional.of(text));
     }
     String taskSuffix = text.substring(jobPart(text).length());
-    List<ProcessId> candidates = JobNumber.meant(Long.parseLong(jobPart(text)), homes.get());
-    if (candidates.size() < 2) {
-      return CompletableFuture.completedFuture(
-          candidates.stream().findFirst().map(id -> id + taskSuffix));
-    }
-    return ClusterQueries.allOf(candidates.stream().map(jobLookup).toList())
+    return findIds(Long.parseLong(jobPart(text)))
         .thenApply(
-            jobs -> {
-              List<String> ids = jobs.stream().flatMap(Optional::stream).map(JobView::id).toList();
+            matches -> {
+              List<String> ids = matches.stream().map(ProcessId::toString).toList();
               if (ids.size() > 1) {
                 throw new ApiException(
                     409,
@@ -148,5 +210,30 @@ public final class JobNumbers {
               }
               return ids.stream().findFirst().map(id -> id + taskSuffix);
             });
+  }
+
+  private CompletableFuture<List<ProcessId>> findIds(long number) {
+    if (JobNumber.isAssigned(number)) {
+      return assigned.find((int) number);
+    }
+    List<ProcessId> candidates = JobNumber.meant(number, homes.get());
+    if (candidates.size() < 2) {
+      return CompletableFuture.completedFuture(candidates);
+    }
+    return ClusterQueries.allOf(
+            candidates.stream()
+                .map(
+                    id ->
+                        jobLookup
+                            .apply(id)
+                            .handle(
+                                (job, failure) -> {
+                                  if (failure != null) {
+                                    throw new UnansweredException(id.home(), failure);
+                                  }
+                                  return job.map(found -> id);
+                                }))
+                .toList())
+        .thenApply(ids -> ids.stream().flatMap(Optional::stream).toList());
   }
 }

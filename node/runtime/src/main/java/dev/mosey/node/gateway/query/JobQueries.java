@@ -47,7 +47,8 @@ public final class JobQueries {
         parseInstant(request, "since"),
         parseInstant(request, "until"),
         (int) request.number("limit", 100, 1, LIMIT_MAX),
-        request.text("after").orElse(null));
+        request.text("after").orElse(null),
+        request.text("name").orElse(null));
   }
 
   /** Returns a parameter that must have one of the given values. The first value is the default. */

@@ -17,6 +17,7 @@ import java.util.Set;
  * @param until the latest finish time (exclusive), or null
  * @param limit the maximum number of rows
  * @param cursor the cursor from the previous page, or null
+ * @param name the exact job name to filter by, or null
  */
 public record HomeQuery(
     Set<State> states,
@@ -27,9 +28,39 @@ public record HomeQuery(
     Instant since,
     Instant until,
     int limit,
-    String cursor) {
+    String cursor,
+    String name) {
   public HomeQuery {
     states = Set.copyOf(states);
+  }
+
+  /** Creates a query for jobs of any name. */
+  public HomeQuery(
+      Set<State> states,
+      String user,
+      boolean expandArrays,
+      boolean includeFinished,
+      boolean newestFirst,
+      Instant since,
+      Instant until,
+      int limit,
+      String cursor) {
+    this(
+        states,
+        user,
+        expandArrays,
+        includeFinished,
+        newestFirst,
+        since,
+        until,
+        limit,
+        cursor,
+        /* name= */ null);
+  }
+
+  /** True if a job with this user and name passes those two filters. */
+  public boolean matchesUserAndName(String jobUser, String jobName) {
+    return (user == null || user.equals(jobUser)) && (name == null || name.equals(jobName));
   }
 
   /**
@@ -43,10 +74,10 @@ public record HomeQuery(
     }
   }
 
-  /** True if the job passes the state, user and latest finish time filters. */
+  /** True if the job passes the state, user, name and latest finish time filters. */
   public boolean matches(JobView view) {
     return (states.isEmpty() || matchesState(view))
-        && (user == null || user.equals(view.user()))
+        && matchesUserAndName(view.user(), view.name())
         && (until == null || view.ended() == null || view.ended().isBefore(until));
   }
 
@@ -71,6 +102,7 @@ public record HomeQuery(
         since,
         until,
         newLimit,
-        newCursor);
+        newCursor,
+        name);
   }
 }

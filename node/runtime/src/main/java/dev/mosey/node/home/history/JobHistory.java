@@ -1,5 +1,6 @@
 package dev.mosey.node.home.history;
 
+import dev.mosey.node.store.table.ArrayTotals;
 import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.policy.home.message.BooksCommand.DependencyEnded;
@@ -9,10 +10,9 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
-import java.util.ArrayList;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,16 +20,10 @@ import java.util.function.Function;
 
 /** Queries the finished jobs of this home. Thread-safe. The methods block on store reads. */
 public final class JobHistory {
-  /** The maximum number of rows scanned for one page, however few of them match. */
-  private static final int SCANNED_ROWS_MAX = 50_000;
-
-  private static final int ROWS_PER_READ = 500;
+  private static final double MILLIS_PER_SECOND = 1000.0;
 
   private static final HistoryTotals.Limits TOTALS_LIMITS =
-      new HistoryTotals.Limits(SCANNED_ROWS_MAX, 32 * 1024);
-
-  /** The prefix of cursors that point into the rows not yet written to the store. */
-  private static final String UNPROJECTED_CURSOR_PREFIX = "+";
+      new HistoryTotals.Limits(50_000, 32 * 1024);
 
   private final HistoryStore store;
   private final NodeName home;
@@ -75,89 +69,51 @@ public final class JobHistory {
   }
 
   /**
-   * Returns a page of the stored rows that match the query.
+   * Returns a page of the rows that match the query.
    *
-   * @param cursor the cursor from the previous page, or null
-   * @param liveJobs looks up partly finished arrays in the job records
-   * @throws IllegalArgumentException if {@code cursor} is invalid
+   * @param unprojectedRows the rows not yet in the store, newest first, read before this call
+   * @param activeArrays the unfinished arrays that have finished tasks, read at the same time
+   * @throws IllegalArgumentException if the query's cursor is invalid
    */
   public HistoryPage list(
-      HomeQuery query, String cursor, int limit, Function<JobId, Optional<JobView>> liveJobs) {
-    List<JobView> matches = new ArrayList<>();
-    Map<JobId, Optional<JobView>> jobCache = new HashMap<>();
-    Optional<String> nextCursor = Optional.ofNullable(cursor);
-    int scannedRows = 0;
-    while (scannedRows < SCANNED_ROWS_MAX) {
-      int max = Math.min(ROWS_PER_READ, limit - matches.size());
-      HistoryStore.Page page = store.page(nextCursor, max);
-      for (HistoryStore.Entry entry : page.entries()) {
-        scannedRows++;
-        if (query.since() != null && entry.endedAtMillis() < query.since().toEpochMilli()) {
-          return new HistoryPage(matches, Optional.empty());
-        }
-        viewForListing(entry.processId(), HistoryRow.viewOf(entry), query, jobCache, liveJobs)
-            .filter(query::matches)
-            .ifPresent(matches::add);
-      }
-      nextCursor = page.next();
-      if (nextCursor.isEmpty() || matches.size() >= limit) {
-        break;
-      }
-    }
-    return new HistoryPage(matches, nextCursor);
+      HomeQuery query, List<HistoryRow> unprojectedRows, List<JobView> activeArrays) {
+    return new HistoryListing(store, home, query, unprojectedRows, activeArrays).read();
   }
 
   /**
-   * Returns a page that lists unwritten rows before stored ones, so that a task appears as soon as
-   * its exit has been reported to clients.
-   *
-   * @param unprojectedRows the rows not yet in the store, newest first, read before this call
+   * Adds the usage of an array's finished tasks to its view. Other views are returned as they are.
    */
-  public HistoryPage list(
-      HomeQuery query,
-      List<HistoryRow> unprojectedRows,
-      String cursor,
-      int limit,
-      Function<JobId, Optional<JobView>> liveJobs) {
-    if (cursor != null && !cursor.startsWith(UNPROJECTED_CURSOR_PREFIX)) {
-      return list(query, cursor, limit, liveJobs);
+  public JobView withTotals(JobView job) {
+    boolean hasFinishedTasks =
+        job.tasks() != null && job.tasks().keySet().stream().map(State::of).anyMatch(State::isEnd);
+    if (!hasFinishedTasks || !store.isIndexed()) {
+      return job;
     }
-    Map<String, JobView> matches = new LinkedHashMap<>();
-    Map<JobId, Optional<JobView>> jobCache = new HashMap<>();
-    int index = cursor == null ? 0 : parseCursorIndex(cursor);
-    for (; index < unprojectedRows.size(); index++) {
-      HistoryRow row = unprojectedRows.get(index);
-      boolean isTooOld =
-          query.since() != null && row.endedAtMillis() < query.since().toEpochMilli();
-      Optional<JobView> view =
-          isTooOld
-              ? Optional.empty()
-              : viewForListing(row.id(), row.view(), query, jobCache, liveJobs)
-                  .filter(query::matches);
-      if (view.isPresent() && matches.size() == limit) {
-        // New rows only shift this row to a higher index, so the next page may repeat rows but
-        // skips none.
-        return new HistoryPage(
-            List.copyOf(matches.values()), Optional.of(UNPROJECTED_CURSOR_PREFIX + index));
-      }
-      view.ifPresent(match -> matches.put(match.id(), match));
+    ArrayTotals totals = store.index().totals(JobId.parse(job.id()).number());
+    if (totals.firstStartMillis() == 0) {
+      return job;
     }
-    int remaining = limit - matches.size();
-    if (remaining <= 0) {
-      return new HistoryPage(
-          List.copyOf(matches.values()), Optional.of(UNPROJECTED_CURSOR_PREFIX + index));
+    long startMillis = totals.firstStartMillis();
+    if (job.started() != null) {
+      startMillis = Math.min(startMillis, job.started().toEpochMilli());
     }
-    HistoryPage storedPage = list(query, /* cursor= */ null, remaining, liveJobs);
-    storedPage.views().forEach(view -> matches.put(view.id(), view));
-    return new HistoryPage(List.copyOf(matches.values()), storedPage.next());
+    return job.withUsage(
+        Instant.ofEpochMilli(startMillis),
+        job.ended() == null
+            ? null
+            : Math.max(0, job.ended().toEpochMilli() - startMillis) / MILLIS_PER_SECOND,
+        totals.cpuMillis() / MILLIS_PER_SECOND + (job.cpuSeconds() == null ? 0 : job.cpuSeconds()),
+        job.ended() == null || totals.peakRssBytes() == 0 ? null : totals.peakRssBytes());
   }
 
-  private static int parseCursorIndex(String cursor) {
-    try {
-      return Integer.parseUnsignedInt(cursor.substring(UNPROJECTED_CURSOR_PREFIX.length()));
-    } catch (NumberFormatException e) {
-      throw new IllegalArgumentException("invalid history cursor '" + cursor + "'", e);
-    }
+  /** Returns the finished job with the highest assigned number up to {@code number}. */
+  public Optional<NumberedJob> jobAtOrBelow(int number) {
+    return store
+        .index()
+        .jobAtOrBelow(number)
+        .flatMap(job -> find(new ProcessId(home, job, ProcessId.SINGLE)))
+        .filter(job -> job.number() != null)
+        .map(NumberedJob::of);
   }
 
   /**
@@ -168,26 +124,6 @@ public final class JobHistory {
       HomeQuery query, List<String> keys, List<HistoryRow> unprojectedRows, long afterJob) {
     return new HistoryTotals(store, home, TOTALS_LIMITS)
         .aggregate(query, keys, unprojectedRows, afterJob);
-  }
-
-  private Optional<JobView> viewForListing(
-      ProcessId processId,
-      JobView row,
-      HomeQuery query,
-      Map<JobId, Optional<JobView>> jobCache,
-      Function<JobId, Optional<JobView>> liveJobs) {
-    if (!processId.isElement()) {
-      boolean isListed = row.array() == null || !query.expandArrays();
-      return isListed ? Optional.of(row) : Optional.empty();
-    }
-    if (!query.expandArrays()) {
-      return Optional.empty();
-    }
-    return jobCache
-        .computeIfAbsent(
-            processId.jobId(),
-            id -> liveJobs.apply(id).or(() -> find(id.process(ProcessId.SINGLE))))
-        .map(job -> JobViews.merge(row, job));
   }
 
   /**
@@ -213,16 +149,43 @@ public final class JobHistory {
   public Map<State, TaskRangeSet> tasksByState(JobView job) {
     Map<State, TaskRangeSet> tasks = new EnumMap<>(State.class);
     ArraySpec array = arrayOf(job);
-    if (array == null || State.DONE == stateOf(job)) {
+    if (array == null || job.tasks().size() == 1) {
       tasks.put(stateOf(job), TaskRangeSet.all(array == null ? 1 : array.size()));
       return tasks;
     }
     JobId id = JobId.parse(job.id());
+    if (store.isIndexed()) {
+      return indexedTasksByState(id, array, job.tasks());
+    }
     for (int position = 0; position < array.size(); position++) {
       State state =
           find(id.process(array.indexAt(position))).map(JobHistory::stateOf).orElse(State.UNKNOWN);
       tasks.computeIfAbsent(state, key -> new TaskRangeSet()).add(position);
     }
+    return tasks;
+  }
+
+  /** Reads all states but the most common one, which the remaining tasks must have. */
+  private Map<State, TaskRangeSet> indexedTasksByState(
+      JobId job, ArraySpec array, Map<String, Long> counts) {
+    Map<State, TaskRangeSet> tasks = new EnumMap<>(State.class);
+    TaskRangeSet remaining = TaskRangeSet.all(array.size());
+    for (String state :
+        counts.keySet().stream().sorted(Comparator.comparing(counts::get)).toList()) {
+      if (remaining.size() == counts.get(state)) {
+        tasks.put(State.of(state), remaining);
+        return tasks;
+      }
+      TaskRangeSet positions = new TaskRangeSet();
+      store
+          .index()
+          .visitTasks(job.number(), state, index -> positions.add(array.positionOf(index)));
+      if (!positions.isEmpty()) {
+        tasks.put(State.of(state), positions);
+      }
+      remaining = remaining.minus(positions);
+    }
+    tasks.put(State.UNKNOWN, remaining); // These tasks have been pruned.
     return tasks;
   }
 

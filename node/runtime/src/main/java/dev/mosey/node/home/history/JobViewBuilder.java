@@ -1,5 +1,6 @@
 package dev.mosey.node.home.history;
 
+import dev.mosey.policy.home.BooksView;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.MoveRecord;
 import dev.mosey.policy.home.books.TaskState;
@@ -210,6 +211,24 @@ final class JobViewBuilder {
             : new JobView.Checkpoint(
                 Instant.ofEpochMilli(image.takenAtMillis()), image.blob().bytes());
     return taskState.phase() == TaskState.Phase.WAITING ? this : host(taskState.host());
+  }
+
+  /** Adds the earliest start and the total CPU time of an array's placed tasks. */
+  JobViewBuilder placedTasks(Job jobRecord, BooksView view) {
+    if (!jobRecord.isRunning()) {
+      return this;
+    }
+    long startMillis = Long.MAX_VALUE;
+    long cpuMillis = 0;
+    for (TaskState taskState : jobRecord.taskStates()) {
+      if (taskState.isPlaced()) {
+        Report.Guest guest = view.guest(jobRecord, taskState.position());
+        startMillis = Math.min(startMillis, taskState.sinceMillis());
+        cpuMillis += guest == null ? 0 : guest.cpuMillis();
+      }
+    }
+    cpuSeconds = cpuMillis / MILLIS_PER_SECOND;
+    return started(startMillis);
   }
 
   JobViewBuilder expectedMemory(long bytes) {

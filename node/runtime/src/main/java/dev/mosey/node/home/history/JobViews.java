@@ -14,10 +14,13 @@ import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -94,6 +97,10 @@ public final class JobViews {
         .ended(job.endedAt())
         .expectedMemory(view.expectedMemoryBytes(job))
         .taskCounts(counts)
+        .exit(
+            state.isEnd() ? highestExit(job, /* lastEvent= */ null) : null,
+            /* lastIncarnation= */ 0)
+        .placedTasks(job, view)
         .build();
   }
 
@@ -109,7 +116,7 @@ public final class JobViews {
       effectiveReason =
           state == State.FROZEN && taskState.held() != null
               ? taskState.holdReason()
-              : taskState.reason();
+              : currentReason(taskState);
     }
     boolean isSuspended = isSuspendedForOwner(guest);
     if (isSuspended) {
@@ -148,6 +155,12 @@ public final class JobViews {
       }
     }
     return builder.build();
+  }
+
+  /** Returns null for a placed task whose recorded reason only says why it was requeued. */
+  private static Reason currentReason(TaskState task) {
+    boolean isObsolete = task.isPlaced() && task.cause() != Cause.MIGRATION_FAILED;
+    return isObsolete ? null : task.reason();
   }
 
   /** True if the task is suspended because the owner of its host is active. */
@@ -203,6 +216,7 @@ public final class JobViews {
         .state(stateOf(states), commonFailureReason(job, lastEvent))
         .ended(lastEvent.at())
         .note(RecoveryNotes.ofArray(id, job))
+        .exit(highestExit(job, lastEvent), /* lastIncarnation= */ 0)
         .taskCounts(counts)
         .build();
   }
@@ -214,17 +228,38 @@ public final class JobViews {
    */
   private static Reason commonFailureReason(Job job, BooksEvent.Ended lastEvent) {
     Set<Reason> reasons = new HashSet<>();
-    Stream.concat(
-            job.tasksByExit().keySet().stream(),
-            job.taskStates().stream().map(TaskState::ending).filter(Objects::nonNull))
-        .filter(recordedExit -> recordedExit.outcome() != Outcome.DONE)
+    exits(job, lastEvent)
+        .filter(recorded -> recorded.outcome() != Outcome.DONE)
         .forEach(
-            recordedExit ->
-                reasons.add(recordedExit.exit() == null ? null : recordedExit.exit().reason()));
-    if (lastEvent != null && lastEvent.outcome() != Outcome.DONE) {
-      reasons.add(lastEvent.exit() == null ? null : lastEvent.exit().reason());
-    }
+            recorded -> reasons.add(recorded.exit() == null ? null : recorded.exit().reason()));
     return reasons.size() == 1 ? reasons.iterator().next() : null;
+  }
+
+  /**
+   * Returns the exit with the highest status. Any unsuccessful task outranks the successful ones.
+   */
+  private static Exit highestExit(Job job, BooksEvent.Ended lastEvent) {
+    return exits(job, lastEvent)
+        .max(
+            Comparator.comparing((RecordedExit recorded) -> recorded.outcome() != Outcome.DONE)
+                .thenComparingInt(recorded -> statusOf(recorded.exit())))
+        .map(RecordedExit::exit)
+        .filter(exit -> statusOf(exit) >= 0)
+        .map(exit -> new Exit(exit.code(), exit.signal(), /* why= */ null))
+        .orElse(null);
+  }
+
+  private static int statusOf(Exit exit) {
+    return exit == null || (exit.code() == null && exit.signal() == null) ? -1 : exit.shellStatus();
+  }
+
+  private static Stream<RecordedExit> exits(Job job, BooksEvent.Ended lastEvent) {
+    return Stream.of(
+            job.tasksByExit().keySet().stream(),
+            job.taskStates().stream().map(TaskState::ending).filter(Objects::nonNull),
+            Stream.ofNullable(lastEvent)
+                .map(event -> new RecordedExit(event.outcome(), event.exit(), event.incarnation())))
+        .flatMap(exits -> exits);
   }
 
   /** Combines the compact row of an array task with the shared fields of its array. */

@@ -1,9 +1,9 @@
 package dev.mosey.node.home.output;
 
+import dev.mosey.node.home.history.SlurmFileNames;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.user.Users;
-import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
 import java.io.IOException;
@@ -18,8 +18,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,10 +31,6 @@ public final class SlurmOutputFiles {
   private static final Logger LOG = LoggerFactory.getLogger(SlurmOutputFiles.class);
   private static final int CHUNK_BYTES = 1 << 20;
   private static final int CONCURRENT_WRITES = 4;
-  private static final Pattern PLACEHOLDER = Pattern.compile("%(\\d{0,2})([%AajJNnstux])");
-
-  /** The array index that Slurm uses for a job that is not an array. */
-  private static final String NO_INDEX = "4294967294";
 
   private final OutputStore output;
   private final OutputCopies copies;
@@ -92,33 +86,7 @@ public final class SlurmOutputFiles {
 
   /** Expands the placeholders in a file name as sbatch does. Returns null for a null pattern. */
   static String expandFileName(String pattern, ProcessId id, JobSpec spec, String host) {
-    if (pattern == null || pattern.contains("\\")) {
-      return pattern == null ? null : pattern.replace("\\", "");
-    }
-    return PLACEHOLDER
-        .matcher(pattern)
-        .replaceAll(
-            placeholder -> {
-              String value = placeholderValue(placeholder.group(2).charAt(0), id, spec, host);
-              boolean isPadded = !placeholder.group(1).isEmpty() && value.matches("\\d+");
-              int padding = isPadded ? Integer.parseInt(placeholder.group(1)) - value.length() : 0;
-              return Matcher.quoteReplacement("0".repeat(Math.max(0, padding)) + value);
-            });
-  }
-
-  private static String placeholderValue(
-      char placeholder, ProcessId id, JobSpec spec, String host) {
-    return switch (placeholder) {
-      case 'A' -> Long.toString(JobNumber.of(id.jobId().process(ProcessId.SINGLE)));
-      case 'a' -> id.isElement() ? Integer.toString(id.task()) : NO_INDEX;
-      case 'j', 'J' -> Long.toString(JobNumber.of(id));
-      case 'N' -> host;
-      case 'n', 't' -> "0";
-      case 's' -> "batch";
-      case 'u' -> spec.user();
-      case 'x' -> spec.name().replace('/', '_');
-      default -> "%";
-    };
+    return SlurmFileNames.of(id, spec, host).expand(pattern);
   }
 
   /** The output files of one task. */

@@ -34,6 +34,7 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
 import org.rocksdb.Status;
 import org.rocksdb.TickerType;
 import org.rocksdb.WriteBatch;
@@ -150,47 +151,45 @@ public final class RocksStore implements BooksStore {
 
   @Override
   public void scan(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-    iterate(
-        family,
-        iterator -> iterator.seek(from),
-        RocksIterator::next,
-        (key, storedValue) -> {
-          if (Arrays.compareUnsigned(key, to) >= 0) {
-            return false;
-          }
-          return visitor.test(key, verifyChecksum(family, key, storedValue));
-        });
+    iterate(family, from, to, RocksIterator::seekToFirst, RocksIterator::next, visitor);
   }
 
   @Override
   public void scanReverse(
       Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-    iterate(
-        family,
-        iterator -> iterator.seekForPrev(to),
-        RocksIterator::prev,
-        (key, storedValue) -> {
-          if (Arrays.equals(key, to)) {
-            return true;
-          }
-          if (Arrays.compareUnsigned(key, from) < 0) {
-            return false;
-          }
-          return visitor.test(key, verifyChecksum(family, key, storedValue));
-        });
+    iterate(family, from, to, RocksIterator::seekToLast, RocksIterator::prev, visitor);
   }
 
   private interface IteratorStep {
     void apply(RocksIterator iterator);
   }
 
+  /** The bounds keep the iterator from skipping over deleted keys outside the range. */
   private void iterate(
-      Family family, IteratorStep seek, IteratorStep step, BiPredicate<byte[], byte[]> visitor) {
+      Family family,
+      byte[] from,
+      byte[] to,
+      IteratorStep seek,
+      IteratorStep step,
+      BiPredicate<byte[], byte[]> visitor) {
+    if (Arrays.compareUnsigned(from, to) >= 0) {
+      return;
+    }
     whileOpen(
         () -> {
-          try (RocksIterator iterator = database.newIterator(handles.get(family), readOptions)) {
+          try (Slice lowerBound = new Slice(from);
+              Slice upperBound = new Slice(to);
+              ReadOptions bounded =
+                  new ReadOptions(readOptions)
+                      .setIterateLowerBound(lowerBound)
+                      .setIterateUpperBound(upperBound);
+              RocksIterator iterator = database.newIterator(handles.get(family), bounded)) {
             seek.apply(iterator);
-            while (iterator.isValid() && visitor.test(iterator.key(), iterator.value())) {
+            while (iterator.isValid()) {
+              byte[] key = iterator.key();
+              if (!visitor.test(key, verifyChecksum(family, key, iterator.value()))) {
+                break;
+              }
               step.apply(iterator);
             }
             // A corrupt block invalidates the iterator, which would otherwise look like the end of

@@ -7,13 +7,14 @@ import dev.mosey.protocol.id.ProcessId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
-import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 
 /**
@@ -22,15 +23,26 @@ import java.util.function.Predicate;
  *
  * <p>All keys are prefixed with the home's name. {@code 1 job task} holds the entry, {@code 2
  * endedAt job task} indexes it by finish time, and {@code 3 job task} exists while the entry is
- * open.
+ * open. {@link HistoryIndex} describes the other keys.
+ *
+ * <p>The position record also says up to which ID the entries are indexed. A release without the
+ * indexes drops that part when it writes, which causes a rebuild.
  */
 public final class HistoryStore {
   private static final byte BY_ID = 1;
   private static final byte BY_END_TIME = 2;
   private static final byte OPEN = 3;
   private static final int ID_BYTES = Long.BYTES + Integer.BYTES;
-  private static final int PAGE_MAX = 10_000;
+
   private static final int PRUNE_BATCH = 1000;
+
+  /** These limits keep a commit far below the size at which the store would always refuse it. */
+  private static final int COMMIT_ENTRIES_MAX = 2000;
+
+  private static final int COMMIT_BYTES_MAX = 1 << 20;
+
+  private static final HistoryKey NONE_INDEXED = HistoryKey.at(0);
+  private static final HistoryKey ALL_INDEXED = new HistoryKey(0, Long.MAX_VALUE, 0);
 
   private final BooksStore store;
   private final NodeName home;
@@ -39,12 +51,18 @@ public final class HistoryStore {
   private final long entriesMax;
   private long position;
   private long count;
+  private final HistoryIndex index;
+
+  /** The first ID that is not indexed, with a time of 0. */
+  private HistoryKey indexedBelow = ALL_INDEXED;
+
+  private volatile boolean isKnownToBeIndexed;
 
   /**
    * A finished task.
    *
    * @param endedAtMillis the finish time in epoch milliseconds; not negative
-   * @param content the serialized row, opaque to this class
+   * @param content the serialized row
    * @param open true if work such as a notification is outstanding, so that the entry is indexed as
    *     open; always false in entries read from the store
    */
@@ -53,14 +71,11 @@ public final class HistoryStore {
     public Entry(ProcessId processId, long endedAtMillis, byte[] content) {
       this(processId, endedAtMillis, content, false);
     }
-  }
 
-  /**
-   * A page of entries, most recently finished first.
-   *
-   * @param next the cursor for the next page; empty at the end
-   */
-  public record Page(List<Entry> entries, Optional<String> next) {}
+    public HistoryKey key() {
+      return HistoryKey.of(endedAtMillis, processId);
+    }
+  }
 
   /** Opens the history of a home. Reads only the position and the entry count. */
   public HistoryStore(BooksStore store, NodeName home, StoreSettings.Books settings) {
@@ -69,14 +84,76 @@ public final class HistoryStore {
     this.entriesMax = settings.historyMax();
     this.prefix = RowKeys.prefix(home.value());
     this.positionKey = RowKeys.prefix("history-position-" + home.value());
+    this.index = new HistoryIndex(store, prefix);
     store
         .get(Family.META, positionKey)
-        .map(ByteBuffer::wrap)
         .ifPresent(
-            buffer -> {
+            value -> {
+              ByteBuffer buffer = ByteBuffer.wrap(value);
               position = buffer.getLong();
               count = buffer.getLong();
+              indexedBelow = indexProgress(value);
             });
+  }
+
+  private static HistoryKey indexProgress(byte[] positionRecord) {
+    return positionRecord.length > 2 * Long.BYTES
+        ? HistoryKey.suffixOf(positionRecord)
+        : NONE_INDEXED;
+  }
+
+  /** Returns the indexes. Until {@link #isIndexed}, only that of the job numbers is complete. */
+  public HistoryIndex index() {
+    return index;
+  }
+
+  /** True if the indexes cover all entries. Another instance may be building them. */
+  public boolean isIndexed() {
+    if (!isKnownToBeIndexed
+        && store
+            .get(Family.META, positionKey)
+            .map(value -> indexProgress(value).equals(ALL_INDEXED))
+            .orElse(true)) {
+      isKnownToBeIndexed = true;
+    }
+    return isKnownToBeIndexed;
+  }
+
+  /**
+   * Indexes the next entries that an older release wrote. Puts may alternate with these steps.
+   *
+   * @return a future as for {@link #put}
+   */
+  public synchronized CompletableFuture<Void> extendIndex() {
+    if (indexedBelow.equals(NONE_INDEXED)) {
+      indexedBelow = new HistoryKey(0, 1, 0);
+      Commit commit = index.clear();
+      savePosition(commit);
+      return store.commit(commit);
+    }
+    List<Entry> entries = new ArrayList<>();
+    store.scan(
+        Family.HISTORY,
+        key(new ProcessId(home, indexedBelow.job(), indexedBelow.task())),
+        startOf(BY_END_TIME),
+        (key, value) -> {
+          entries.add(decode(processOf(key), value));
+          return entries.size() <= COMMIT_ENTRIES_MAX;
+        });
+    indexedBelow =
+        entries.size() > COMMIT_ENTRIES_MAX
+            ? HistoryKey.of(0, entries.removeLast().processId())
+            : ALL_INDEXED;
+    Commit commit = new Commit();
+    HistoryIndex.Update update = index.update(commit, this::isCovered);
+    entries.forEach(update::add);
+    update.finish();
+    savePosition(commit);
+    return store.commit(commit);
+  }
+
+  private boolean isCovered(ProcessId id) {
+    return HistoryKey.of(0, id).compareTo(indexedBelow) < 0;
   }
 
   /** Returns the journal position of the last put, which may still be in progress. */
@@ -92,7 +169,8 @@ public final class HistoryStore {
   /**
    * Stores a batch together with the projection's position, and deletes the oldest entries if the
    * limit is exceeded. A batch at or below the current position is ignored. A new entry for the
-   * same task replaces the old one.
+   * same task replaces the old one. A large batch takes several commits, of which only the last
+   * advances the position. The previous put must have completed.
    *
    * @param hasWaiters true to sync immediately; otherwise the write may be delayed to share a sync
    * @return a future as for {@link BooksStore#commit}. After a failure, the cached position is
@@ -103,30 +181,55 @@ public final class HistoryStore {
     if (newPosition <= position) {
       return store.barrier();
     }
-    Commit commit = new Commit();
-    Set<ProcessId> addedIds = new HashSet<>();
+    Map<ProcessId, Entry> part = new LinkedHashMap<>();
+    long partBytes = 0;
     for (Entry entry : batch) {
       checkHome(entry.processId());
-      byte[] key = key(entry.processId());
-      Optional<Entry> existing =
-          store.get(Family.HISTORY, key).map(value -> decode(entry.processId(), value));
-      existing.ifPresent(
-          previous ->
-              commit.delete(
-                  Family.HISTORY, endTimeKey(previous.endedAtMillis(), previous.processId())));
-      if (existing.isEmpty() && addedIds.add(entry.processId())) {
-        count++;
+      if (part.size() == COMMIT_ENTRIES_MAX || partBytes >= COMMIT_BYTES_MAX) {
+        try {
+          store.commit(commitOf(part)).join();
+        } catch (CompletionException e) {
+          return CompletableFuture.failedFuture(e.getCause());
+        }
+        part.clear();
+        partBytes = 0;
       }
-      commit.put(Family.HISTORY, key, encode(entry));
-      updateOpenIndex(commit, entry, existing.isPresent());
-      commit.put(Family.HISTORY, endTimeKey(entry.endedAtMillis(), entry.processId()), new byte[0]);
+      // Removing first keeps a retried array after its tasks.
+      part.remove(entry.processId());
+      part.put(entry.processId(), entry);
+      partBytes += entry.content().length;
     }
     position = newPosition;
-    if (count > entriesMax) {
-      deleteOldest(commit, Long.MAX_VALUE, count - entriesMax);
-    }
-    savePosition(commit);
+    Commit commit = commitOf(part);
     return store.commit(hasWaiters ? commit : commit.deferrable());
+  }
+
+  private Commit commitOf(Map<ProcessId, Entry> entries) {
+    Commit commit = new Commit();
+    HistoryIndex.Update update = index.update(commit, this::isCovered);
+    for (Entry entry : entries.values()) {
+      Optional<Entry> existing = get(entry.processId());
+      if (existing.isPresent()) {
+        commit.delete(Family.HISTORY, endTimeKey(existing.get().key()));
+        update.supersede(existing.get());
+      } else {
+        count++;
+      }
+      commit.put(Family.HISTORY, key(entry.processId()), encode(entry));
+      updateOpenIndex(commit, entry, existing.isPresent());
+      commit.put(Family.HISTORY, endTimeKey(entry.key()), new byte[0]);
+      update.add(entry);
+    }
+    if (count > entriesMax) {
+      deleteOldest(
+          commit,
+          Long.MAX_VALUE,
+          Math.min(count - entriesMax, entries.size() + PRUNE_BATCH),
+          entries.keySet());
+    }
+    update.finish();
+    savePosition(commit);
+    return commit;
   }
 
   private void updateOpenIndex(Commit commit, Entry entry, boolean maybeOpen) {
@@ -182,7 +285,7 @@ public final class HistoryStore {
 
   private void savePosition(Commit commit) {
     byte[] value = ByteBuffer.allocate(2 * Long.BYTES).putLong(position).putLong(count).array();
-    commit.put(Family.META, positionKey, value);
+    commit.put(Family.META, positionKey, indexedBelow.appendTo(value));
   }
 
   public Optional<Entry> get(ProcessId processId) {
@@ -190,36 +293,9 @@ public final class HistoryStore {
     return store.get(Family.HISTORY, key(processId)).map(value -> decode(processId, value));
   }
 
-  /**
-   * Returns a page of entries, most recently finished first.
-   *
-   * @param cursor the cursor from the previous page; empty for the first page
-   * @param max the page size, from 1 to 10,000
-   * @throws IllegalArgumentException if the cursor is invalid
-   */
-  public Page page(Optional<String> cursor, int max) {
-    int limit = Math.clamp(max, 1, PAGE_MAX);
-    byte[] from = startOf(BY_END_TIME);
-    byte[] to = cursor.map(this::parseCursor).orElseGet(() -> startOf((byte) (BY_END_TIME + 1)));
-    List<byte[]> keys = new ArrayList<>();
-    store.scanReverse(
-        Family.HISTORY,
-        from,
-        to,
-        (key, value) -> {
-          keys.add(key);
-          return keys.size() < limit;
-        });
-    List<Entry> entries = new ArrayList<>();
-    for (byte[] key : keys) {
-      get(processOf(key)).ifPresent(entries::add);
-    }
-    if (keys.size() < limit) {
-      return new Page(entries, Optional.empty());
-    }
-    byte[] lastKey = keys.getLast();
-    String nextCursor = HexFormat.of().formatHex(lastKey, prefix.length + 1, lastKey.length);
-    return new Page(entries, Optional.of(nextCursor));
+  /** Offers all entries to the window. */
+  public void collect(HistoryWindow window) {
+    window.collect(store, startOf(BY_END_TIME));
   }
 
   /**
@@ -244,17 +320,6 @@ public final class HistoryStore {
         (key, value) -> visitor.test(processOf(key)));
   }
 
-  private byte[] parseCursor(String text) {
-    if (!text.matches("[0-9a-f]{40}")) {
-      throw new IllegalArgumentException("invalid history cursor '" + text + "'");
-    }
-    return ByteBuffer.allocate(prefix.length + 1 + Long.BYTES + ID_BYTES)
-        .put(prefix)
-        .put(BY_END_TIME)
-        .put(HexFormat.of().parseHex(text))
-        .array();
-  }
-
   /**
    * Deletes the entries that finished before the given time.
    *
@@ -265,7 +330,7 @@ public final class HistoryStore {
     long deleted = PRUNE_BATCH;
     while (deleted == PRUNE_BATCH) {
       Commit commit = new Commit();
-      deleted = deleteOldest(commit, endedBeforeMillis, PRUNE_BATCH);
+      deleted = deleteOldest(commit, endedBeforeMillis, PRUNE_BATCH, Set.of());
       if (deleted == 0) {
         break;
       }
@@ -281,26 +346,37 @@ public final class HistoryStore {
   /**
    * Adds deletions to the commit for up to {@code max} entries that finished before the given time.
    */
-  private long deleteOldest(Commit commit, long endedBeforeMillis, long max) {
+  private long deleteOldest(
+      Commit commit, long endedBeforeMillis, long max, Set<ProcessId> rewrittenIds) {
     List<byte[]> keys = new ArrayList<>();
     store.scan(
         Family.HISTORY,
         startOf(BY_END_TIME),
-        endTimeUpperBound(endedBeforeMillis),
+        endTimeKey(HistoryKey.at(endedBeforeMillis)),
         (key, value) -> {
-          keys.add(key);
+          if (!rewrittenIds.contains(processOf(key))) {
+            keys.add(key);
+          }
           return keys.size() < max;
         });
     Set<ProcessId> openIds = keys.isEmpty() ? Set.of() : openTaskIds();
+    HistoryIndex.Update update = index.update(commit, this::isCovered);
     for (byte[] key : keys) {
       ProcessId processId = processOf(key);
       commit.delete(Family.HISTORY, key);
+      Optional<Entry> entry =
+          get(processId).filter(stored -> stored.key().equals(HistoryKey.suffixOf(key)));
+      if (entry.isEmpty()) {
+        continue; // Older releases could leave the key of a replaced entry behind.
+      }
+      update.prune(entry.get());
+      count--;
       commit.delete(Family.HISTORY, key(processId));
       if (openIds.contains(processId)) {
         commit.delete(Family.HISTORY, key(OPEN, processId));
       }
     }
-    count -= keys.size();
+
     return keys.size();
   }
 
@@ -321,22 +397,8 @@ public final class HistoryStore {
         .array();
   }
 
-  private byte[] endTimeKey(long endedAtMillis, ProcessId processId) {
-    return ByteBuffer.allocate(prefix.length + 1 + Long.BYTES + ID_BYTES)
-        .put(prefix)
-        .put(BY_END_TIME)
-        .putLong(endedAtMillis)
-        .putLong(processId.job())
-        .putInt(processId.task())
-        .array();
-  }
-
-  private byte[] endTimeUpperBound(long endedBeforeMillis) {
-    return ByteBuffer.allocate(prefix.length + 1 + Long.BYTES)
-        .put(prefix)
-        .put(BY_END_TIME)
-        .putLong(endedBeforeMillis)
-        .array();
+  private byte[] endTimeKey(HistoryKey key) {
+    return key.appendTo(startOf(BY_END_TIME));
   }
 
   /** Extracts the task ID, which is the suffix of every kind of key. */

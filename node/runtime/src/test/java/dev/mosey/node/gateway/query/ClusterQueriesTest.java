@@ -12,6 +12,7 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.OutputPart;
 import dev.mosey.node.home.history.HomeQuery;
+import dev.mosey.node.store.table.HistoryKey;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
@@ -146,6 +147,26 @@ class ClusterQueriesTest {
   }
 
   @Test
+  void historyLimitAppliesToWholeCluster() {
+    for (int limit = 1; limit <= 3; limit++) {
+      List<String> ids = new ArrayList<>();
+      for (String cursor = ""; cursor != null; ) {
+        Page<JobView> page =
+            listJobs("ann", "/history?state=done&limit=" + limit + "&after=" + cursor);
+        assertThat(page.items()).hasSize(Math.min(limit, 4 - ids.size()));
+        page.items().forEach(job -> ids.add(job.id()));
+        cursor = page.next();
+      }
+      assertThat(ids).containsExactly("alpha.2", "beta.2", "alpha.1", "beta.1");
+    }
+  }
+
+  @Test
+  void filtersByNameForHomeThatIgnoresIt() {
+    assertThat(ids("ann", "/jobs?home=beta&name=other")).isEmpty();
+  }
+
+  @Test
   void usesSmallerPagesForLongCommands() {
     command = "x".repeat(30_000);
     assertThat(ids("ann", "/jobs")).containsExactly("alpha.1", "alpha.2", "beta.1", "beta.2");
@@ -241,6 +262,19 @@ class ClusterQueriesTest {
 
   /** A job reader with two pending jobs. */
   private record FakeJobReader(NodeName home, Supplier<String> command) implements JobReader {
+    private Page<JobView> finishedJobs(HomeQuery query) {
+      long job =
+          query.cursor() == null || query.cursor().equals("h:")
+              ? 2
+              : HistoryKey.parse(query.cursor().substring(2)).job() - 1;
+      JobView view =
+          Json.parse(
+              Json.bytes(Map.of("id", home + "." + job, "ended", Instant.ofEpochMilli(job))),
+              JobView.class);
+      return new Page<>(
+          List.of(view), job == 1 ? null : "h:" + new HistoryKey(job, job, -1), null, null);
+    }
+
     private JobView job(long number) {
       String id = home + "." + number;
       String user = number == 1 ? "ann" : "ben";
@@ -260,6 +294,9 @@ class ClusterQueriesTest {
 
     @Override
     public CompletableFuture<Page<JobView>> list(HomeQuery query, boolean historyOnly) {
+      if (query.states().contains(State.DONE)) {
+        return CompletableFuture.completedFuture(finishedJobs(query));
+      }
       long after = query.cursor() == null ? 0 : Long.parseLong(query.cursor());
       List<JobView> remainingJobs =
           LongStream.rangeClosed(after + 1, 2)

@@ -24,7 +24,7 @@ class JobNumbersTest {
 
   private final Set<ProcessId> existingIds = new HashSet<>();
   private List<NodeName> homes = List.of(ALPHA, NodeName.of("beta"));
-  private final JobNumbers numbers = new JobNumbers(ALPHA, () -> homes, this::find);
+  private final JobNumbers numbers = new JobNumbers(() -> homes, this::find, /* assigned= */ null);
 
   private CompletableFuture<Optional<JobView>> find(ProcessId id) {
     String json = "{\"id\":\"" + id + "\"}";
@@ -54,7 +54,7 @@ class JobNumbersTest {
     homes = List.of();
     assertThatThrownBy(() -> resolve("/jobs/" + NUMBER))
         .hasMessageContaining("no such job: " + NUMBER);
-    assertThat(resolve("/jobs?ids=" + NUMBER)).isEqualTo("/jobs?ids=alpha." + NUMBER);
+    assertThat(resolve("/jobs?ids=" + NUMBER)).isEqualTo("/jobs?ids=" + NUMBER);
   }
 
   @Test

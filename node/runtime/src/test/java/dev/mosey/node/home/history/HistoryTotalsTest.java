@@ -174,7 +174,9 @@ class HistoryTotalsTest {
     Map<Map<String, String>, SumView> totalsByKey =
         new TreeMap<>((a, b) -> ("" + a).compareTo("" + b));
     for (JobView job :
-        new JobHistory(history, ALPHA).list(query, null, 1_000, id -> Optional.empty()).views()) {
+        new JobHistory(history, ALPHA)
+            .list(query.withPage(null, 1_000), List.of(), List.of())
+            .views()) {
       TreeMap<String, String> values = new TreeMap<>();
       keys.forEach(key -> values.put(key, groupValue(key, job)));
       boolean failed = Set.of("failed", "lost").contains(job.state());

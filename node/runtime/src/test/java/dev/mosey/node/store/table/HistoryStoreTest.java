@@ -14,7 +14,6 @@ import dev.mosey.protocol.id.ProcessId;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,12 +46,14 @@ class HistoryStoreTest {
 
   private static List<Long> listJobNumbers(HistoryStore history, int pageSize) {
     List<Long> jobs = new ArrayList<>();
-    Optional<String> cursor = Optional.empty();
+    HistoryKey before = HistoryKey.at(Long.MAX_VALUE);
+    HistoryWindow window;
     do {
-      HistoryStore.Page page = history.page(cursor, pageSize);
-      page.entries().forEach(entry -> jobs.add(entry.processId().job()));
-      cursor = page.next();
-    } while (cursor.isPresent());
+      window = new HistoryWindow(HistoryKey.at(0), before, pageSize);
+      history.collect(window);
+      window.newestFirst().forEach(key -> jobs.add(key.job()));
+      before = HistoryKey.parse(window.floor().toString());
+    } while (window.isFull());
     return jobs;
   }
 
@@ -140,13 +141,10 @@ class HistoryStoreTest {
         .join();
     assertThat(history.get(arrayTask).orElseThrow().content()).containsExactly(77);
     NodeName beta = dev.mosey.protocol.id.NodeName.of("beta");
-    assertThat(
-            new HistoryStore(store, beta, settings().books()).page(Optional.empty(), 10).entries())
-        .isEmpty();
+    assertThat(listJobNumbers(new HistoryStore(store, beta, settings().books()), 10)).isEmpty();
     assertThatThrownBy(() -> history.get(new ProcessId(beta, 1, -1)))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> history.page(Optional.of("x"), 10))
-        .isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> HistoryKey.parse("x")).isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test

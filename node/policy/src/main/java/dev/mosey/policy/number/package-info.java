@@ -1,0 +1,2 @@
+/** Decides which job numbers a home may assign. */
+package dev.mosey.policy.number;

@@ -1,0 +1,40 @@
+package dev.mosey.node.gateway.query;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Resources;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class HomeActivityTest {
+  private static final NodeName BETA = NodeName.of("beta");
+
+  @TempDir Path directory;
+
+  private static List<MembershipView.Node> beta(boolean isUp) {
+    return List.of(new MembershipView.Node(BETA, "", isUp, isUp, 0, null, isUp, Resources.NONE));
+  }
+
+  @Test
+  void remembersLastReportAcrossRestart() {
+    HomeActivity activity = new HomeActivity(directory.resolve("activity"));
+    activity.update(Map.of(), beta(false));
+    assertThat(activity.wasIdle(BETA, null)).isFalse();
+    activity.update(Map.of(), beta(true));
+    assertThat(activity.wasIdle(BETA, null)).isTrue();
+    activity.update(Map.of(BETA, Set.of("ann")), beta(false));
+    activity.save();
+
+    HomeActivity restarted = new HomeActivity(directory.resolve("activity"));
+    restarted.update(Map.of(), beta(false));
+    assertThat(restarted.wasIdle(BETA, "bob")).isTrue();
+    assertThat(restarted.wasIdle(BETA, "ann")).isFalse();
+    assertThat(restarted.wasIdle(BETA, null)).isFalse();
+  }
+}

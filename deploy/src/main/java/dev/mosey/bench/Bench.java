@@ -112,6 +112,7 @@ public final class Bench {
         "moves", quick -> MigrationBench.run(cluster(), distribution, quick, migrationsMax));
     benchmarks.put("live", quick -> LiveBench.run(cluster(), distribution, quick, migrationsMax));
     benchmarks.put("list", quick -> ListBench.run(cluster(), quick));
+    benchmarks.put("history", quick -> HistoryBench.run(distribution, quick));
     benchmarks.put("slurm", quick -> SlurmBench.run(cluster(), distribution, quick));
     benchmarks.put("balance", quick -> BalanceBench.run(distribution, quick));
     return benchmarks;

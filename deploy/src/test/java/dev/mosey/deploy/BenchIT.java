@@ -52,7 +52,7 @@ class BenchIT {
       assertThat(targetsByBench)
           .containsOnlyKeys(
               ("spawn home size backlog crowd idle start typed pipe files throughput moves live"
-                      + " list slurm balance")
+                      + " list history slurm balance")
                   .split(" "))
           .containsEntry("home", new TreeSet<>(java.util.List.of("< 1", "> 10000")))
           .containsEntry("idle", new TreeSet<>(java.util.List.of("< 1", "< 150", "< 5000")))

@@ -23,13 +23,17 @@ import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.place.HomeSelector;
 import dev.mosey.policy.tune.Tunes;
+import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.job.TaskNumber;
 import dev.mosey.protocol.json.Json;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -354,6 +358,14 @@ public final class SubmitApi {
     if (!isHome) {
       return CompletableFuture.completedFuture(ApiResponse.redirectTo(chooseHome(idempotencyKey)));
     }
+    return numbers
+        .assign(spec)
+        .thenCompose(
+            numberedSpec -> submitNumbered(idempotencyKey, numberedSpec, held, isForwarded));
+  }
+
+  private CompletableFuture<ApiResponse> submitNumbered(
+      String idempotencyKey, JobSpec spec, boolean held, boolean isForwarded) {
     return jobs.askHome(new BooksCommand.Submit(idempotencyKey, spec, held))
         .thenCompose(
             reply -> {
@@ -363,11 +375,10 @@ public final class SubmitApi {
                     "the job's home node is " + self + ", so its output files are written there";
                 Optional<String> notes =
                     joinNotes(Optional.of(note), DirectoryRules.singleNodeNotice(spec));
-                return CompletableFuture.completedFuture(
-                    acceptedResponse(accepted, notes.orElseThrow()));
+                return acceptedResponse(accepted, spec, notes.orElseThrow());
               }
               return placementNote(spec)
-                  .thenApply(note -> acceptedResponse(accepted, note.orElse(null)));
+                  .thenCompose(note -> acceptedResponse(accepted, spec, note.orElse(null)));
             });
   }
 
@@ -418,13 +429,23 @@ public final class SubmitApi {
     return Stream.concat(first.stream(), second.stream()).reduce((a, b) -> a + "; " + b);
   }
 
-  private static ApiResponse acceptedResponse(BooksReply.Accepted accepted, String note) {
-    return ApiResponse.created(
-        new SubmitResponse(
-            accepted.id().toString(),
-            accepted.id().home().value(),
-            accepted.isDuplicate() ? true : null,
-            note));
+  private CompletableFuture<ApiResponse> acceptedResponse(
+      BooksReply.Accepted accepted, JobSpec spec, String note) {
+    ProcessId id = accepted.id().process(ProcessId.SINGLE);
+    // A repeated submission keeps the number of the first.
+    CompletableFuture<Long> lookup =
+        accepted.isDuplicate()
+            ? jobs.find(id).thenApply(job -> job.map(JobView::number).orElse(JobNumber.of(id)))
+            : CompletableFuture.completedFuture(TaskNumber.of(id, spec));
+    return lookup.thenApply(
+        number ->
+            ApiResponse.created(
+                new SubmitResponse(
+                    id.toString(),
+                    id.home().value(),
+                    accepted.isDuplicate() ? true : null,
+                    note,
+                    number)));
   }
 
   private static BooksReply.Accepted requireAccepted(BooksReply reply) {
@@ -444,7 +465,8 @@ public final class SubmitApi {
    * @param repeated true if the job was already accepted with the same idempotency key
    * @param note a remark for the submitter, or null
    */
-  private record SubmitResponse(String id, String home, Boolean repeated, String note) {}
+  private record SubmitResponse(
+      String id, String home, Boolean repeated, String note, long number) {}
 
   private static List<Blob> blobsOf(JobSpec spec) {
     List<Blob> jobBlobs = new ArrayList<>(spec.blobs());

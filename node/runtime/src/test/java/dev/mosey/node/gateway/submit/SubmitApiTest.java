@@ -61,7 +61,7 @@ class SubmitApiTest {
             () -> CompletableFuture.completedFuture(Tunes.DEFAULTS),
             null,
             null,
-            new JobNumbers(BETA, List::of, null),
+            new JobNumbers(List::of, null, null),
             new ClusterQueries(BETA, this::cluster, peerGateways, null),
             null,
             new SubmitDirectoryCheck(null, null, null, Users.SINGLE_USER, FilesMode.SHARED, false),

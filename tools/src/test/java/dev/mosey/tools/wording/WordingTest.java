@@ -50,7 +50,9 @@ class WordingTest {
           "sinfo",
           "sshare",
           "sacctmgr",
-          "seff");
+          "seff",
+          "srun",
+          "salloc");
 
   @TempDir Path home;
 

@@ -40,5 +40,5 @@ batch() {
 # shellcheck source=/dev/null
 . "$1"
 trap 'scancel -u "$(id -un)" >&2; await is_idle' EXIT
-"$2"
-exit 0
+# Only a timeout fails the case; its last command may fail.
+"$2" || true

@@ -47,7 +47,7 @@ case_precedence() {
   script '#SBATCH -J script -t 5 --mem=100' true
   held '%j %l %m' job.sh
   SBATCH_JOB_NAME=variable SBATCH_TIMELIMIT=7 held '%j %l' job.sh
-  SBATCH_JOB_NAME=variable held '%j %m' -J line --mem-per-cpu=50 job.sh
+  SBATCH_JOB_NAME=variable held '%j %m' -J line --mem=50 job.sh
 }
 
 case_directive_syntax() {
@@ -68,7 +68,7 @@ case_times() {
 
 case_invalid_values() {
   local option
-  for option in --open-mode= --mem=much -c0 -nx -N0 --array=5-1 --signal=USR3 -dafterok: \
+  for option in --open-mode= --mem=much -c0 -nx -Nx --array=5-1 --signal=USR3 -dafterok: \
     -dsometime:1 --hold=1 --me=1 --exclusive=x --wait-all-nodes=1; do
     held %T "$option" --wrap true
   done

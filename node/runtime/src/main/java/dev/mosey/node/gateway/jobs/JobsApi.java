@@ -54,6 +54,7 @@ public final class JobsApi {
     "state",
     "user",
     "mine",
+    "name",
     "home",
     "elements",
     "ended",
@@ -235,14 +236,11 @@ public final class JobsApi {
             queries.queryLoads(view -> new Tunes(view.tuneSet()).bytes(Tune.COST_IMAGE_MAX)),
             (page, imageBytesMax) ->
                 ApiResponse.ok(
-                    new Page<>(
+                    page.withItems(
                         page.items().stream()
                             .filter(job -> node.isEmpty() || isOn(node.get(), job))
                             .map(job -> isLarge(job, imageBytesMax) ? job.fixed("large") : job)
-                            .toList(),
-                        page.next(),
-                        page.incomplete(),
-                        page.notes())));
+                            .toList())));
   }
 
   private static boolean isOn(NodeName node, JobView job) {
@@ -262,6 +260,11 @@ public final class JobsApi {
   private CompletableFuture<ApiResponse> listHistory(ApiRequest originalRequest) {
     ApiRequest request = JobQueries.resolveMineFilter(originalRequest);
     if (request.text("sum").isPresent()) {
+      if (request.text("name").isPresent()) {
+        // Older homes would ignore the name and count all jobs.
+        throw ApiException.badRequest(
+            "totals cannot be filtered by name", "group them by name instead: sum=name");
+      }
       return historyTotals
           .queryTotals(request, JobQueries.parse(request))
           .thenApply(ApiResponse::ok);
@@ -281,17 +284,12 @@ public final class JobsApi {
   }
 
   private static Page<JobView> abbreviate(Page<JobView> page) {
-    return new Page<>(
-        page.items().stream().map(JobView::brief).toList(),
-        page.next(),
-        page.incomplete(),
-        page.notes());
+    return page.withItems(page.items().stream().map(JobView::brief).toList());
   }
 
   private CompletableFuture<Page<JobView>> listDetailed(ApiRequest request) {
     if (request.text("ids").isPresent()) {
-      return clusterQueries.findByIds(
-          List.of(request.text("ids").get().split(",")), this::findById);
+      return clusterQueries.findByIds(request, this::findById);
     }
     HomeQuery query = JobQueries.parse(request);
     boolean historyOnly = request.flag("history");

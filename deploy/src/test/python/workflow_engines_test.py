@@ -79,7 +79,8 @@ class Engines(unittest.TestCase):
         pathlib.Path("Snakefile").write_text(SNAKEFILE)
         subprocess.check_call(
             ["snakemake", "--slurm", "--jobs", "20", "--default-resources",
-             "slurm_account=lab", "slurm_partition=mosey", "mem_mb=500", "runtime=10"]
+             "slurm_account=lab", "slurm_partition=mosey", "mem_mb=500", "runtime=10"],
+            env={**os.environ, "MOSEY_ACCOUNTS": "lab"},
         )
         self.check_file()
 

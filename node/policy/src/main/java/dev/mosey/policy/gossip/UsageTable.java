@@ -46,14 +46,18 @@ public final class UsageTable {
     usageByHome.put(self.node(), new HomeUse(self, 0, Map.of(), Map.of()));
   }
 
-  /** Updates the usage and per-user loads of the local home. */
-  public void updateLocalUsage(Map<String, Double> usageByUser, Map<String, UserLoad> loads) {
+  /**
+   * Updates the usage and per-user loads of the local home. Returns true if a user who had no
+   * unfinished job now has one.
+   */
+  public boolean updateLocalUsage(Map<String, Double> usageByUser, Map<String, UserLoad> loads) {
     HomeUse previous = usageByHome.get(self.node());
     if (!previous.users().equals(usageByUser) || !previous.loads().equals(loads)) {
       usageByHome.put(
           self.node(), new HomeUse(self, previous.seq() + 1, usageByUser, loads, previous.next()));
       snapshot = null;
     }
+    return !previous.loads().keySet().containsAll(loads.keySet());
   }
 
   /** Sets the job that the local home would start next; null means none. */

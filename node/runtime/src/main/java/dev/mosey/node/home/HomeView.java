@@ -5,6 +5,7 @@ import dev.mosey.node.home.history.HomeQuery;
 import dev.mosey.node.home.history.JobViews;
 import dev.mosey.node.home.history.ListCursor;
 import dev.mosey.node.home.history.NumberedJob;
+import dev.mosey.node.home.history.RowBatch;
 import dev.mosey.policy.home.BooksView;
 import dev.mosey.policy.home.HomeLinks;
 import dev.mosey.policy.home.books.Books;
@@ -171,8 +172,7 @@ public final class HomeView {
                         job.spec().array()));
     Stream<NumberedJob> unprojected =
         unprojectedRows.values().stream()
-            .flatMap(List::stream)
-            .filter(row -> !row.id().isElement())
+            .flatMap(rows -> RowBatch.jobRowsOf(rows).stream())
             .map(HistoryRow::view)
             .filter(job -> job.number() != null && job.number() <= number)
             .map(NumberedJob::of);
@@ -204,11 +204,18 @@ public final class HomeView {
     return rows.reversed();
   }
 
+  /** Like {@link #unprojectedRows}, but without array tasks. */
+  public List<HistoryRow> unprojectedJobRows() {
+    return unprojectedRows.values().stream()
+        .flatMap(rows -> RowBatch.jobRowsOf(rows).stream())
+        .toList()
+        .reversed();
+  }
+
   /** Returns a finished task or array that is not yet in the history. */
   public Optional<JobView> findUnprojected(ProcessId id) {
     return unprojectedRows.values().stream()
-        .flatMap(List::stream)
-        .filter(row -> row.id().equals(id))
+        .flatMap(rows -> RowBatch.find(rows, id).stream())
         .map(HistoryRow::view)
         .reduce((older, newer) -> newer); // A retried task can have several rows.
   }

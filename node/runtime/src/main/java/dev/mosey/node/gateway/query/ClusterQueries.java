@@ -451,7 +451,8 @@ public final class ClusterQueries {
         incomplete.add(result.member().name().value());
         notes.add(result.missingReason());
         MembershipView.Node node = result.member();
-        if ((node.member() && !node.isHome()) || wasIdle.test(node.name(), query.user())) {
+        // A home that has only just stopped responding may have jobs that it has not reported yet.
+        if (node.member() ? !node.isHome() : wasIdle.test(node.name(), query.user())) {
           idle.add(node.name().value());
         }
       }
@@ -507,13 +508,6 @@ public final class ClusterQueries {
                       .contains(job.state()))
           .thenComparing(job -> job.priority() == null ? 50 : job.priority())
           .thenComparing(JobView::submitted, Comparator.nullsLast(Comparator.naturalOrder()));
-
-  /** Looks up several jobs whose numbers have all been resolved. */
-  public CompletableFuture<Page<JobView>> findByIds(
-      List<String> ids, Function<String, CompletableFuture<Optional<JobView>>> jobLookup) {
-    return findByIds(
-        ApiRequest.get("/jobs").withParameter("ids", String.join(",", ids)), jobLookup);
-  }
 
   /**
    * Looks up several jobs by ID. An unknown job produces a note. An unreachable home is listed as

@@ -215,9 +215,9 @@ public final class HomeReader implements JobReader {
     return queries
         .queryHome(
             view ->
-                new Snapshot(
-                    query.expandArrays() ? view.arraysWithFinishedTasks() : List.of(),
-                    view.unprojectedRows()))
+                query.expandArrays()
+                    ? new Snapshot(view.arraysWithFinishedTasks(), view.unprojectedRows())
+                    : new Snapshot(List.of(), view.unprojectedJobRows()))
         .thenApplyAsync(
             snapshot ->
                 history.list(

@@ -25,6 +25,9 @@ public final class JobNumbers {
   private static final List<String> DEPENDENCY_FIELDS =
       List.of("after", "after_any", "after_each", "after_not_ok", "after_start");
 
+  /** Slurm's largest array. A home usually refuses a larger one, which must not use up numbers. */
+  private static final int NUMBERED_TASKS_MAX = 4_000_001;
+
   /** An internal parameter with the homes that did not answer while {@code ids} was resolved. */
   static final String UNANSWERED_PARAMETER = "unanswered";
 
@@ -73,16 +76,11 @@ public final class JobNumbers {
     this.jobLookup = jobLookup;
   }
 
-  /** Creates a resolver for derived numbers only. */
-  public JobNumbers(
-      NodeName unusedSelf,
-      Supplier<List<NodeName>> homes,
-      Function<ProcessId, CompletableFuture<Optional<JobView>>> jobLookup) {
-    this(homes, jobLookup, /* assigned= */ null);
-  }
-
   /** Gives a new job of this home its number, with one more for each array task. */
   public CompletableFuture<JobSpec> assign(JobSpec spec) {
+    if (spec.tasks() > NUMBERED_TASKS_MAX) {
+      return CompletableFuture.completedFuture(spec.withNumber(null));
+    }
     return assigned
         .allocate(spec.array() == null ? 1 : spec.tasks() + 1)
         .thenApply(number -> spec.withNumber(number.orElse(null)));
@@ -208,7 +206,10 @@ public final class JobNumbers {
                         + String.join(" and ", ids),
                     "use one of these job IDs instead of the number");
               }
-              return ids.stream().findFirst().map(id -> id + taskSuffix);
+              return matches.stream()
+                  .filter(id -> taskSuffix.isEmpty() || !id.isElement())
+                  .findFirst()
+                  .map(id -> id + taskSuffix);
             });
   }
 

@@ -46,7 +46,7 @@ public final class HistoryRowWriter {
 
   /** Returns and clears the rows built since the last call, in order. */
   public List<HistoryRow> drainRows() {
-    List<HistoryRow> result = List.copyOf(rows);
+    List<HistoryRow> result = rows.isEmpty() ? List.of() : new RowBatch(rows);
     rows = new ArrayList<>();
     return result;
   }

@@ -65,7 +65,12 @@ class ClusterQueriesTest {
 
   private Api gateway(NodeName self) {
     ClusterQueries clusterQueries =
-        new ClusterQueries(self, this::cluster, peerGateways, this::pendingCount);
+        new ClusterQueries(
+            self,
+            this::cluster,
+            peerGateways,
+            this::pendingCount,
+            () -> CompletableFuture.completedFuture((home, user) -> "ben".equals(user)));
     FakeJobReader jobReader = new FakeJobReader(self, () -> command);
     ActorQueries actorQueries = new ActorQueries(null, null, Duration.ZERO);
     Api api = new Api();
@@ -164,6 +169,14 @@ class ClusterQueriesTest {
   @Test
   void filtersByNameForHomeThatIgnoresIt() {
     assertThat(ids("ann", "/jobs?home=beta&name=other")).isEmpty();
+  }
+
+  @Test
+  void onlyFormerMemberCanBeIdleHome() {
+    betaReachable = false;
+    unreachableSince.put(GAMMA, 0L);
+    assertThat(listJobs("ben", "/jobs?mine=true&brief=true").idle()).containsExactly("gamma");
+    assertThat(listJobs("ann", "/jobs?mine=true").idle()).isNull();
   }
 
   @Test

@@ -8,10 +8,12 @@ import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +57,12 @@ class JobNumbersTest {
     assertThatThrownBy(() -> resolve("/jobs/" + NUMBER))
         .hasMessageContaining("no such job: " + NUMBER);
     assertThat(resolve("/jobs?ids=" + NUMBER)).isEqualTo("/jobs?ids=" + NUMBER);
+  }
+
+  @Test
+  void oversizedArrayUsesNoNumbers() {
+    JobSpec spec = Json.parse(Json.bytes(Map.of("array", "1-900000000")), JobSpec.class);
+    assertThat(numbers.assign(spec).join().number()).isNull();
   }
 
   @Test

@@ -246,7 +246,7 @@ class ClientsIT {
         mosey.folder().resolve("slurm.sh"),
         """
         #!/bin/bash
-        #SBATCH -J sweep -n 2 -a 3-4 -o %x-%A_%a.txt -w beta
+        #SBATCH -J sweep -O -n 2 -a 3-4 -o %x-%A_%a.txt -w beta
         echo out; echo err >&2
         until [ -e go ]; do sleep 0.05; done
         srun -n 2 sh -c 'echo $SLURM_PROCID' | sort

@@ -95,12 +95,13 @@ public final class WaitCommand {
         /* keepTaskRanges= */ false,
         (names, name) -> {
           List<JobText> jobs = since == null ? names.series(name) : names.since(name, since);
+          if (name == null || !jobs.isEmpty()) {
+            names.requireNoMissedJobs();
+          }
           if (name != null) {
             return jobs;
           }
-          if (jobs.isEmpty()) {
-            names.requireAllHomes("all");
-          }
+
           // Jobs that have already succeeded cannot change the result, and there may be thousands.
           return jobs.stream().filter(job -> !job.state().equals("done")).toList();
         });

@@ -138,25 +138,6 @@ public final class JobIds {
         "use an ID such as alpha.17, alpha.17-20, alpha.18.3, alpha.18.1-10, last or all");
   }
 
-  /**
-   * Resolves operands to ids. {@code all} only ever covers the caller's own jobs.
-   *
-   * @param operands the operands
-   * @param keepTaskRanges true to leave task ranges unexpanded, for requests that accept them
-   * @param allQuery the {@code /jobs} query that {@code all} stands for, or null to reject it
-   */
-  public static List<String> resolve(
-      CommandContext context, List<String> operands, boolean keepTaskRanges, String allQuery) {
-    return resolve(
-        context,
-        operands,
-        keepTaskRanges,
-        (names, name) ->
-            allQuery == null
-                ? names.matching(requireName(name), JobNames.UNFINISHED_QUERY)
-                : names.matching(name, allQuery));
-  }
-
   /** Decides which jobs a name stands for in one subcommand. */
   public interface NameRule {
     /** Returns the jobs for a name, or for the operand {@code all} if the name is null. */
@@ -251,7 +232,8 @@ public final class JobIds {
     return failure;
   }
 
-  private static String requireName(String name) {
+  /** Rejects {@code all} in a {@link NameRule}. */
+  public static String requireName(String name) {
     if (name == null) {
       throw Failure.usage("'all' cannot be used here", "specify one job");
     }
@@ -287,15 +269,18 @@ public final class JobIds {
         context,
         operands,
         /* keepTaskRanges= */ false,
-        (names, name) -> dependencies(context, name, names.series(requireName(name))));
+        (names, name) -> dependencies(context, names, requireName(name)));
   }
 
   /**
    * Keeps one of the successful jobs, which stands for them all, because a job's number of
    * dependencies is limited.
    */
-  private static List<JobText> dependencies(
-      CommandContext context, String name, List<JobText> series) {
+  private static List<JobText> dependencies(CommandContext context, JobNames names, String name) {
+    List<JobText> series = names.series(name);
+    if (!series.isEmpty()) {
+      names.requireNoMissedJobs();
+    }
     List<JobText> jobs = new ArrayList<>(series);
     jobs.removeIf(job -> job.state().equals("done"));
     List<JobText> unsuccessfulJobs = jobs.stream().filter(JobText::isFinished).toList();
@@ -312,7 +297,10 @@ public final class JobIds {
   /** Resolves one operand to all matching ids. */
   public static List<String> resolveAll(CommandContext context, String operand) {
     return resolve(
-        context, List.of(operand), /* keepTaskRanges= */ false, /* allQuery= */ (String) null);
+        context,
+        List.of(operand),
+        /* keepTaskRanges= */ false,
+        (names, name) -> names.matching(requireName(name), JobNames.UNFINISHED_QUERY));
   }
 
   /** An operand that resembles an id is one, unless {@code -j} requests a lookup by name. */

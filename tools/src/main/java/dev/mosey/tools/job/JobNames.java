@@ -41,6 +41,9 @@ public final class JobNames {
   private final CommandContext context;
   private final Set<String> unreachableHomes = new TreeSet<>();
 
+  /** The unreachable homes that were not known to be free of the caller's unfinished jobs. */
+  private final Set<String> busyUnreachableHomes = new TreeSet<>();
+
   public JobNames(CommandContext context) {
     this.context = context;
   }
@@ -51,7 +54,7 @@ public final class JobNames {
    *
    * @throws Failure if the name belongs to an unfinished job that does not match the query
    */
-  List<JobText> matching(String name, String query) {
+  public List<JobText> matching(String name, String query) {
     List<JobText> jobs = list(name, query);
     if (!jobs.isEmpty() || name == null) {
       return jobs;
@@ -124,7 +127,7 @@ public final class JobNames {
   }
 
   /** Fails if a home did not answer, because an empty result then proves nothing. */
-  public void requireAllHomes(String operand) {
+  void requireAllHomes(String operand) {
     if (!unreachableHomes.isEmpty()) {
       throw new Failure(
           Failure.REFUSED,
@@ -134,6 +137,28 @@ public final class JobNames {
               + "': no match on the reachable nodes, and no answer from "
               + String.join(", ", unreachableHomes),
           "try again when 'mosctl status' shows all nodes as up");
+    }
+  }
+
+  /** Returns an error if the lookups so far may have missed an unfinished job. */
+  public Optional<Failure> missedJobs() {
+    return busyUnreachableHomes.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new Failure(
+                Failure.REFUSED,
+                "away",
+                "you may have more matching jobs on "
+                    + String.join(", ", busyUnreachableHomes)
+                    + ", which did not answer",
+                "use job IDs, or try again when the node is back"));
+  }
+
+  /** Throws {@link #missedJobs}, for callers whose result depends on every job. */
+  public void requireNoMissedJobs() {
+    Optional<Failure> failure = missedJobs();
+    if (failure.isPresent()) {
+      throw failure.get();
     }
   }
 
@@ -176,6 +201,9 @@ public final class JobNames {
         page -> {
           for (String home : page.texts("incomplete")) {
             unreachableHomes.add(home);
+            if (path.startsWith("/jobs") && !page.texts("idle").contains(home)) {
+              busyUnreachableHomes.add(home);
+            }
             context.printNoteIfAny(home + " is unreachable: jobs submitted there are not included");
           }
           for (JsonValue item : page.get("items").items()) {

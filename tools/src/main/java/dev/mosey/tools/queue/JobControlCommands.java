@@ -8,6 +8,7 @@ import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
+import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.job.SignalNames;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
@@ -126,9 +127,23 @@ final class JobControlCommands {
     if (operands.contains("all")) {
       confirm(context, "apply '" + context.arguments().command().name() + "' to all your jobs?");
     }
+    List<Failure> lookupFailures = new ArrayList<>();
     List<String> ids =
-        JobIds.resolve(context, operands, action.acceptsTaskRanges(), action.allQuery);
-    return applyToJobs(context, ids, action.route, id -> body);
+        JobIds.resolve(
+            context,
+            operands,
+            action.acceptsTaskRanges(),
+            (names, name) -> {
+              List<JobText> jobs =
+                  action.allQuery == null
+                      ? names.matching(JobIds.requireName(name), UNFINISHED_QUERY)
+                      : names.matching(name, action.allQuery);
+              if (name == null || !jobs.isEmpty()) {
+                names.missedJobs().ifPresent(lookupFailures::add);
+              }
+              return jobs;
+            });
+    return applyToJobs(context, ids, action.route, id -> body, lookupFailures);
   }
 
   /** Posts a request to {@code /jobs/ID/ACTION} for each job, and prints the results. */
@@ -136,9 +151,10 @@ final class JobControlCommands {
       CommandContext context,
       List<String> ids,
       String action,
-      Function<String, JsonValue> bodyForId) {
+      Function<String, JsonValue> bodyForId,
+      List<Failure> lookupFailures) {
     List<JsonValue> responses = new ArrayList<>();
-    List<Failure> failures = new ArrayList<>();
+    List<Failure> failures = new ArrayList<>(lookupFailures);
     for (String id : ids) {
       Response response =
           context
@@ -151,10 +167,10 @@ final class JobControlCommands {
         failures.add(JobIds.withNameHint(context, List.of(id), response.failure()));
       }
     }
-    if (ids.isEmpty() && context.format().isHumanReadable()) {
+    if (ids.isEmpty() && failures.isEmpty() && context.format().isHumanReadable()) {
       context.printNote("no matching jobs; nothing was changed");
     }
-    if (context.format() == OutputFormat.JSON && ids.size() == 1) {
+    if (context.format() == OutputFormat.JSON && ids.size() == 1 && lookupFailures.isEmpty()) {
       if (!failures.isEmpty()) {
         throw failures.getFirst();
       }

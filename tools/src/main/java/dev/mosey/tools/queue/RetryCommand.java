@@ -43,7 +43,9 @@ final class RetryCommand {
     if (context.arguments().has(DEPENDENTS)) {
       ids.addAll(CancelledDependents.find(context, ids));
     }
-    int status = JobControlCommands.applyToJobs(context, ids, "retry", command::body);
+    int status =
+        JobControlCommands.applyToJobs(
+            context, ids, "retry", command::body, /* lookupFailures= */ List.of());
     if (!context.arguments().has(DEPENDENTS) && context.format().isHumanReadable()) {
       CancelledDependents.printHint(context, ids);
     }

@@ -21,6 +21,7 @@ class JobNamesTest extends ToolTestBase {
   private final List<JsonValue> queue = new ArrayList<>();
   private final List<JsonValue> history = new ArrayList<>();
   private List<String> unreachableHomes = List.of();
+  private List<String> idleHomes = List.of();
 
   private JsonValue.Members job(String command, String state, long submittedSecond) {
     return new JsonValue.Members()
@@ -53,7 +54,11 @@ class JobNamesTest extends ToolTestBase {
   private CliResult run(String line) {
     node.on(
         "GET /jobs?mine=true*",
-        new JsonValue.Members().put("items", queue).put("incomplete", unreachableHomes).toString());
+        new JsonValue.Members()
+            .put("items", queue)
+            .put("incomplete", unreachableHomes)
+            .put("idle", idleHomes)
+            .toString());
     node.on("GET /history?mine=true*", new JsonValue.Members().put("items", history).toString());
     return cli.run(line);
   }
@@ -152,5 +157,18 @@ class JobNamesTest extends ToolTestBase {
     run("mosq cancel 20300131 12345678");
     assertThat(node.requestLines())
         .endsWith("POST /jobs/alpha.1/cancel", "POST /jobs/alpha.5/cancel");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true,0,0", "false,125,1"})
+  void unreachableHomeFailsCommandUnlessItWasIdle(boolean isIdle, int waitStatus, int status) {
+    running("sim", 0);
+    unreachableHomes = List.of("beta");
+    idleHomes = isIdle ? unreachableHomes : List.of();
+    node.on("POST /jobs*", "{\"id\":\"alpha.1\"}");
+    assertThat(run("mosq wait w").status()).isEqualTo(waitStatus);
+    assertThat(run("mosq submit --after w -- true").status()).isEqualTo(status);
+    assertThat(run("mosq cancel all").status()).isEqualTo(status);
+    assertThat(node.requestLines()).endsWith("POST /jobs/alpha.1/cancel");
   }
 }

@@ -227,7 +227,9 @@ public final class WaitCommand {
           .append("-".repeat(BAR_WIDTH - filledWidth))
           .append("] ");
       line.append(job.finishedTaskCount()).append(" of ").append(job.taskCount());
-      line.append(" finished, ").append(job.count("running")).append(" running");
+      line.append(" finished, ")
+          .append(job.count("running") - job.completingCount())
+          .append(" running");
       if (job.failedTaskCount() > 0) {
         line.append(", ").append(job.failedTaskCount()).append(" failed");
       }

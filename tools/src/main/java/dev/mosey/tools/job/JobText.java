@@ -103,6 +103,11 @@ public record JobText(JsonValue json) {
     return Double.isNaN(count) ? 0 : (long) count;
   }
 
+  /** Returns how many of the running tasks have exited and no longer use a slot. */
+  public long completingCount() {
+    return json.has("completing") ? (long) json.number("completing") : 0;
+  }
+
   /** Returns the number of tasks, which is 1 unless the job is an array. */
   public long taskCount() {
     long total = 0;

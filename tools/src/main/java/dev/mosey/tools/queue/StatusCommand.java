@@ -113,7 +113,8 @@ final class StatusCommand {
   }
 
   private void print(boolean isTruncated) {
-    long runningCount = countTasks("running") + countTasks("moving");
+    long completingCount = activeJobs.stream().mapToLong(JobText::completingCount).sum();
+    long runningCount = countTasks("running") + countTasks("moving") - completingCount;
     TreeSet<String> hosts = new TreeSet<>();
     activeJobs.stream()
         .filter(job -> job.isOnHost() && !isFrozen(job) && job.json().has("host"))
@@ -125,6 +126,9 @@ final class StatusCommand {
       line.append(" on ").append(String.join(", ", hosts));
     }
     line.append(", ").append(countTasks("waiting")).append(" waiting");
+    if (completingCount > 0) {
+      line.append(", ").append(completingCount).append(" completing");
+    }
     for (String state : List.of("starting", "held", "frozen", "unknown", "failed", "lost")) {
       if (countTasks(state) > 0) {
         line.append(", ").append(countTasks(state)).append(' ').append(state);

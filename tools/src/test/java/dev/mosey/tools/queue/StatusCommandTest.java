@@ -169,4 +169,15 @@ class StatusCommandTest extends ToolTestBase {
     assertThat(cli.run("mosq why").out().lines())
         .containsExactly(clause, "  " + clause + " (a; b)");
   }
+
+  @Test
+  void countsExitedTasksSeparately() {
+    node.on("GET /history?*", "{\"items\":[]}");
+    node.on(
+        "GET /jobs?*",
+        """
+        {"items":[{"id":"a.1","state":"running","completing":64,"tasks":{"running":73}}]}
+        """);
+    assertThat(cli.run("mosq").out()).startsWith("9 running, 0 waiting, 64 completing\n");
+  }
 }

@@ -224,7 +224,7 @@ public final class Sacct {
                       case "JobName" -> "batch";
                       default -> fields.format(row, field);
                     }));
-    lookup.noteMissingHistory();
+    lookup.noteIdleHomes();
     lookup.requireComplete();
   }
 

@@ -182,6 +182,7 @@ public final class Scancel {
     } else {
       references.forEach(reference -> act(reference, reference.step()));
     }
+    lookup.noteIdleHomes();
     lookup.requireComplete();
     if (!hasActed && values.has("verbose")) {
       context.printNote("no unfinished job was selected");
@@ -310,8 +311,15 @@ public final class Scancel {
     for (String id : reference.apiIds()) {
       Response response =
           context.client().execute(Request.json("POST", "/jobs/" + id + "/" + action, body));
-      String code = response.isOk() ? "" : response.failure().code();
-      isKnown |= !code.equals("not_found");
+      if (reference.isUnknownIn(response)) {
+        continue;
+      }
+      isKnown = true;
+      if (response.isOk()) {
+        context.printNoteIfAny(response.json().text("warning"));
+        continue;
+      }
+      String code = response.failure().code();
       if (code.equals("ended") && values.has("verbose")) {
         report(reference, "Job/step already completing or completed", 0);
       } else if (code.equals("bad_request") && body != null && body.has("target")) {
@@ -321,7 +329,7 @@ public final class Scancel {
             .err()
             .println("hint: nodes with an older Mosey can only signal a whole job; use --full");
         return;
-      } else if (!List.of("", "ended", "not_found").contains(code)) {
+      } else if (!code.equals("ended")) {
         report(
             reference,
             context.localizeTimes(response.failure().getMessage()),

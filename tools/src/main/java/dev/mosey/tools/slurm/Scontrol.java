@@ -133,7 +133,7 @@ public final class Scontrol {
         context.client().execute(Request.get("/nodes")).orFail();
         context.out().println("Slurmctld(primary) at mosey is UP");
       }
-      default -> context.out().println("slurm 22.05.8 (Mosey)");
+      default -> context.out().println(SlurmCommand.VERSION);
     }
     return actions.finish();
   }

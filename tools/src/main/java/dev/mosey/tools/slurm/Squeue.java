@@ -200,9 +200,7 @@ public final class Squeue {
     Instant since = Instant.now().minus(listsFinished ? MIN_JOB_AGE : VALID_ID_AGE);
     if (references.isEmpty()) {
       List<JobLookup.Match> matches = lookup.list(criteria, listsFinished ? since : null);
-      if (listsFinished) {
-        lookup.noteMissingHistory();
-      }
+      lookup.noteIdleHomes();
       return matches;
     }
     List<JobLookup.Match> matches =

@@ -75,6 +75,20 @@ class SlurmControlTest extends SlurmQueueFixture {
   }
 
   @Test
+  void shortNumberIsAnUnknownJob() {
+    node.on("POST /jobs/12345/cancel", 400, "{\"code\":\"bad_request\"}");
+    node.on("POST /jobs/12345/hold", 400, "{\"code\":\"bad_request\"}");
+    assertThat(cli.run("scancel 12345").err()).contains("Invalid job id specified");
+    assertThat(cli.run("scontrol hold 12345").err()).contains("Invalid job id specified");
+  }
+
+  @Test
+  void scancelPassesOnWarnings() {
+    node.on("POST /jobs/101/signal", "{\"warning\":\"n2 is too old\"}");
+    assertThat(cli.run("scancel -s USR1 101").err()).contains("n2 is too old");
+  }
+
+  @Test
   void scancelAsksAndTakesEndOfInputAsNo() {
     cli.withStdin("n\nwhat\ny\n");
     assertThat(words("scancel -i 102"))

@@ -116,7 +116,8 @@ class SlurmListingsTest extends SlurmQueueFixture {
     node.on(
         "GET /jobs?scope=cluster&user=cy&*",
         "{\"items\":[],\"incomplete\":[\"n3\"],\"idle\":[\"n3\"]}");
-    assertThat(cli.run("squeue -h -u cy")).isEqualTo(new CliResult(0, "", ""));
+    assertThat(words("squeue -h -u cy")).isEmpty();
+    assertThat(cli.run("squeue -h -u cy").err()).contains("n3 is unreachable");
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.mosey.tools.slurm.control;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.slurm.job.JobCriteria;
@@ -75,8 +76,13 @@ public final class JobActions {
 
   void send(JobReference job, String action, JsonValue body) {
     for (String id : job.apiIds()) {
-      JsonValue reply =
-          context.client().execute(Request.json("POST", "/jobs/" + id + "/" + action, body)).json();
+      Response response =
+          context.client().execute(Request.json("POST", "/jobs/" + id + "/" + action, body));
+      // An update follows a lookup, so its "not found" has another reason.
+      if (!action.equals("update") && job.isUnknownIn(response)) {
+        throw Failure.refused("Invalid job id specified", "run 'squeue' to see job IDs");
+      }
+      JsonValue reply = response.json();
       if (reply.has("message") && values.has("verbose")) {
         context.printNote("job " + job.text() + ": " + reply.text("message"));
       }

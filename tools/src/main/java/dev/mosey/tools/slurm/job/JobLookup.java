@@ -301,11 +301,15 @@ public final class JobLookup {
     return unreachableHomes.isEmpty();
   }
 
-  /** Notes the unreachable homes of which only finished jobs are missing. */
-  public void noteMissingHistory() {
+  /** Notes the unreachable homes that last reported no relevant unfinished jobs. */
+  public void noteIdleHomes() {
     idleHomes.forEach(
         home ->
-            context.printNote("node " + home + " is unreachable; its finished jobs are not shown"));
+            context.printNote(
+                "node "
+                    + home
+                    + " is unreachable; its jobs are left out, but none was active at its last"
+                    + " report"));
   }
 
   /**

@@ -1,6 +1,8 @@
 package dev.mosey.tools.slurm.job;
 
+import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.tools.client.Response;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -48,6 +50,13 @@ public record JobReference(String text, String job, TaskIndices tasks, String st
     } catch (IllegalArgumentException e) {
       throw Failure.refused("Invalid job id: " + text, e.getMessage());
     }
+  }
+
+  /** True if a response means that there is no such job. The API finds short numbers malformed. */
+  public boolean isUnknownIn(Response response) {
+    String code = response.isOk() ? "" : response.failure().code();
+    return code.equals("not_found")
+        || (code.equals("bad_request") && !job.contains(".") && !JobNumber.isNumber(job));
   }
 
   /** Returns the IDs for API paths: the job, or one for each run of selected tasks. */

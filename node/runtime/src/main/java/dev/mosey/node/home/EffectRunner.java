@@ -7,6 +7,7 @@ import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
@@ -236,13 +237,15 @@ final class EffectRunner {
     for (Order order : orders.orders()) {
       JobSpec spec =
           order instanceof Order.Start start ? orders.specs().get(start.id().job()) : null;
-      if (spec == null || !TaskEntries.differsPerTask(spec)) {
+      if (spec == null
+          || !(TaskEntries.differsPerTask(spec)
+              || (needsPosition(spec) && hasMultipleRanges(spec)))) {
         sharedOrders.add(order);
         continue;
       }
       Order.Start start = (Order.Start) order;
       try {
-        TaskEntries.Launch launch = taskEntries.launchOf(spec, start.id());
+        TaskEntries.Launch launch = launchOf(spec, start.id());
         Order.Start taskStart = withLine(start, launch.entry());
         if (launch.spec() == null) {
           sharedOrders.add(taskStart);
@@ -270,6 +273,30 @@ final class EffectRunner {
     specs.replaceAll((job, spec) -> hasMultipleRanges(spec) ? spec.ofTask(spec.command()) : spec);
     messages.addFirst(withOrders(orders, sharedOrders, specs));
     return messages;
+  }
+
+  /**
+   * A task's own specification has no array. If the host needs the task's position, the
+   * specification gets a single range that has the task's index at that position, because an index
+   * list can be huge.
+   */
+  private TaskEntries.Launch launchOf(JobSpec spec, ProcessId id) {
+    TaskEntries.Launch launch =
+        TaskEntries.differsPerTask(spec)
+            ? taskEntries.launchOf(spec, id)
+            : new TaskEntries.Launch(/* entry= */ null, /* spec= */ null);
+    if (!needsPosition(spec) || (launch.spec() == null && !hasMultipleRanges(spec))) {
+      return launch;
+    }
+    JobSpec taskSpec = launch.spec() == null ? spec.ofTask(spec.command()) : launch.spec();
+    int first = id.task() - spec.array().positionOf(id.task());
+    ArraySpec range = new ArraySpec(first, id.task(), /* step= */ 1, /* atOnce= */ 0);
+    return new TaskEntries.Launch(launch.entry(), taskSpec.toBuilder().array(range).build());
+  }
+
+  /** True if the host derives SLURM_JOB_ID from the task's position in its array. */
+  private static boolean needsPosition(JobSpec spec) {
+    return spec.slurm() != null && spec.number() != null && spec.array() != null;
   }
 
   private static boolean hasMultipleRanges(JobSpec spec) {

@@ -115,6 +115,9 @@ final class OrderPages {
     if (spec.placeholders() != null) {
       bytes += Json.bytes(spec.placeholders()).length;
     }
+    if (spec.slurm() != null) {
+      bytes += Json.bytes(spec.slurm()).length;
+    }
     if (spec.origin() != null) {
       bytes += Json.bytes(spec.origin()).length;
     }

@@ -7,6 +7,7 @@ import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
@@ -18,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Test;
 
 class OrderPagesTest {
   private static final NodeName ALPHA = TestHome.ALPHA;
@@ -59,5 +61,21 @@ class OrderPagesTest {
         }
       }
     }
+  }
+
+  @Test
+  void countsSlurmSettings() {
+    SlurmSpec slurm =
+        Json.MAPPER.convertValue(
+            Map.of("comment", "€".repeat(SlurmSpec.TEXT_LENGTH_MAX)), SlurmSpec.class);
+    List<Order> orders = new ArrayList<>();
+    Map<Long, JobSpec> specs = new HashMap<>();
+    for (long job = 1; job <= 64; job++) {
+      specs.put(job, TestHome.spec("true").toBuilder().slurm(slurm).build());
+      orders.add(new Order.Start(new ProcessId(ALPHA, job, -1), 1, null, 0, 10_000, null));
+    }
+    assertThat(OrderPages.split(new Orders(BOOKS, 7, BETA, 9, orders, specs), 60 * 1024, () -> 1))
+        .map(page -> Json.bytes(page).length)
+        .allMatch(bytes -> bytes < 64 * 1024);
   }
 }

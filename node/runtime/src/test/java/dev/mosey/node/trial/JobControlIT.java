@@ -53,7 +53,9 @@ final class JobControlIT {
     String afterFailure = beta.submit(command("true").set("after_not_ok", List.of(array + ".2")));
     String afterStart = beta.submit(command("true").set("after_start", List.of(array + ".2")));
     post(400, array, "update", "{'after':['" + afterStart + "']}");
-    post(400, array + ".1", "priority", "{'priority':60}");
+    assertThat(post(200, array + ".1", "priority", "{'priority':60}").path("warning").asText())
+        .contains("all tasks of " + array);
+    assertThat(alpha.show(array).path("priority").asInt()).isEqualTo(60);
     assertThat(post(200, array + ".2", "release", "{}").path("changed").asInt()).isEqualTo(1);
     assertSucceeds(afterFailure);
     assertSucceeds(afterStart);
@@ -129,5 +131,21 @@ final class JobControlIT {
       alpha.cancel(id);
       alpha.controlNode(host, "undrain");
     }
+  }
+
+  @Test
+  void tasksOfIndexListGetTheirOwnSlurmJobIds() {
+    String check =
+        "case $SLURM_ARRAY_TASK_ID:$((SLURM_JOB_ID - SLURM_ARRAY_JOB_ID)) in"
+            + " 0:1|3:2|70:3) ;; *) exit 1;; esac";
+    assertSucceeds(
+        alpha.submit(command("sh", "-c", check).set("array", "0,3,70").set("slurm", Map.of())));
+    assertSucceeds(
+        alpha.submit(
+            command("sh", "-c", check)
+                .set("array", "0,3,70")
+                .set("slurm", Map.of())
+                .set("placeholders", true)
+                .set("task_env", Map.of("INDEX", "{}"))));
   }
 }

@@ -1,6 +1,7 @@
 package dev.mosey.node.gateway.jobs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.api.JobView;
@@ -28,6 +29,13 @@ public final class ControlReplies {
         .<ObjectNode>valueToTree(job)
         .put("changed", changedTasks)
         .put("message", message);
+  }
+
+  /** Adds a warning, which may be null, to a successful response. */
+  static ApiResponse withWarning(ApiResponse response, String warning) {
+    return warning == null
+        ? response
+        : ApiResponse.ok(Json.parse(response.body(), ObjectNode.class).put("warning", warning));
   }
 
   static String cancelled(int count, JobView job) {

@@ -115,8 +115,10 @@ final class JobControlApi {
 
   private final JobsApi jobs;
   private final JobReader reader;
+  private final OlderHostSignals olderHosts;
 
-  JobControlApi(JobsApi jobs, JobReader reader) {
+  JobControlApi(JobsApi jobs, JobReader reader, OlderHostSignals olderHosts) {
+    this.olderHosts = olderHosts;
     this.jobs = jobs;
     this.reader = reader;
   }
@@ -224,14 +226,15 @@ final class JobControlApi {
 
   private CompletableFuture<ApiResponse> reorder(
       TaskSelection id, LongFunction<BooksCommand> command, String change) {
-    if (!id.isWholeJob()) {
-      throw ApiException.badRequest(
-          "the tasks of a job share one place in the queue", "specify the whole job: " + id.job());
-    }
+    String warning =
+        id.isWholeJob()
+            ? null
+            : "this applies to all tasks of " + id.job() + ", which share one place in the queue";
     return execute(
-        id,
-        (job, tasks) -> command.apply(job),
-        (count, job) -> count == 0 ? change + "; no tasks are pending" : change);
+            id,
+            (job, tasks) -> command.apply(job),
+            (count, job) -> count == 0 ? change + "; no tasks are pending" : change)
+        .thenApply(response -> ControlReplies.withWarning(response, warning));
   }
 
   private CompletableFuture<ApiResponse> retry(ApiRequest request, TaskSelection id) {
@@ -308,11 +311,13 @@ final class JobControlApi {
         Objects.requireNonNullElseGet(request.idempotencyKey(), () -> UUID.randomUUID().toString());
     String cancelledBy = Boolean.TRUE.equals(body.cancel()) ? request.user() : null;
     return execute(
-        id,
-        (job, tasks) ->
-            new BooksCommand.Signal(
-                job, tasks, signal, requestId, filter, target, body.step(), cancelledBy),
-        (count, job) -> ControlReplies.signalled(count, signal));
+            id,
+            (job, tasks) ->
+                new BooksCommand.Signal(
+                    job, tasks, signal, requestId, filter, target, body.step(), cancelledBy),
+            (count, job) -> ControlReplies.signalled(count, signal))
+        .thenCombine(
+            olderHosts.warning(id, target, body.step(), filter), ControlReplies::withWarning);
   }
 
   private static int requireInRange(Integer value, String name, int min, int max) {

@@ -140,7 +140,13 @@ public final class JobsApi {
     migrationExplainer.register(api);
     fileAccessExplainer.register(api);
     registerListings(api);
-    new JobControlApi(this, reader).register(api);
+    new JobControlApi(
+            this,
+            reader,
+            new OlderHostSignals(
+                () -> clusterQueries.nodes(),
+                query -> reader.list(query, /* historyOnly= */ false)))
+        .register(api);
     registerLookups(api);
   }
 

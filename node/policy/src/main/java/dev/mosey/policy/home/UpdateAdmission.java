@@ -16,9 +16,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Validates a change to an unfinished job against the job's state and the home's limits. */
 final class UpdateAdmission {
+  /** Matches the job name's placeholder in a Slurm file name, and escaped percent signs. */
+  private static final Pattern NAME_PLACEHOLDER = Pattern.compile("%%|%x");
+
   private final Books books;
   private final HomeLinks links;
   private final ClockReading now;
@@ -36,7 +41,9 @@ final class UpdateAdmission {
       if (refusal != null) {
         return refusal;
       }
-      events.add(new BooksEvent.Updated(job.number(), update.spec(), now.epochMillis()));
+      events.add(
+          new BooksEvent.Updated(
+              job.number(), keepOutputFiles(job, update.spec()), now.epochMillis()));
     }
     // A job that starts regardless of load got that right for its earlier request only.
     boolean losesImmediateStart =
@@ -53,6 +60,29 @@ final class UpdateAdmission {
     }
     int tasks = update.needsPendingTasks() ? job.waiting().size() : job.size() - job.endedCount();
     return Decision.done(events.isEmpty() ? 0 : tasks, events);
+  }
+
+  /** Keeps a started Slurm job writing to the files that are named after its former name. */
+  private static JobSpec keepOutputFiles(Job job, JobSpec spec) {
+    String name = job.spec().name();
+    if (spec.slurm() == null || name.equals(spec.name()) || job.waiting().size() == job.size()) {
+      return spec;
+    }
+    return spec.toBuilder()
+        .stdoutFile(withName(spec.stdoutFile(), name))
+        .stderrFile(withName(spec.stderrFile(), name))
+        .build();
+  }
+
+  private static String withName(String pattern, String name) {
+    // A backslash turns all placeholders of a file name off.
+    if (pattern == null || pattern.contains("\\") || name.contains("\\")) {
+      return pattern;
+    }
+    String literal = Matcher.quoteReplacement(name.replace('/', '_').replace("%", "%%"));
+    return NAME_PLACEHOLDER
+        .matcher(pattern)
+        .replaceAll(match -> match.group().equals("%x") ? literal : "%%");
   }
 
   private Decision validate(Job job, BooksCommand.Update update) {

@@ -19,6 +19,7 @@ import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.JobSpecBuilder;
 import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.wire.Report;
 import java.util.List;
 import java.util.Map;
@@ -112,5 +113,20 @@ class JobUpdateTest {
     home.run(new BooksCommand.RunNow(job));
     update(job, spec -> spec.array(ArraySpec.parse("1-99")));
     assertThat(job(job).runsNow()).isFalse();
+  }
+
+  @Test
+  void renamedJobKeepsOutputFileOnceStarted() {
+    SlurmSpec slurm = new SlurmSpec(null, null, null, null, null);
+    long job =
+        home.submit(
+            JobFixtures.job().array("1-2").stdoutFile("/%x-%%x-%j").spec().toBuilder()
+                .slurm(slurm)
+                .build());
+    update(job, spec -> spec.name("a/5%"));
+    assertThat(job(job).spec().stdoutFile()).isEqualTo("/%x-%%x-%j");
+    home.place(job, BETA, 0);
+    update(job, spec -> spec.name("new"));
+    assertThat(job(job).spec().stdoutFile()).isEqualTo("/a_5%%-%%x-%j");
   }
 }

@@ -394,6 +394,27 @@ public final class BooksView {
     return result;
   }
 
+  /**
+   * Counts the tasks that have exited and freed their slots, but keep the state {@code RUNNING}
+   * until their files are delivered.
+   */
+  public int completingCount(Job job, ClockReading now) {
+    return job.isRunning()
+        ? (int)
+            job.taskStates().stream()
+                .filter(task -> isCompleting(job, task.position(), now))
+                .count()
+        : 0;
+  }
+
+  /** True if {@link #completingCount} counts the task. */
+  public boolean isCompleting(Job job, int position, ClockReading now) {
+    Report.Guest guest = guest(job, position);
+    return guest != null
+        && guest.state() instanceof GuestState.Ended
+        && state(job, position, now) == State.RUNNING;
+  }
+
   /** Groups a job's tasks by state, omitting states with no tasks. */
   public Map<State, TaskRangeSet> tasksByState(Job job, ClockReading now) {
     Map<State, TaskRangeSet> result = new EnumMap<>(State.class);
@@ -588,6 +609,9 @@ public final class BooksView {
     }
     if (job.isHeld()) {
       return job.holdReason();
+    }
+    if (job.heldTasks().contains(position)) {
+      return PendingReasons.HELD;
     }
     long recoveryDeadline = links.backupRecoveryDeadline(books, job);
     if (recoveryDeadline > now.bootMillis()) {

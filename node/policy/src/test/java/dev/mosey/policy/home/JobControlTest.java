@@ -7,6 +7,7 @@ import static dev.mosey.policy.home.JobFixtures.BETA;
 import static dev.mosey.policy.home.JobFixtures.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.BooksLimits;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.TaskState;
@@ -161,5 +162,23 @@ class JobControlTest {
     home.submit(JobFixtures.job().beginAt(Long.MAX_VALUE).spec());
     assertThat(home.machine().view().pendingByCause(home.now()))
         .isEqualTo(Map.of(Cause.QUEUED, 1L, Cause.ARRAY_LIMIT, 175L, Cause.BEGIN_TIME, 1L));
+  }
+
+  @Test
+  void holdsOfLargeArrayStayRanges() {
+    long job = home.submit(JobFixtures.job().array("1-100000").spec());
+    home.run(new BooksCommand.Hold(job));
+    home.run(new BooksCommand.Release(job, List.of(Run.of(0))));
+    home.run(new BooksCommand.Release(job, List.of(Run.of(1))));
+    home.run(new BooksCommand.Cancel(job, List.of(new Run(2, 9)), "ann"));
+    home.run(new BooksCommand.Cancel(job, List.of(Run.of(10)), "ann"));
+    home.restart();
+    Books books = home.machine().books();
+    for (Books copy :
+        List.of(books, books.copy(), Books.restore(books.snapshot(), BooksLimits.DEFAULTS))) {
+      assertThat(copy.job(job).taskStates().size()).isLessThan(2);
+      assertThat(copy.job(job).ready().ranges()).containsExactly(new Run(0, 1));
+      assertThat(copy.job(job).heldTasks().ranges()).containsExactly(new Run(11, 99_999));
+    }
   }
 }

@@ -98,4 +98,14 @@ class PendingDeliveriesTest {
     completeDelivery(null);
     assertThat(job(producerJob).exitOf(0).outcome()).isEqualTo(Outcome.DONE);
   }
+
+  @Test
+  void taskIsCompletingUntilDelivery() {
+    assertThat(home.machine().view().completingCount(job(producerJob), home.now())).isOne();
+    completeDelivery(null);
+    home.place(dependentJob, BETA, 0);
+    home.report(BETA, HomeMachineFixture.guest(dependentJob, 1, HomeMachineFixture.running()));
+    assertThat(home.machine().view().completingCount(job(producerJob), home.now())).isZero();
+    assertThat(home.machine().view().completingCount(job(dependentJob), home.now())).isZero();
+  }
 }

@@ -171,8 +171,7 @@ public final class Books {
       case BooksEvent.Held e ->
           updateTasks(
               e.job(), e.tasks(), job -> job.hold(e.why()), task -> task.held(e.why(), e.frozen()));
-      case BooksEvent.Released e ->
-          updateTasks(e.job(), e.tasks(), Job::release, TaskState::released);
+      case BooksEvent.Released e -> applyReleased(e);
       case BooksEvent.Ordered e -> {
         firstRank = Math.min(firstRank, e.rank());
         lastRank = Math.max(lastRank, e.rank());
@@ -219,12 +218,15 @@ public final class Books {
 
   private void holdPendingTasks(Job job, List<Run> tasks) {
     for (Run range : job.waiting().intersect(TaskRangeSet.of(tasks)).ranges()) {
-      for (int position = range.from(); position <= range.to(); position++) {
-        TaskState previous = job.taskState(position);
-        TaskState base =
-            previous == null ? TaskState.waiting(position, 0, job.submittedAt()) : previous;
-        replaceTask(job, base.heldByUser());
-      }
+      job.taskStatesIn(range).forEach(task -> replaceTask(job, task.heldByUser()));
+    }
+    job.holdRanges(tasks);
+  }
+
+  private void applyReleased(BooksEvent.Released e) {
+    updateTasks(e.job(), e.tasks(), Job::release, TaskState::released);
+    if (e.tasks() != null) {
+      updateJob(e.job(), job -> job.releaseRanges(e.tasks()));
     }
   }
 

@@ -46,7 +46,8 @@ public record BooksSnapshot(
    * The stored form of a {@link Job}. {@code endings} groups finished tasks by exit, {@code
    * elements} holds the individual task states, {@code met} lists the satisfied tasks per
    * dependency, and {@code heldFor} is the reason for an automatic hold. {@code updates} is null
-   * for a job that is as submitted, and {@code singleton} until its first singleton check.
+   * for a job that is as submitted, and {@code singleton} until its first singleton check. {@code
+   * heldTasks} lists the held tasks without a task state, or is null.
    */
   public record JobPart(
       long number,
@@ -63,7 +64,8 @@ public record BooksSnapshot(
       List<List<Run>> met,
       String heldFor,
       UpdatesPart updates,
-      SingletonPart singleton) {
+      SingletonPart singleton,
+      List<Run> heldTasks) {
     /** Replaces absent lists with empty ones. */
     public JobPart {
       waiting = waiting == null ? List.of() : List.copyOf(waiting);

@@ -42,7 +42,7 @@ public final class Job implements ListSortKey {
   private int placedCount;
   private int endedCount;
   private final TaskRangeSet waiting;
-  // Pending tasks that are held individually. Each has a task state with the reason.
+  // Pending tasks that are held individually. A user holds those without a task state.
   private final TaskRangeSet heldTasks = new TaskRangeSet();
   // Pending tasks that are waiting for their retry delay.
   private final TaskRangeSet delayedTasks = new TaskRangeSet();
@@ -139,6 +139,9 @@ public final class Job implements ListSortKey {
     job.replacedSpecs = part.updates() == null ? null : ReplacedSpecs.restore(part.updates());
     job.singletonCheck = part.singleton();
     job.holdMessage = part.heldFor();
+    if (part.heldTasks() != null) {
+      part.heldTasks().forEach(job.heldTasks::add);
+    }
     job.priority = part.priority();
     job.rank = part.rank();
     job.endedAt = part.endedAt();
@@ -159,6 +162,8 @@ public final class Job implements ListSortKey {
   }
 
   BooksSnapshot.JobPart snapshot() {
+    TaskRangeSet statelessHolds = heldTasks.copy();
+    taskStates.keySet().forEach(statelessHolds::remove);
     return new BooksSnapshot.JobPart(
         number,
         spec,
@@ -177,7 +182,8 @@ public final class Job implements ListSortKey {
         satisfiedByDependency.stream().map(TaskRangeSet::ranges).toList(),
         holdMessage,
         replacedSpecs == null ? null : replacedSpecs.snapshot(),
-        singletonCheck);
+        singletonCheck,
+        statelessHolds.isEmpty() ? null : statelessHolds.ranges());
   }
 
   @Override
@@ -477,6 +483,18 @@ public final class Job implements ListSortKey {
     refreshReady();
   }
 
+  /** Holds the pending tasks in these ranges. The caller updates their task states, if any. */
+  void holdRanges(List<Run> tasks) {
+    waiting.intersect(TaskRangeSet.of(tasks)).ranges().forEach(heldTasks::add);
+    refreshReady();
+  }
+
+  /** Releases the tasks in these ranges. The caller updates their task states, if any. */
+  void releaseRanges(List<Run> tasks) {
+    tasks.forEach(heldTasks::remove);
+    refreshReady();
+  }
+
   void reorder(int newPriority, long newRank) {
     priority = newPriority;
     rank = newRank;
@@ -510,6 +528,7 @@ public final class Job implements ListSortKey {
       dropReplacedSpec(position);
     }
     waiting.remove(tasks);
+    heldTasks.remove(tasks);
     if (readyTasks != null) {
       readyTasks.remove(tasks);
     }
@@ -527,6 +546,7 @@ public final class Job implements ListSortKey {
     TaskState previous = taskStates.get(position);
     if (previous == null) {
       waiting.remove(position);
+      heldTasks.remove(position);
       if (readyTasks != null) {
         readyTasks.remove(position);
       }

@@ -250,8 +250,11 @@ public final class LoadMonitor {
       case QueueChanged message ->
           localLoad.setQueue(
               message.pendingTasks(), message.headPriority(), message.headSinceMillis());
-      case UsageChanged message ->
-          usageTable.updateLocalUsage(message.usageByUser(), message.loads());
+      case UsageChanged message -> {
+        if (usageTable.updateLocalUsage(message.usageByUser(), message.loads())) {
+          maybeGossipEarly(); // If this node fails now, peers must not take it for idle.
+        }
+      }
       case NextJobChanged message -> usageTable.updateLocalNextJob(message.nextJob());
       case ModeChanged message -> {
         localLoad.setMode(message.mode());

@@ -16,6 +16,8 @@ import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.SlurmSpec;
+import dev.mosey.protocol.job.TaskNumber;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report.GuestState;
@@ -322,6 +324,25 @@ class HomeEffectsTest {
       return new Blob(HexFormat.of().formatHex(hash), bytes.length);
     } catch (NoSuchAlgorithmException e) {
       throw new AssertionError(e);
+    }
+  }
+
+  @Test
+  void hostCanComputeNumberOfTaskFromIndexList() {
+    try (TestHome home = new TestHome(directory)) {
+      FakeHost beta = home.addHost("beta", 1, false);
+      home.awaitOpen();
+      home.placeOn(beta.id());
+      SlurmSpec slurm = new SlurmSpec(null, null, null, null, null);
+      JobId job =
+          home.submit(
+              spec(ArraySpec.parse("3,7%1"), "x").toBuilder()
+                  .slurm(slurm)
+                  .number(10_000_000)
+                  .build());
+
+      ConditionWait.until(() -> beta.guests().size() == 1);
+      assertThat(TaskNumber.of(job.process(3), beta.spec(job.number()))).isEqualTo(10_000_001);
     }
   }
 }

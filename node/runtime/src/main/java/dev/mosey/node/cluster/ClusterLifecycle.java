@@ -50,8 +50,12 @@ public final class ClusterLifecycle {
   /** The capability to use and resolve assigned job numbers. */
   public static final String JOB_NUMBERS = "job-numbers";
 
+  /** The capability to gossip per-user loads even if no user limits are set. */
+  public static final String USER_LOADS = "user-loads";
+
   /** The protocol capabilities that this version adds to those of the first release. */
-  public static final Set<String> CAPABILITIES = Set.of(HelloExchange.ONE_PORT, JOB_NUMBERS);
+  public static final Set<String> CAPABILITIES =
+      Set.of(HelloExchange.ONE_PORT, JOB_NUMBERS, USER_LOADS);
 
   private final Dependencies dependencies;
   private final ReachabilityProbe probe;

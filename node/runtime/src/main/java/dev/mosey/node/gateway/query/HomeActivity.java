@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.query;
 
+import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.node.store.disk.JsonFile;
@@ -27,11 +28,21 @@ public final class HomeActivity {
     usersByHome.putAll(saved.usersByHome());
   }
 
-  /** Records the latest reports. A reachable node that has sent none has no jobs. */
+  /**
+   * Records the latest reports. A reachable node that has sent none has no jobs. Older releases do
+   * not report their users, so they never count as idle.
+   */
   public void update(Map<NodeName, Set<String>> reports, Collection<MembershipView.Node> nodes) {
     for (MembershipView.Node node : nodes) {
-      if (node.reachable() || reports.containsKey(node.name())) {
-        usersByHome.put(node.name().value(), reports.getOrDefault(node.name(), Set.of()));
+      String name = node.name().value();
+      if (node.reachable() && node.hello() != null) {
+        if (node.hello().capabilities().contains(ClusterLifecycle.USER_LOADS)) {
+          usersByHome.put(name, reports.getOrDefault(node.name(), Set.of()));
+        } else {
+          usersByHome.remove(name);
+        }
+      } else if (reports.containsKey(node.name())) {
+        usersByHome.replace(name, reports.get(node.name()));
       }
     }
   }

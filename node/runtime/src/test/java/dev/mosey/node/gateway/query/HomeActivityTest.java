@@ -2,9 +2,11 @@ package dev.mosey.node.gateway.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.wire.Hello;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +19,21 @@ class HomeActivityTest {
 
   @TempDir Path directory;
 
-  private static List<MembershipView.Node> beta(boolean isUp) {
-    return List.of(new MembershipView.Node(BETA, "", isUp, isUp, 0, null, isUp, Resources.NONE));
+  private Set<String> capabilities = ClusterLifecycle.CAPABILITIES;
+
+  private List<MembershipView.Node> beta(boolean isUp) {
+    Hello hello =
+        new Hello(null, 1, capabilities, "", true, Set.of(), "", "", 0, null, null, false, 0, null);
+    return List.of(new MembershipView.Node(BETA, "", isUp, isUp, 0, hello, isUp, Resources.NONE));
+  }
+
+  @Test
+  void olderReleaseIsNeverIdle() {
+    capabilities = Set.of();
+    HomeActivity activity = new HomeActivity(directory.resolve("activity"));
+    activity.update(Map.of(BETA, Set.of()), beta(true));
+    activity.update(Map.of(BETA, Set.of()), beta(false));
+    assertThat(activity.wasIdle(BETA, null)).isFalse();
   }
 
   @Test

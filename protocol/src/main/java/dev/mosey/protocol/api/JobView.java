@@ -82,6 +82,7 @@ import java.util.Map;
  * @param on the only nodes that may run the job
  * @param not the nodes that must not run the job
  * @param nodeLoss the action if the host is lost: restart or fail
+ * @param completing how many of the running tasks have exited and await the delivery of their files
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record JobView(
@@ -145,7 +146,8 @@ public record JobView(
     String gpuType,
     List<String> on,
     List<String> not,
-    String nodeLoss) {
+    String nodeLoss,
+    Integer completing) {
   /** The value of {@code cantMove} for a task whose streams are, or were, attached to a client. */
   public static final String ATTACHED = "attached";
 
@@ -265,7 +267,8 @@ public record JobView(
         /* gpuType= */ null,
         /* on= */ null,
         /* not= */ null,
-        /* nodeLoss= */ null);
+        /* nodeLoss= */ null,
+        /* completing= */ null);
   }
 
   /**
@@ -440,7 +443,8 @@ public record JobView(
         /* gpuType= */ null,
         on,
         not,
-        /* nodeLoss= */ null);
+        /* nodeLoss= */ null,
+        completing);
   }
 
   /** A copy under construction, with the components that can be replaced. */
@@ -517,7 +521,8 @@ public record JobView(
           gpuType,
           on,
           not,
-          nodeLoss);
+          nodeLoss,
+          completing);
     }
   }
 

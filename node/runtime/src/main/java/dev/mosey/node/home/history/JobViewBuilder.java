@@ -98,6 +98,7 @@ final class JobViewBuilder {
   private List<String> on;
   private List<String> not;
   private String nodeLoss;
+  private Integer completing;
 
   /** False for a compact task, which also omits a restart count of zero. */
   private boolean hasJobFields;
@@ -231,6 +232,11 @@ final class JobViewBuilder {
     return started(startMillis);
   }
 
+  JobViewBuilder completing(int count) {
+    completing = count == 0 ? null : count;
+    return this;
+  }
+
   JobViewBuilder expectedMemory(long bytes) {
     expectedMemoryMb = bytes == 0 ? null : Math.ceil(bytes / MIB);
     return this;
@@ -355,7 +361,8 @@ final class JobViewBuilder {
         gpuType,
         on,
         not,
-        nodeLoss);
+        nodeLoss,
+        completing);
   }
 
   private String fileName(String pattern) {

@@ -14,7 +14,6 @@ import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
-import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.JobSpec;
@@ -101,6 +100,7 @@ public final class JobViews {
             state.isEnd() ? highestExit(job, /* lastEvent= */ null) : null,
             /* lastIncarnation= */ 0)
         .placedTasks(job, view)
+        .completing(view.completingCount(job, now))
         .build();
   }
 
@@ -116,7 +116,7 @@ public final class JobViews {
       effectiveReason =
           state == State.FROZEN && taskState.held() != null
               ? taskState.holdReason()
-              : currentReason(taskState);
+              : taskState.reason();
     }
     boolean isSuspended = isSuspendedForOwner(guest);
     if (isSuspended) {
@@ -139,6 +139,7 @@ public final class JobViews {
       builder.exit(recordedExit.exit(), recordedExit.incarnation());
     } else if (startMillis > 0) {
       builder.runMillis(view.runMillis(job, position, now));
+      builder.completing(view.isCompleting(job, position, now) ? 1 : 0);
       if (isSuspended) {
         builder.frozenBy(FrozenBy.OWNER);
       }
@@ -155,12 +156,6 @@ public final class JobViews {
       }
     }
     return builder.build();
-  }
-
-  /** Returns null for a placed task whose recorded reason only says why it was requeued. */
-  private static Reason currentReason(TaskState task) {
-    boolean isObsolete = task.isPlaced() && task.cause() != Cause.MIGRATION_FAILED;
-    return isObsolete ? null : task.reason();
   }
 
   /** True if the task is suspended because the owner of its host is active. */
@@ -325,7 +320,8 @@ public final class JobViews {
         job.gpuType(),
         job.on(),
         job.not(),
-        job.nodeLoss());
+        job.nodeLoss(),
+        /* completing= */ null);
   }
 
   private static String fileName(String pattern, JobView task, JobView job) {

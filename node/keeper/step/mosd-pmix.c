@@ -185,8 +185,9 @@ static void start_server(const char *directory) {
   add_string(&settings, "pmix.sys.tmpdir", directory);
   /* This store works between all versions and needs no shared memory. */
   setenv("PMIX_MCA_gds", "hash", 1);
-  /* The server needs no devices, and probing them would take most of its time and memory. */
+  /* The server needs no hardware topology, and probing it would take most of its time and memory. */
   setenv("HWLOC_PLUGINS_PATH", directory, 1);
+  setenv("HWLOC_COMPONENTS", "no_os,stop", 1);
   check(init(handlers, settings.items, settings.size), "start its server");
 }
 

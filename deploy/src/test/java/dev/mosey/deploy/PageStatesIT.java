@@ -27,7 +27,8 @@ class PageStatesIT extends WebPageTestSupport {
   void openPage() {
     Map<String, Object> pinned =
         job(1, "running", Map.of("host", "n0", "move", "never", "resources", Map.of("cores", 4)));
-    Map<String, Object> movable = job(2, "running", Map.of("host", "n1", "user", "bob"));
+    Map<String, Object> movable =
+        job(2, "running", Map.of("host", "n1", "user", "bob", "exclusive", true));
     Map<String, Object> frozen = job(3, "frozen", Map.of("frozen", "hand"));
     Map<String, Object> yielded = job(4, "frozen", Map.of("frozen", "owner", "host", "n2"));
     Map<String, Object> prefetched = job(5, "starting", Map.of("host", "n0"));
@@ -69,6 +70,7 @@ class PageStatesIT extends WebPageTestSupport {
   void overviewShowsStatesAndSlots() {
     awaitText(".summary", "2 running\n1 starting\n0 waiting\n2 suspended");
     awaitText(nodeSelector("n0"), "4 of 32");
+    awaitText(nodeSelector("n1"), "32 of 32");
     assertThat(text(rowSelector("n0.3") + " .badge")).isEqualTo("suspended");
     assertThat(text(".guest[draggable=true]")).isEqualTo("simulation 2");
     assertThat(
@@ -138,6 +140,20 @@ class PageStatesIT extends WebPageTestSupport {
     type("thead input", Keys.SPACE);
     press("Freeze (2)");
     awaitText(".said .bad", "Suspended n0.2\nn0.1: request failed");
+    cluster.respond(
+        "jobs/n0.7/retry",
+        Map.of(
+            "changed",
+            2,
+            "state",
+            "cancelled",
+            "cause",
+            "dependency_failed",
+            "message",
+            "cancelled again"));
+    press("Retry all tasks (1)");
+    press("Yes, retry");
+    awaitText(".said .bad", "n0.7: cancelled again");
   }
 
   @Test

@@ -33,7 +33,8 @@ async function apply(steer, jobs, request, summarize) {
   for (const [index, job] of jobs.entries()) {
     try {
       reply = await request(job);
-      if (reply.changed === 0 && reply.message) {
+      // A retried job is cancelled again at once if its dependency is still unsuccessful.
+      if (reply.message && (reply.changed === 0 || reply.state === "cancelled" && reply.cause === "dependency_failed")) {
         errors.push(job.id + ": " + reply.message);
       } else {
         changed.push(job);
@@ -69,7 +70,9 @@ const confirmCancel = (steer, jobs) => steer.ask({
     post("cancel"), (done) => "Cancelling " + describe(done)),
 });
 
-const retry = (steer, jobs) => apply(steer, jobs, post("retry"), (done) => "Requeued " + describe(done));
+/** Retries the oldest job first, because later ones may depend on it. */
+const retry = (steer, jobs) => apply(steer, jobs.toSorted((one, other) => new Date(one.submitted) - new Date(other.submitted)),
+  post("retry"), (done) => "Requeued " + describe(done));
 
 const confirmRetryAll = (steer, jobs) => steer.ask({
   title: "Retry all tasks of " + describe(jobs) + "?", does: "Yes, retry",

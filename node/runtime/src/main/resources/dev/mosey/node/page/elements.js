@@ -32,7 +32,7 @@ class Field extends Component {
   #draw() {
     const place = this.#place.current, { elements } = this.props, ratio = devicePixelRatio;
     const width = place.parentElement.clientWidth;
-    this.step = elements.length > 2000 ? 10 : elements.length > 300 ? 14 : 20;
+    this.step = elements.length > 10_000 ? 6 : elements.length > 2000 ? 10 : elements.length > 300 ? 14 : 20;
     this.columns = Math.max(1, Math.floor(width / this.step));
     const height = Math.ceil(elements.length / this.columns) * this.step;
     place.width = width * ratio;

@@ -56,7 +56,7 @@ class Choice extends Component {
         span(node.name),
         small({ class: "quiet" },
           known.has(node.name) && gain(known.get(node.name)) + ", ",
-          "load " + node.load.toFixed(2) + ", " + slotsInUse(guests.get(node.name)) + " of " + node.slots + " slots in use"))),
+          "load " + node.load.toFixed(2) + ", " + slotsInUse(node, guests.get(node.name)) + " of " + node.slots + " slots in use"))),
       p({ class: "forecast", role: "status" }, text),
       job.move === "restart" && p({ class: "bad" }, "The task will restart from the beginning and lose its progress."));
   }

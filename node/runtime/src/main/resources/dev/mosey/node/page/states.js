@@ -31,10 +31,10 @@ export const countByGroup = (jobs) => Object.fromEntries(Object.entries(GROUPS).
 /**
  * Returns the slots that a node's tasks occupy, one per requested core. A starting task may be
  * prefetched and still wait for its slot.
- * @type {(tasks?: Job[]) => number}
+ * @type {(node: {slots: number}, tasks?: Job[]) => number}
  */
-export const slotsInUse = (tasks = []) => Number(tasks.filter(({ state }) => state !== "starting")
-  .reduce((sum, task) => sum + (task.resources?.cores ?? 1), 0).toFixed(2));
+export const slotsInUse = (node, tasks = []) => Number(tasks.filter(({ state }) => state !== "starting")
+  .reduce((sum, task) => sum + (task.exclusive ? node.slots : task.resources?.cores ?? 1), 0).toFixed(2));
 
 const hasTasks = (states) => (job) => countTasks(job, states) > 0;
 

@@ -10,7 +10,7 @@ const MOVES_MOST = 1000;
 const EVENT_TASKS_MAX = 1000;
 
 /** What of a process is drawn wherever it is shown; the other figures are read from it when asked for. */
-const DRAWN = ["state", "host", "label", "frozen", "incarnation", "move"];
+const DRAWN = ["state", "host", "label", "frozen", "incarnation", "move", "exclusive"];
 
 /** The numbers of "1-9:2,12%4". */
 export function indices(text, limit = Infinity) {

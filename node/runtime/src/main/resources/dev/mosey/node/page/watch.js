@@ -56,6 +56,7 @@ export class Watch {
       this.job = await get("/jobs/" + encodeURIComponent(this.id));
       this.problem = null;
       goesOn = !isOver(this.job);
+      if (!this.isLoaded) { this.changed(); }
       this.why = await get("/jobs/" + this.id + "/why");
       if (this.job.array) {
         await this.#readElements();

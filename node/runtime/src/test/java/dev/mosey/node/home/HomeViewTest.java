@@ -53,6 +53,9 @@ class HomeViewTest {
           .returns("running", JobView::state)
           .returns(Map.of("running", 2L, "waiting", 4L), JobView::tasks);
       assertThat(list(home, State.HELD)).isEmpty();
+      assertThat(home.read(view -> view.queue(Set.of())).loads())
+          .as("other nodes learn the active users even without user limits")
+          .containsOnlyKeys("ann");
       assertThat(list(home, State.RUNNING)).hasSize(1);
     }
   }

@@ -48,10 +48,9 @@ public final class BooksIndex {
   private record Backoff(long untilMillis, Job job, int position) {}
 
   BooksIndex(BooksLimits limits) {
-
     this.immediateStarts = new ImmediateStarts(limits.startNow());
     this.usage = new FairShareUsage(limits.shareHalfLifeMillis());
-    this.userLoads = new UserLoads(limits.users());
+    this.userLoads = new UserLoads();
   }
 
   /** Sets the usage accounting clock to the timestamp of the event being applied. */

@@ -11,24 +11,18 @@ import java.util.TreeMap;
 
 /**
  * Keeps running totals of each user's running and pending tasks at one home, so that no command
- * scans all jobs. Does nothing if no user has a limit.
+ * scans all jobs. User limits and listings of other nodes use them.
  */
 public final class UserLoads {
-  private final boolean isDisabled;
   private final Map<String, UserLoad> loadsByUser = new HashMap<>();
 
-  UserLoads(UserLimits limits) {
-    this.isDisabled = limits.isDisabled();
-  }
+  UserLoads() {}
 
   /**
    * Adds the job to the totals, or removes it if {@code sign} is -1. Call this before and after
    * each change.
    */
   void updateTotals(Job job, int sign) {
-    if (isDisabled) {
-      return;
-    }
     UserLoad pendingLoad = new UserLoad(0, job.waiting().size(), 0, 0);
     Collection<JobSpec> replacedSpecs = job.replacedSpecsInUse();
     UserLoad load =

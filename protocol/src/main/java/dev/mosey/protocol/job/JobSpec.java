@@ -348,12 +348,10 @@ public record JobSpec(
 
   /**
    * Returns the specification to send to one task's host, with that task's command and without the
-   * array. Older hosts cannot parse index lists. A Slurm job with an assigned number keeps its
-   * array, from which the host computes the task's number.
+   * array. Older hosts cannot parse index lists.
    */
   public JobSpec ofTask(List<String> taskCommand) {
-    ArraySpec taskArray = slurm == null || number == null ? null : array;
-    return toBuilder().command(taskCommand).array(taskArray).entries(null).build();
+    return toBuilder().command(taskCommand).array(null).entries(null).build();
   }
 
   /** Returns a copy with this memory request. */

@@ -184,9 +184,16 @@ class PageAtScaleIT {
     }
   }
 
-  /** Returns the page's heap usage in bytes after a garbage collection. */
+  /**
+   * Returns the page's heap usage in bytes after a garbage collection. Takes the smallest of
+   * several samples, because a task list that is being received adds megabytes to one.
+   */
   private static double heapBytes() {
-    browser.driver().executeCdpCommand("HeapProfiler.collectGarbage", Map.of());
-    return browser.metric("JSHeapUsedSize");
+    double bytes = Double.MAX_VALUE;
+    for (int i = 0; i < 10; i++) {
+      browser.driver().executeCdpCommand("HeapProfiler.collectGarbage", Map.of());
+      bytes = Math.min(bytes, browser.metric("JSHeapUsedSize"));
+    }
+    return bytes;
   }
 }

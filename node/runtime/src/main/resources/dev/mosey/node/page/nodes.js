@@ -86,7 +86,7 @@ const resources = (node, processes, dense) => Object.entries(node.resources || {
 
 /** Full slots are normal; only overload and low memory get the warning colour. */
 export function meters(node, processes, dense) {
-  const slots = slotsInUse(node, processes), used = (node.memory_total_mb || 0) - (node.memory_free_mb || 0);
+  const slots = dense ? 0 : slotsInUse(node, processes), used = (node.memory_total_mb || 0) - (node.memory_free_mb || 0);
   return [
     !dense && node.slots > 0 && meter("slots", slots / node.slots, slots + " of " + node.slots, dense),
     node.load !== undefined && meter("load", node.load, node.load.toFixed(2), dense, 1.5),
@@ -114,7 +114,6 @@ const Node = pure(({ node, processes = NONE, dense, drag, hint, under }) => {
     div({ class: "title" },
       h3({ title: node.name }, a({ href: "#/node/" + node.name }, node.name)),
       mode !== "open" && span({ class: "badge " + mode }, mode),
-      dense && node.slots > 0 && span({ class: "age", title: "Slots in use" }, slotsInUse(node, processes) + "/" + node.slots),
       up && node.age_seconds !== undefined && node.age_seconds > 10
         && span({ class: "age", title: "Time since the last update from this node" }, age(node.age_seconds))),
     meters(node, processes, dense),
@@ -132,7 +131,7 @@ export class Nodes extends Component {
   render({ nodes, guests, moves, drag }, { word }) {
     const dense = nodes.length >= DENSE_FROM;
     const shown = word ? nodes.filter((node) => words(node).some((text) => text && text.includes(word))) : nodes;
-    return section({ class: "nodes", "aria-labelledby": "nodes" },
+    return section({ class: dense ? "nodes many" : "nodes", "aria-labelledby": "nodes" },
       div({ class: "heading" },
         h2({ id: "nodes" }, "Nodes ", span({ class: "quiet", role: word ? "status" : null },
           (word ? shown.length + " of " : "") + nodes.length)),

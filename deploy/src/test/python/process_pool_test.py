@@ -72,7 +72,8 @@ def Pool(method="fork", **options):
     if os.environ["POOL"] == "local":
         return concurrent.futures.ProcessPoolExecutor(1, context, **options)
     import mosey
-    return mosey.Executor(1, context, on=[os.environ["HOST"]], **options)
+    hosts = [] if "cwd" in options else [os.environ["HOST"]]
+    return mosey.Executor(1, context, on=hosts, **options)
 def show(function, *args, **options):
     with Pool(**options) as pool:
         print(repr(pool.submit(function, *args).result()), flush=True)
@@ -186,9 +187,10 @@ class SameResults(unittest.TestCase):
             def read():
                 with concurrent.futures.ProcessPoolExecutor(1) as pool:
                     return (pool.submit(count, 3).result(), decimal.Decimal(1) / 3, step(1),
-                            sys.getrecursionlimit())
+                            step("a"), sys.getrecursionlimit())
             if __name__ == "__main__":
                 BASE, STEP, decimal.getcontext().prec = 10, 20, 5
+                step.register(str, lambda x: x * BASE)
                 sys.setrecursionlimit(2345)
                 show(read)
             """)
@@ -249,6 +251,30 @@ class SameResults(unittest.TestCase):
             self.compare(source, command=["-"])
         else:
             self.assertIn("install cloudpickle", self.run_program("mosey", source, ["-"]).stdout)
+
+    def test_workers_do_not_overwrite_the_output_of_the_script(self):
+        result = self.run_program("mosey", """
+            class Point:
+                __slots__ = ["x"]
+            log = open("run.log", "w")
+            if __name__ == "__main__":
+                print("header", file=log, flush=True)
+                with Pool(cwd=".") as pool:
+                    print(pool.submit(Point).exception(), open("run.log").read())
+            """)
+        expected = "None" if HAS_CLOUDPICKLE else "would overwrite run.log.*"
+        self.assertRegex(result.stdout, expected + " header")
+
+    def test_writing_to_a_shared_array_is_an_error(self):
+        result = self.run_program("mosey", """
+            import numpy
+            ARRAYS = [numpy.zeros(3), numpy.memmap("out", mode="w+", shape=3)[1:],
+                      numpy.frombuffer(multiprocessing.RawArray("d", 3))]
+            def write(index): ARRAYS[index][0] = 7
+            with Pool() as pool:
+                print([f.exception() for f in [pool.submit(write, index) for index in range(3)]])
+            """)
+        self.assertRegex(result.stdout, "None, ValueError.*read-only.*ValueError.*read-only")
 
     def test_each_call_sees_the_values_at_its_own_submission(self):
         result = self.run_program("mosey", """

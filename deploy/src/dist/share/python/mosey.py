@@ -38,7 +38,7 @@ _STARTUP_FACTOR = 5
 _cloud_picklers: dict[Any, Any] = {}
 
 # Where a function runs: what reads the script that it comes from, until that was needed.
-_unread: list[Callable[[], None]] = []
+_unread: list[Callable[..., None]] = []
 _scripts: dict[str, str] = {}
 
 
@@ -74,7 +74,12 @@ class _Pickler(pickle.Pickler):
         if isinstance(thing, type) and self.is_named(thing):
             return NotImplemented
         cloudpickle_reducer = getattr(super(), "reducer_override", None)
-        return cloudpickle_reducer(thing) if cloudpickle_reducer else NotImplemented
+        reduced = cloudpickle_reducer(thing) if cloudpickle_reducer else NotImplemented
+        if isinstance(thing, type) and "__slots__" in vars(thing) and reduced is not NotImplemented:
+            # cloudpickle sets __slots__ after creating the class, when it has no effect.
+            if reduced[0].__name__ == "_make_skeleton_class":
+                reduced[1][3]["__slots__"] = thing.__slots__
+        return reduced
 
 
 def _with_cloudpickle(pickler: Any) -> Any:
@@ -227,6 +232,27 @@ def _cached(function: Callable[..., Any], parameters: dict[str, Any]) -> Any:
     return functools.lru_cache(**parameters)(function)
 
 
+def _register(dispatcher: Any, registry: dict[type, Any]) -> None:
+    for kind, function in registry.items():
+        dispatcher.register(kind, function)
+
+
+def _read_only(array: Any) -> Any:
+    array.flags.writeable = False
+    return array
+
+
+def _refuse_overwrite(event: str, arguments: tuple[Any, ...]) -> None:
+    """An audit hook that keeps a second run of the script from erasing the first run's output."""
+    if event == "open" and _main().__name__ == "__mp_main__" and arguments[2] & os.O_TRUNC:
+        path = arguments[0]
+        if not isinstance(path, int) and os.path.isfile(path):
+            raise Error(
+                f"the script must run again on the worker, which would overwrite {path}: "
+                "open that file under if __name__ == '__main__', or install cloudpickle"
+            )
+
+
 class _ModuleLoader(importlib.machinery.SourceFileLoader):
     """Runs the code that the submitter imported, even if the file has been edited since."""
 
@@ -270,7 +296,7 @@ def _restore(state: bytes) -> None:
             raise
         vars(_main()).update(_loads(definitions[1]))
     if needs_script and _unread:
-        _unread[0]()
+        _unread[0](is_spawn=True)
     try:
         for owner, name, value in _loads(variables)[0]:
             setattr(owner, name, value)
@@ -367,7 +393,9 @@ def _become(script: tuple[str, str] | None) -> None:
     main.__file__ = path
     _scripts[path] = text
 
-    def read_script() -> None:
+    def read_script(is_spawn: bool = False) -> None:
+        if not is_spawn:
+            sys.addaudithook(_refuse_overwrite)
         _unread.clear()
         restored = dict(vars(main))
         main.__name__ = "__mp_main__"
@@ -445,6 +473,7 @@ import zipfile  # noqa: E402
 from collections import deque  # noqa: E402
 from concurrent.futures.process import BrokenProcessPool  # noqa: E402
 from functools import cached_property, lru_cache, partial, partialmethod  # noqa: E402
+from functools import singledispatch  # noqa: E402
 from itertools import chain, islice  # noqa: E402
 from typing import NamedTuple  # noqa: E402
 
@@ -491,6 +520,7 @@ class _Trace(Exception):
 
 
 _CACHED_FUNCTION = type(lru_cache(len))
+_DISPATCHER_CODE = singledispatch(len).__code__
 _DEFINITIONS = (types.FunctionType, type, _CACHED_FUNCTION)
 _SCALARS = (type(None), bool, int, float, complex, str)
 _PLAIN_DATA = (*_SCALARS, list, dict, set, tuple)
@@ -568,6 +598,8 @@ class _VariablePickler(_Scanner):
             for module, name in _PER_PROCESS:
                 if getattr(sys.modules.get(module), name, None) is thing:
                     return getattr, (sys.modules[module], name)
+            if _is_shared_array(thing):
+                return _read_only, (thing.copy("K"),)  # Writes to a copy would be lost.
             if _is_sentinel(thing) and (location := _installed_sentinel(thing)):
                 return getattr, location
         return super().reducer_override(thing)
@@ -580,9 +612,26 @@ class _DefinitionPickler(_VariablePickler):
         return thing.__module__ not in _MAINS and _is_importable(thing)
 
     def reducer_override(self, thing: Any) -> Any:
+        if _is_dispatcher(thing) and not self.is_named(thing):
+            return singledispatch, (thing.__wrapped__,), dict(thing.registry), None, None, _register
         if isinstance(thing, _CACHED_FUNCTION) and not self.is_named(thing):
             return _cached, (thing.__wrapped__, thing.cache_parameters())
         return super().reducer_override(thing)
+
+
+def _is_dispatcher(thing: Any) -> bool:
+    return isinstance(thing, types.FunctionType) and thing.__code__ is _DISPATCHER_CODE
+
+
+def _is_shared_array(thing: Any) -> bool:
+    """Whether this is a NumPy array in a mapped file or in shared memory."""
+    array_type = getattr(sys.modules.get("numpy"), "ndarray", ())
+    base = thing
+    while isinstance(base, (array_type, memoryview)) and getattr(base, "mode", None) != "c":
+        base = base.obj if isinstance(base, memoryview) else base.base
+    return isinstance(thing, array_type) and (
+        type(base).__name__ == "mmap" or hasattr(base, "_wrapper")
+    )
 
 
 def _is_sentinel(thing: Any) -> bool:
@@ -659,6 +708,7 @@ class _Reachable:
         self.definitions: dict[str, Any] = {}  # The script's functions and classes.
         self.variables: list[tuple[Any, str, Any]] = []  # Owner, attribute and value.
         self.small_values: list[Any] = []  # Mutable values that are cheap to check for changes.
+        self.registrations: list[_Remote] = []
         self.submodules: list[types.ModuleType] = []
         self.imports: set[str] = set()
         self.unsent: dict[str, Exception] = {}  # The script's variables that cannot be pickled.
@@ -748,6 +798,9 @@ class _Reachable:
         if type(thing) in _WRAPPED:
             for name in _WRAPPED[type(thing)]:
                 self._visit_callable(getattr(thing, name), remote and _Remote(getattr, remote, name))
+        elif _is_dispatcher(thing):
+            if self._scan(dict(thing.registry)) is None and remote:
+                self.registrations.append(_Remote(_register, remote, dict(thing.registry)))
         elif isinstance(thing, types.FunctionType):
             self._visit_function(thing, remote)
         else:
@@ -773,8 +826,6 @@ class _Reachable:
                 self._add(remote, name, partial(getattr, function, name, None), label)
             elif name == "__wrapped__":
                 self._visit_callable(value, remote and _Remote(getattr, remote, name))
-            elif isinstance(value, types.MappingProxyType):  # The registry of singledispatch.
-                self._scan(dict(value))
 
     def _visit_code(self, code: types.CodeType, namespace: dict[str, Any]) -> None:
         names = _names_in(code)
@@ -874,8 +925,8 @@ class _Snapshot:
         reached = _Reachable(roots)
         self.imports, self.unsent = reached.imports, reached.unsent
         self._bindings = reached.bindings
-        values = (reached.variables, reached.submodules, _settings()) if is_fork else ([],)
-        variables = _dumps(values, _VariablePickler)
+        values = reached.variables, reached.submodules, reached.registrations, _settings()
+        variables = _dumps(values if is_fork else ([],), _VariablePickler)
         self._mutable = reached.small_values
         self._fingerprint = self._pickle_mutable()
         definitions = self._definitions(reached.definitions if is_fork else {})
@@ -905,11 +956,9 @@ class _Snapshot:
         has_main_guard = script and "__main__" in script[1]
         if self.unsent and has_main_guard:
             warnings.warn(
-                f"cannot send the global variables {', '.join(self.unsent)}, so calls see the "
-                "values that the script's top-level code gives them"
+                f"cannot send the global variables {', '.join(self.unsent)}: workers run the "
+                "script's top-level code, and calls see only the values that it gives them"
             )
-        elif has_main_guard and any(vars(each).get("__slots__") for each in definitions.values()):
-            pass  # cloudpickle would drop the slots.
         elif by_value := _with_cloudpickle(_DefinitionPickler):
             try:
                 candidates.insert(0, _dumps(definitions, by_value))

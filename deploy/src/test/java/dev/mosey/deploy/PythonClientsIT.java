@@ -25,7 +25,7 @@ class PythonClientsIT {
   @ParameterizedTest
   @CsvSource({"$HOME, with", "/tmp, without"})
   void executorMatchesProcessPoolExecutor(String directory, String cloudpickle) throws IOException {
-    String probe = cloudpickle.equals("with") ? "python3 -c 'import cloudpickle'" : "python3 -V";
+    String probe = "python3 -c 'import cloudpickle, numpy'";
     runSuite("cd " + directory + "; export HOST=beta", probe, "process_pool_test.py", cloudpickle);
   }
 

@@ -163,15 +163,28 @@ public final class MigrateApi {
                         || job.incarnation() > attempt.incarnation()))
         .thenApply(
             job -> {
-              boolean hasFailed = job.reason() != null && !targetName.equals(job.host());
+              String reason = failureReason(job, attempt);
+              boolean hasFailed = reason != null && !targetName.equals(job.host());
               return hasFailed
                   ? ApiResponse.of(
                       ApiException.refused(
-                              idText + " did not migrate: " + job.reason(),
+                              idText + " did not migrate: " + reason,
                               "run 'mosq why " + idText + "' for details")
                           .problem())
                   : attempt.response();
             });
+  }
+
+  /** A task that has been placed again keeps the reason only in its list of attempts. */
+  private static String failureReason(JobView job, Attempt attempt) {
+    if (job.reason() != null || job.attempts() == null) {
+      return job.reason();
+    }
+    return job.attempts().stream()
+        .filter(past -> past.incarnation() > attempt.incarnation())
+        .findFirst()
+        .map(JobView.Attempt::reason)
+        .orElse(null);
   }
 
   /** Sends one migration request to the task's current host. */

@@ -115,7 +115,8 @@ class JsonIT {
     check("mosq submit --move restart --on alpha,beta -- sleep 600");
     mosey.await("the job to run", () -> mosey.state("alpha.3"), "running"::equals);
     check("mosq submit --dry-run -- true");
-    for (String command : "list listall locallist locallistall history share why".split(" ")) {
+    for (String command :
+        "list listall queue jobs ps locallist locallistall history share why".split(" ")) {
       check("mosq " + command);
     }
     check("mosq");
@@ -126,6 +127,8 @@ class JsonIT {
     check("mosq show alpha.1-3");
     check("mosq history --sum user,month");
     check("mosq logs alpha.2.1");
+    check("mosq log alpha.2.1");
+    check("mosq info alpha.1");
     check("mosq why alpha.1");
     check("mosq update alpha.1 -t 1h");
     check("mosq why alpha.3 beta");

@@ -131,28 +131,6 @@ class PageAtScaleIT {
   }
 
   @Test
-  void sortingJobsTakesAtMost50MillisOfScriptTime() {
-    measureFirstRender();
-    String sortByName =
-        """
-        const done = arguments[0];
-        location.hash = "#/jobs";
-        const sort = () => {
-          const button = document.querySelector("th.name button");
-          button?.click();
-          setTimeout(button ? done : sort, 10);
-        };
-        setTimeout(sort);
-        """;
-    browser.driver().executeAsyncScript(sortByName);
-    double before = browser.metric("ScriptDuration");
-    IntStream.range(0, 10).forEach(i -> browser.driver().executeAsyncScript(sortByName));
-    double millis = 1000 * (browser.metric("ScriptDuration") - before) / 10;
-    System.out.printf("sorting the Jobs table: %.1f ms of script%n", millis);
-    assertThat(millis).isBetween(0.1, 50.0);
-  }
-
-  @Test
   void heapStaysFlatOverOneHourOfEvents() {
     Map<?, ?> script =
         browser

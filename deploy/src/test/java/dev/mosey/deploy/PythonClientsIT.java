@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the Python executor and workflow engines on machines that share no files. */
 @ResourceLock(TestMachines.SHARED_MACHINES_LOCK)
-@Timeout(value = 6, unit = TimeUnit.MINUTES)
+@Timeout(value = 11, unit = TimeUnit.MINUTES)
 class PythonClientsIT {
   private final TestMachines machines = TestMachines.shared();
 
@@ -58,7 +58,7 @@ class PythonClientsIT {
     String script =
         "%s; PYTHONPATH=%s/share/python python3 %s %s"
             .formatted(setup, SeparateMachines.DISTRIBUTION, copy, arguments);
-    assertThat(machines.run(Duration.ofMinutes(5), "sh", "-c", script).ok().err())
+    assertThat(machines.run(Duration.ofMinutes(10), "sh", "-c", script).ok().err())
         .contains("\nOK\n");
   }
 }

@@ -106,6 +106,17 @@ class SchemasTest {
     sample.put("files", "shared").put("cwd_id", "boot:1:2");
     sample.put("cwd_marker", "").put("uses_directory", "/data");
     sample.putArray("exports").add("/data");
+    Json.MAPPER
+        .readerForUpdating(sample)
+        .readTree(
+            """
+            {"after_not_ok": ["alpha.1"], "after_start": ["alpha.2"], "singleton": true,
+             "exclusive": true, "where_any": [["a", "b"]], "gpu_type": "a100", "placeholders": true,
+             "task_env": {"N": "{}"}, "values": [["a"]],
+             "slurm": {"account": "lab", "qos": "low", "comment": "c", "wckey": "k", "nice": 1,
+                       "reservation": "r", "constraint": "a|b", "script": "/job.sh", "input": "/in",
+                       "ntasks": 2, "cpus_per_task": 3}}
+            """);
     JsonNode schema =
         schemas.readJson("submit.json").at(pointer.replaceAll("/", "/properties/") + "/properties");
     assertThat(fields(schema)).isEqualTo(fields(sample.at(pointer)));

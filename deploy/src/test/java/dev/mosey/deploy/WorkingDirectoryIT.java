@@ -72,7 +72,8 @@ class WorkingDirectoryIT {
     String id = result.line();
 
     assertThat(result.err()).contains(CONFINED_NOTE, "MOSEY_FILES=local").doesNotContain("--files");
-    assertThat(mosey.run("mosq", "why", id).ok().out()).contains(CONFINED_NOTE);
+    assertThat(mosey.run("mosq", "why", id).ok().out())
+        .containsSubsequence(CONFINED_NOTE.split("; "));
     assertThat(mosey.run("mosq", "why", id, "beta").ok().out())
         .contains("directory /var/tmp/project is not shared with alpha");
     mosey.run("mosq", "cancel", id).ok();

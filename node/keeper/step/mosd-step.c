@@ -31,6 +31,7 @@
 
 enum {
   TERMINATION_GRACE_MS = 30000, /* between SIGTERM and SIGKILL at the time limit */
+  UNFINALIZED_GRACE_MS = 30000, /* for the other ranks, after one has exited without MPI_Finalize */
   LEFTOVER_GRACE_MS = 100,      /* for processes that outlive their task, such as a tee */
   BUSY_LEFTOVER_GRACE_MS = 1000,
   LEFTOVER_POLL_MS = 5,
@@ -50,6 +51,7 @@ static pid_t helpers[HELPER_COUNT]; /* 0: not running */
 static int pmix_events = -1;
 static bool has_terminal, is_killed;
 static int64_t limit_due, kill_due; /* 0: not scheduled */
+static long unfinalized_rank = -1;  /* the rank whose exit without MPI_Finalize has set kill_due, or -1 */
 static int failure_status;          /* the exit status if no task has failed by itself */
 
 static int shell_status(int status) { return WIFSIGNALED(status) ? SIGNAL_STATUS_BASE + WTERMSIG(status) : WEXITSTATUS(status); }
@@ -108,6 +110,18 @@ static void check_failures(void) {
   }
 }
 
+/*
+ * A rank that exits with 0 but without MPI_Finalize may have left the others waiting, or the program may never call it.
+ * Waiting ranks spin, so they look like working ones, and only a timeout separates the cases. --wait replaces it.
+ */
+static void check_unfinalized(void) {
+  for (long rank = 0; rank < plan.tasks && !kill_due && !is_killed; rank++) {
+    if (tasks[rank].pid || tasks[rank].mpi != MPI_INITIALIZED) continue;
+    unfinalized_rank = rank;
+    kill_due = now_ms() + UNFINALIZED_GRACE_MS;
+  }
+}
+
 static void run_timers(void) {
   int64_t now = now_ms();
   if (limit_due && now >= limit_due && running_count > 0) {
@@ -118,7 +132,11 @@ static void run_timers(void) {
   }
   if (kill_due && now >= kill_due) {
     kill_due = 0;
-    kill_step("the remaining tasks did not exit in time", SIGNAL_STATUS_BASE + SIGKILL);
+    if (unfinalized_rank >= 0)
+      kill_step(format("task %ld exited without calling MPI_Finalize; use --wait=SECONDS if the other tasks need more than %d s to finish",
+                       unfinalized_rank, UNFINALIZED_GRACE_MS / 1000), STATUS_FAILED);
+    else
+      kill_step("the remaining tasks did not exit in time", SIGNAL_STATUS_BASE + SIGKILL);
   }
 }
 
@@ -163,6 +181,7 @@ static void supervise(int signals) {
     if (polled[plan.tasks].revents) read_signals(signals);
     pmix_read_events(&pmix_events, tasks, plan.tasks);
     check_failures();
+    check_unfinalized();
     run_timers();
   }
 }

@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -171,11 +172,7 @@ class JobStepsIT {
   @ParameterizedTest
   @ValueSource(strings = {"mpich", "openmpi"})
   void startsOneMpiWorld(String mpi) throws IOException {
-    assumeTrue(Files.exists(Path.of("/usr/bin/mpicc." + mpi)), "needs lib" + mpi + "-dev");
-    Path source = mosey.newFolder().resolve("ranks.c");
-    try (InputStream in = JobStepsIT.class.getResourceAsStream("ranks.c")) {
-      Files.copy(in, source);
-    }
+    Path source = mpiSource(mpi);
     String script =
         """
         mpicc.%1$s -o ranks %2$s
@@ -189,5 +186,40 @@ class JobStepsIT {
     assertThat(runJob("-n3", script))
         .containsExactly(
             "size=3 local=3 sum=3", "size=2 local=2 sum=1", "size=1 local=1 sum=0", "7", "5");
+  }
+
+  @Test
+  @Tag("long")
+  void terminatesRanksThatWaitForAnExitedRank() throws IOException {
+    String script =
+        """
+        mpicc.mpich -o mpich %s; mpicc.openmpi -o openmpi %s
+        for mpi in mpich openmpi; do
+          (srun --overlap ./$mpi unfinalized; echo unfinalized $?
+           srun --overlap -t 0:45 nice ./$mpi leave; echo leave $?) &
+        done
+        wait
+        """
+            .formatted(mpiSource("mpich"), mpiSource("openmpi"));
+    assertThat(runJob("-n2", script))
+        .containsExactlyInAnyOrder("unfinalized 0", "unfinalized 0", "leave 1", "leave 1");
+  }
+
+  @Test
+  void immediateReportsThatNoNodeIsLargeEnough() {
+    assertThat(run("srun -I -c 999 true 2>&1; echo $?"))
+        .endsWith(
+            "srun: error: Unable to allocate resources: Requested node configuration is not"
+                + " available",
+            "1");
+  }
+
+  private Path mpiSource(String mpi) throws IOException {
+    assumeTrue(Files.exists(Path.of("/usr/bin/mpicc." + mpi)), "needs lib" + mpi + "-dev");
+    Path source = mosey.newFolder().resolve("ranks.c");
+    try (InputStream in = JobStepsIT.class.getResourceAsStream("ranks.c")) {
+      Files.copy(in, source);
+    }
+    return source;
   }
 }

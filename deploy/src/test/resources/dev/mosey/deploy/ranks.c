@@ -1,4 +1,7 @@
-/* Prints the size of the MPI world and the sum of its ranks. With "abort" or "crash", rank 1 fails first. */
+/*
+ * Prints the size of the MPI world and the sum of its ranks. With "abort" or "crash", rank 1 fails first. With "leave",
+ * rank 1 exits with 0 while the others need it. With "unfinalized", no rank calls MPI_Finalize, and rank 0 exits last.
+ */
 #include <mpi.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,6 +15,8 @@ int main(int argc, char **argv) {
   MPI_Comm_size(MPI_COMM_WORLD, &size);
   if (argc > 1) {
     MPI_Barrier(MPI_COMM_WORLD);
+    if (strcmp(argv[1], "unfinalized") == 0) return sleep(rank == 0 ? 2 : 1);
+    if (strcmp(argv[1], "leave") == 0) return rank == 1 ? 0 : MPI_Allreduce(&rank, &sum, 1, MPI_INT, MPI_SUM, MPI_COMM_WORLD);
     if (rank != 1) sleep(600);
     if (strcmp(argv[1], "abort") == 0) MPI_Abort(MPI_COMM_WORLD, 7);
     _exit(5);

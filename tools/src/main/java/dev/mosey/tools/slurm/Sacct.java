@@ -197,6 +197,7 @@ public final class Sacct {
   }
 
   private void list(CommandContext context) {
+    criteria.noteUnknownNodes(context);
     List<JobReference> jobs = new ArrayList<>();
     List<JobReference> batchSteps = new ArrayList<>();
     for (JobReference reference : JobReference.parseAll(List.of(values.text("jobs", "")))) {

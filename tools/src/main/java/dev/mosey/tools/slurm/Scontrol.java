@@ -22,6 +22,7 @@ import dev.mosey.tools.slurm.job.JobCriteria;
 import dev.mosey.tools.slurm.job.JobReference;
 import dev.mosey.tools.slurm.job.JobState;
 import dev.mosey.tools.slurm.option.HostList;
+import dev.mosey.tools.slurm.option.NodeNames;
 import dev.mosey.tools.slurm.option.OptionTable;
 import dev.mosey.tools.slurm.option.OptionValues;
 import dev.mosey.tools.slurm.option.SlurmCommand;
@@ -150,7 +151,7 @@ public final class Scontrol {
     PrintStream out = context.out();
     switch (entity) {
       case "jobs", "jobid" -> printer.printJobs(JobReference.parseAll(List.of(argument)));
-      case "nodes" -> printer.printNodes(HostList.expand(argument));
+      case "nodes" -> printer.printNodes(NodeNames.resolve(context, HostList.expand(argument)));
       case "partitions" -> printer.printPartitions(argument);
       case "hostnames" ->
           HostList.expand(

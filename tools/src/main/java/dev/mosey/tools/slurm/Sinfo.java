@@ -12,6 +12,7 @@ import dev.mosey.tools.slurm.format.LineFormat;
 import dev.mosey.tools.slurm.format.RowOrder;
 import dev.mosey.tools.slurm.node.SlurmNode;
 import dev.mosey.tools.slurm.option.HostList;
+import dev.mosey.tools.slurm.option.NodeNames;
 import dev.mosey.tools.slurm.option.OptionTable;
 import dev.mosey.tools.slurm.option.OptionValues;
 import dev.mosey.tools.slurm.option.Partitions;
@@ -94,7 +95,7 @@ public final class Sinfo {
   }
 
   private static void list(CommandContext context, OptionValues values) {
-    Predicate<SlurmNode> filter = filter(values);
+    Predicate<SlurmNode> filter = filter(context, values);
     String defaultOrder = values.has("Node") ? "N" : values.has("list-reasons") ? "E" : "#P,-t";
     RowOrder order = new RowOrder(values.text("sort", defaultOrder), NodeFields.TABLE);
     NodeFields fields = new NodeFields(context.caller());
@@ -146,8 +147,9 @@ public final class Sinfo {
     }
   }
 
-  private static Predicate<SlurmNode> filter(OptionValues values) {
-    List<String> names = HostList.expand(values.text("nodes", ""));
+  private static Predicate<SlurmNode> filter(CommandContext context, OptionValues values) {
+    List<String> names = NodeNames.resolve(context, HostList.expand(values.text("nodes", "")));
+    NodeNames.noteUnknown(context, names);
     return SlurmNode.parseStates(
             values.text("states", values.has("list-reasons") ? "down,drain" : "all"))
         .and(node -> !values.has("nodes") || names.contains(node.name()))

@@ -275,4 +275,11 @@ class SbatchOptionsTest extends ToolTestBase {
     assertThat(body().get("env").text("MOSEY_UMASK")).isEqualTo("0027");
     assertThat(submit("--frob").status()).isEqualTo(63);
   }
+
+  @Test
+  void notesSignalWithoutTimeLimit() throws IOException {
+    assertThat(submit("--signal USR1@5").err()).contains("only if the job has a time limit");
+    assertThat(submit("--signal USR1@5 -t 0").err()).contains("only if the job has a time limit");
+    assertThat(submit("--signal USR1@5 -t 1").err()).isEmpty();
+  }
 }

@@ -42,6 +42,8 @@ class SbatchTableTest extends ToolTestBase {
           "#SBATCH -G 1",
           "mem-per-gpu",
           "#SBATCH -G 1",
+          "signal",
+          "#SBATCH -t 5",
           "mail-user",
           "#SBATCH --mail-type=END",
           "ignore-pbs",

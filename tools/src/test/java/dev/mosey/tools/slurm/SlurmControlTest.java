@@ -34,6 +34,10 @@ class SlurmControlTest extends SlurmQueueFixture {
           --me;                 n1.3/cancel n1.1/cancel n1.2/cancel
           102_[1-3:2];          102.1/cancel 102.3/cancel
           n1.2.3-4;             n1.2.3-4/cancel
+          2804355691.3;         2804355691.3/cancel
+          2804355691.3-4;       2804355691.3-4/cancel
+          2804355691_3.0;       2804355691.3/signal{signal:9,target:steps,step:0}
+          999999999.3;          999999999/signal{signal:9,target:steps,step:3}
           -s KILL 101;          101/cancel
           -s USR1 101;          101/signal{signal:10,target:steps}
           -b -s USR1 101;       101/signal{signal:10,target:batch}
@@ -146,5 +150,38 @@ class SlurmControlTest extends SlurmQueueFixture {
   void scontrolSendsActions(String arguments, String expected) {
     words("scontrol " + arguments);
     assertThat(posts()).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "scontrol show node %s",
+    "squeue -o %%i -w %s",
+    "sinfo -n %s",
+    "sacct -S 2020-01-01 -N %s",
+    "scancel -w %s",
+    "scontrol update node=%s state=drain",
+    "scontrol update job=103 NodeList=%s",
+    "scontrol update job=103 ExcNodeList=%s"
+  })
+  void jobsNodeListNamesItsNode(String command) {
+    cli.withEnv("SLURMD_NODENAME", "n2").withEnv("SLURM_JOB_NODELIST", "PC2.lab");
+    String output = words(command.formatted("n2"));
+    String changes = posts();
+    assertThat(words(command.formatted("PC2.lab"))).isEqualTo(output);
+    assertThat(posts()).isEqualTo((changes + " " + changes).strip());
+  }
+
+  @Test
+  void nodeNameTakesPrecedenceOverHostName() {
+    cli.withEnv("SLURMD_NODENAME", "n2").withEnv("SLURM_JOB_NODELIST", "n1");
+    assertThat(words("scontrol show node n1")).startsWith("NodeName=n1 ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"sinfo -n", "sacct -N"})
+  void listingsReportUnknownNodes(String command) {
+    CliResult result = cli.run(command + " a,n1,b");
+    assertThat(result.status()).isZero();
+    assertThat(result.err()).contains("no current node is named a,b;");
   }
 }

@@ -5,6 +5,7 @@ import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.slurm.option.HostList;
+import dev.mosey.tools.slurm.option.NodeNames;
 import dev.mosey.tools.slurm.option.OptionValues;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,8 @@ public final class NodeUpdate {
             "node state",
             settings.getOrDefault("State", ""),
             List.of("DRAIN", "RESUME", "UNDRAIN", "IDLE"));
-    List<String> names = HostList.expand(settings.getOrDefault("NodeName", ""));
+    List<String> names =
+        NodeNames.resolve(context, HostList.expand(settings.getOrDefault("NodeName", "")));
     if (names.isEmpty()) {
       throw Failure.usage("no node name given", "run 'sinfo -N' to list the nodes");
     }

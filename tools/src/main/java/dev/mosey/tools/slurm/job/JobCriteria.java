@@ -5,6 +5,7 @@ import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.slurm.option.HostList;
+import dev.mosey.tools.slurm.option.NodeNames;
 import dev.mosey.tools.slurm.option.OptionValues;
 import dev.mosey.tools.slurm.option.Partitions;
 import java.io.IOException;
@@ -40,7 +41,8 @@ public final class JobCriteria {
           "user", values.list("user").stream().map(new UserDirectory()::nameOf).toList());
     }
     if (values.has("nodelist")) {
-      criteria.lists.put("nodelist", readNodes(context, values.text("nodelist")));
+      criteria.lists.put(
+          "nodelist", NodeNames.resolve(context, readNodes(context, values.text("nodelist"))));
     }
     return criteria;
   }
@@ -68,10 +70,7 @@ public final class JobCriteria {
     if (!lists.containsKey("nodelist")) {
       return;
     }
-    List<String> known =
-        Partitions.fetch(context.client()).nodes().get(Partitions.DEFAULT).stream()
-            .map(node -> node.text("name"))
-            .toList();
+    List<String> known = NodeNames.fetch(context);
     List<String> nodes = new ArrayList<>();
     for (String name : lists.get("nodelist")) {
       if (known.contains(name)) {
@@ -83,6 +82,11 @@ public final class JobCriteria {
       }
     }
     lists.put("nodelist", nodes);
+  }
+
+  /** Reports unknown names in the node filter, but keeps them, because they may be former nodes. */
+  public void noteUnknownNodes(CommandContext context) {
+    NodeNames.noteUnknown(context, lists.getOrDefault("nodelist", List.of()));
   }
 
   void addUserTo(StringBuilder query) {

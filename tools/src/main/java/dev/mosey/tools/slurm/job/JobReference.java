@@ -9,7 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A job ID as a user wrote it: {@code JOB[_TASKS][.STEP]}.
+ * A job ID as a user wrote it: {@code JOB[_TASKS][.STEP]}. After a Mosey ID or a derived number
+ * (ten or more digits, see {@link JobNumber}), a dot also introduces array tasks.
  *
  * @param text the original text, for messages
  * @param job a job number, or a Mosey ID such as {@code alpha.17}
@@ -19,7 +20,8 @@ import java.util.regex.Pattern;
 public record JobReference(String text, String job, TaskIndices tasks, String step) {
   private static final String TASKS = "(?:\\*|\\[?([\\d,:-]+)(?:%\\d+)?]?)";
   private static final Pattern NUMERIC =
-      Pattern.compile("(\\d{1,18})(?:_" + TASKS + ")?(?:\\.(\\d{1,9}|batch|extern))?");
+      Pattern.compile(
+          "(\\d{1,18})(?:(?:_|(?<=\\d{10})\\.)" + TASKS + ")?(?:\\.(\\d{1,9}|batch|extern))?");
   private static final Pattern NATIVE =
       Pattern.compile(
           "((?!\\d+[._])[\\w-]+\\.\\d{1,18})(?:[._]" + TASKS + ")?(?:\\.(batch|extern))?");

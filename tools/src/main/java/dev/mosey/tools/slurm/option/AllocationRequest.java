@@ -74,6 +74,11 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
         context.printNote("ignoring " + values.describe(key) + ": the job requests no GPU");
       }
     }
+    // The signal is still recorded, because an update may add a limit.
+    if (values.has("signal") && !fields.has("time_limit_seconds")) {
+      context.printNote(
+          values.describe("signal") + " takes effect only if the job has a time limit (--time)");
+    }
     return new AllocationRequest(fields, JobVariables.of(values, allocation, context.caller()));
   }
 

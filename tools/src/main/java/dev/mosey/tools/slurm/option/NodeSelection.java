@@ -78,7 +78,7 @@ public final class NodeSelection {
       }
     }
     // Node names are host names in lower case, without the domain.
-    return HostList.expand(text).stream()
+    return NodeNames.resolve(context, HostList.expand(text)).stream()
         .map(host -> host.toLowerCase(Locale.ROOT).replaceFirst("\\.[a-z].*", ""))
         .map(JobIds::parseNodeName)
         .distinct()

@@ -2,6 +2,7 @@ package dev.mosey.tools.slurm.step;
 
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.client.Client;
@@ -27,7 +28,9 @@ final class ForegroundJob {
   /** Completes when the job has started or ended. */
   private final CompletableFuture<Void> dequeued = new CompletableFuture<>();
 
-  private volatile boolean hasTimedOut;
+  /** Why --immediate cancelled the job, or null. */
+  private volatile String timeoutReason;
+
   private String number;
 
   /** Submits the request. */
@@ -118,8 +121,8 @@ final class ForegroundJob {
                 dequeued.complete(null);
                 onStarted.run();
               });
-      if (hasTimedOut && !dequeued.isDone()) {
-        context.printNote("error: Unable to allocate resources: Requested nodes are busy");
+      if (timeoutReason != null && !dequeued.isDone()) {
+        context.printNote("error: Unable to allocate resources: " + timeoutReason);
         return 1;
       }
       return status;
@@ -129,9 +132,18 @@ final class ForegroundJob {
   }
 
   private void cancelIfPending() {
+    if (dequeued.isDone()) {
+      return;
+    }
     try {
-      if (!dequeued.isDone() && execute(Request.get("/jobs/" + run.id())).text("host") == null) {
-        hasTimedOut = true;
+      JsonValue job = execute(Request.get("/jobs/" + run.id()));
+      if (job.text("host") == null) {
+        timeoutReason =
+            switch (Cause.of(job.text("cause", ""))) {
+              case UNSCHEDULABLE, NODE_UNSUITABLE ->
+                  "Requested node configuration is not available";
+              default -> "Requested nodes are busy";
+            };
         cancel();
       }
     } catch (Failure failure) {

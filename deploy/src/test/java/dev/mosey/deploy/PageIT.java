@@ -169,6 +169,7 @@ class PageIT extends WebPageTestSupport {
     awaitText(".timeline", "started on " + awaitHost(id));
     assertThat(browser.findElement(By.cssSelector(".stdout span[style]")).getText())
         .isEqualTo("red");
+    awaitText(".job", "running");
     assertThat(text(".job"))
         .containsSubsequence("running", "Log", "Details", "Timeline")
         .doesNotContain("lease");

@@ -181,7 +181,7 @@ public final class MigrateApi {
       return job.reason();
     }
     return job.attempts().stream()
-        .filter(past -> past.incarnation() > attempt.incarnation())
+        .filter(past -> past.incarnation() >= attempt.incarnation())
         .findFirst()
         .map(JobView.Attempt::reason)
         .orElse(null);

@@ -41,7 +41,8 @@ public record SlurmSpec(
     Integer cpusPerTask,
     String constraint,
     Integer nice,
-    String script, String input) {
+    String script,
+    String input) {
   /** The maximum length of each recorded text, because listings carry these settings. */
   public static final int TEXT_LENGTH_MAX = 1024;
 
@@ -73,6 +74,7 @@ public record SlurmSpec(
         null,
         null,
         null,
-        null, null);
+        null,
+        null);
   }
 }

@@ -112,7 +112,7 @@ public final class BatchRequest {
             values.describe("input") + " is copied now, before the dependencies finish");
       }
       add("--stdin", file("input"));
-setSlurmField("input", context.caller().resolveFile(file("input")));
+      setSlurmField("input", context.caller().resolveFile(file("input")));
     }
     String mode = values.text("open-mode");
     if (mode != null) {

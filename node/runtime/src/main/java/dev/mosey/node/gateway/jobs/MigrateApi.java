@@ -25,6 +25,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.json.Json;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.EnumSet;
 import java.util.List;
@@ -190,7 +191,7 @@ public final class MigrateApi {
   /** Sends one migration request to the task's current host. */
   private CompletableFuture<Attempt> tryMigrate(
       ApiRequest request, TaskSelection id, String idText) {
-    return awaitSettled(id, idText, job -> !mayStartSoon(job))
+    return awaitSettled(id, idText, job -> !mayStartSoon(job, clock.instant()))
         .thenCompose(
             job -> {
               if (!"running".equals(job.state())) {
@@ -215,12 +216,13 @@ public final class MigrateApi {
   }
 
   /**
-   * Returns true for a pending job that was just submitted. A submit returns before placement, and
-   * a script may request a migration right away.
+   * Returns true for a pending job that was just submitted or requeued. A submit or a withdrawn
+   * freeze returns before placement, and a script may request a migration right away.
    */
-  private boolean mayStartSoon(JobView job) {
-    return "waiting".equals(job.state())
-        && job.submitted().plus(SETTLE_TIMEOUT).isAfter(clock.instant());
+  static boolean mayStartSoon(JobView job, Instant now) {
+    boolean wasRequeued = job.attempts() != null && !job.attempts().isEmpty();
+    Instant queued = wasRequeued ? job.attempts().getLast().ended() : job.submitted();
+    return "waiting".equals(job.state()) && queued.plus(SETTLE_TIMEOUT).isAfter(now);
   }
 
   /**

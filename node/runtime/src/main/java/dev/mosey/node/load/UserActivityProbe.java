@@ -2,8 +2,6 @@ package dev.mosey.node.load;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -27,8 +25,6 @@ import java.util.regex.Pattern;
  * input after an idle period immediately. Not thread-safe.
  */
 public final class UserActivityProbe {
-  /** The command name of the session leader on terminals that Mosey creates. */
-  private static final String WARDEN_COMM = "(mosd-warden)";
 
   private static final Pattern IDLE_HINT =
       Pattern.compile("IdleHint=(yes|no)\\s+IdleSinceHint=(\\d+)\\s*");
@@ -36,7 +32,9 @@ public final class UserActivityProbe {
   private static final Pattern DESKTOP = Pattern.compile("(?m)^TYPE=(x11|wayland)$");
   private static final Pattern ACTIVE = Pattern.compile("(?m)^ACTIVE=1$");
   private static final long COMMAND_TIMEOUT_MILLIS = 1_000;
-  private static final int PTS_FIRST_MAJOR = 136;
+
+  /** Excludes login and lock screens, some of which never report being idle. */
+  private static final Pattern NON_USER_CLASS = Pattern.compile("(?m)^CLASS=(?!user)");
 
   private final Path devices;
   private final Path root;
@@ -47,6 +45,8 @@ public final class UserActivityProbe {
    * Caches each terminal's timestamps and whether it belongs to a user rather than a Mosey task.
    */
   private final Map<Path, Terminal> terminals = new HashMap<>();
+
+  private long desktopActivityMillis = Long.MIN_VALUE;
 
   private record Terminal(FileTime createdAt, FileTime accessedAt, boolean isUserTerminal) {}
 
@@ -75,13 +75,13 @@ public final class UserActivityProbe {
   /** Returns the time since the last user activity, or {@link Long#MAX_VALUE} if none was found. */
   public long idleMillis() {
     long lastActivityMillis = Long.MIN_VALUE;
-    for (Path device : listMatching(devices, "{tty[0-9]*,console}")) {
+    for (Path device : ActivityFiles.list(devices, "{tty[0-9]*,console}")) {
       lastActivityMillis = Math.max(lastActivityMillis, accessTimeMillis(device));
     }
-    for (Path device : listMatching(devices.resolve("input"), "*")) {
+    for (Path device : ActivityFiles.list(devices.resolve("input"), "*")) {
       lastActivityMillis = Math.max(lastActivityMillis, accessTimeMillis(device));
     }
-    List<Path> pseudoTerminals = listMatching(devices.resolve("pts"), "[0-9]*");
+    List<Path> pseudoTerminals = ActivityFiles.list(devices.resolve("pts"), "[0-9]*");
     terminals.keySet().retainAll(new HashSet<>(pseudoTerminals));
     for (Path device : pseudoTerminals) {
       lastActivityMillis = Math.max(lastActivityMillis, lastInputMillis(device));
@@ -90,16 +90,6 @@ public final class UserActivityProbe {
     return lastActivityMillis == Long.MIN_VALUE
         ? Long.MAX_VALUE
         : Math.max(0, clock.millis() - lastActivityMillis);
-  }
-
-  private static List<Path> listMatching(Path directory, String glob) {
-    List<Path> paths = new ArrayList<>();
-    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {
-      entries.forEach(paths::add);
-    } catch (IOException | DirectoryIteratorException e) {
-      return List.of();
-    }
-    return paths;
   }
 
   private static long accessTimeMillis(Path device) {
@@ -121,9 +111,12 @@ public final class UserActivityProbe {
       Terminal cached = terminals.get(device);
       boolean isSameTerminal = cached != null && cached.createdAt().equals(createdAt);
       boolean isUserTerminal =
-          isSameTerminal && cached.accessedAt().equals(accessedAt)
+          isSameTerminal && (!cached.isUserTerminal() || cached.accessedAt().equals(accessedAt))
               ? cached.isUserTerminal()
-              : !isTaskTerminal(device);
+              : !new TaskTerminals(root.resolve("proc")).contains(device);
+      if (!createdAt.equals(Files.getAttribute(device, "unix:ctime"))) {
+        return Long.MIN_VALUE; // The terminal was replaced during the scan.
+      }
       terminals.put(device, new Terminal(createdAt, accessedAt, isUserTerminal));
       return isUserTerminal ? accessedAt.toMillis() : Long.MIN_VALUE;
     } catch (IOException e) {
@@ -131,30 +124,14 @@ public final class UserActivityProbe {
     }
   }
 
-  private boolean isTaskTerminal(Path device) throws IOException {
-    int ptsIndex = Integer.parseInt(device.toRealPath().getFileName().toString());
-    // Encode the device number like the tty_nr field of /proc/PID/stat.
-    int deviceNumber = (PTS_FIRST_MAJOR + (ptsIndex >> 8)) << 8 | ptsIndex & 0xff;
-    for (Path process : listMatching(root.resolve("proc"), "[0-9]*")) {
-      String stat = readText(process.resolve("stat"));
-      int commIndex = stat.indexOf(WARDEN_COMM);
-      if (commIndex > 0) {
-        // The fields are state, ppid, pgrp, session and tty_nr.
-        String[] fields = stat.substring(commIndex + WARDEN_COMM.length()).strip().split(" ", 6);
-        if (fields.length == 6 && fields[4].equals(Integer.toString(deviceNumber))) {
-          return true;
-        }
-      }
-    }
-    return false;
-  }
-
-  /** Queries the session manager. If the command times out, desktops are ignored for this poll. */
+  /** Queries the session manager. If the command fails, its previous answer still applies. */
   private long lastDesktopActivityMillis() {
     Set<String> desktops = new HashSet<>();
-    for (Path session : listMatching(root.resolve("run/systemd/sessions"), "*")) {
-      String text = readText(session);
-      if (DESKTOP.matcher(text).find() && ACTIVE.matcher(text).find()) {
+    for (Path session : ActivityFiles.list(root.resolve("run/systemd/sessions"), "[!.]*")) {
+      String text = ActivityFiles.read(session);
+      if (DESKTOP.matcher(text).find()
+          && ACTIVE.matcher(text).find()
+          && !NON_USER_CLASS.matcher(text).find()) {
         desktops.add(session.getFileName().toString());
       }
     }
@@ -166,7 +143,11 @@ public final class UserActivityProbe {
             List.of(
                 sessionCommand, "show-session", "--property=IdleHint", "--property=IdleSinceHint"));
     command.addAll(desktops);
-    return parseLastActivityMillis(runCommand(command));
+    long reportedMillis = parseLastActivityMillis(runCommand(command));
+    if (reportedMillis != Long.MIN_VALUE) {
+      desktopActivityMillis = reportedMillis;
+    }
+    return desktopActivityMillis;
   }
 
   private long parseLastActivityMillis(String hints) {
@@ -196,13 +177,5 @@ public final class UserActivityProbe {
       Thread.currentThread().interrupt();
     }
     return "";
-  }
-
-  private static String readText(Path file) {
-    try {
-      return new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
-    } catch (IOException e) {
-      return "";
-    }
   }
 }

@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests idle detection with regular files in place of devices. */
@@ -75,11 +76,58 @@ class UserActivityProbeTest {
   void ignoresTerminalsOfMoseyWorkloads() throws IOException {
     setAccessTime("pts/300", 1);
     setAccessTime("pts/3", 5);
-    // pts/300 is encoded as major 137, minor 44, because 300 = 256 + 44.
-    write("proc/77/stat", "77 (mosd-warden) S 70 77 77 " + (137 << 8 | 44) + " -1 4194560 0");
+    // The minor number 300 = 256 + 44 is split around the major number.
+    write(
+        "proc/77/stat",
+        "77 (mosd-warden) S 70 77 77 " + (256 << 12 | 136 << 8 | 44) + " -1 4194560 0");
     write("proc/78/stat", "78 (bash) S 70 78 78 " + (136 << 8 | 3) + " -1 4194560 0");
     write("proc/79/stat", "79 (mosd-warden) S 70 79 79 0 -1 4194560 0");
     assertThat(probe.idleMillis()).isEqualTo(5 * MINUTE);
+  }
+
+  @Test
+  @Timeout(20)
+  void skipsLogindFifos() throws IOException, InterruptedException {
+    setAccessTime("pts/0", 1);
+    write("run/systemd/sessions/4", "ACTIVE=1\nTYPE=tty\nCLASS=user\n");
+    assertThat(new ProcessBuilder("mkfifo", root + "/run/systemd/sessions/4.ref").start().waitFor())
+        .isZero();
+    assertThat(probe.idleMillis()).isEqualTo(MINUTE);
+  }
+
+  @Test
+  void ignoresTerminalsThatTasksOpen() throws IOException {
+    setAccessTime("pts/1", 1);
+    setAccessTime("pts/2", 2);
+    setAccessTime("pts/3", 3);
+    write("proc/77/stat", "77 (mosd-warden) S 70 77 77 0 -1");
+    write("proc/78/stat", "78 (a) b) S 77 78 78 0 -1");
+    write("proc/79/stat", "79 (sh) S 78 79 79 " + (136 << 8 | 1) + " -1");
+    // pts/2 is open, but is nobody's controlling terminal.
+    write("proc/78/fdinfo/5", "pos:\t0\ntty-index:\t2\n");
+    Files.createDirectories(root.resolve("proc/78/fd"));
+    Files.createSymbolicLink(root.resolve("proc/78/fd/5"), Path.of("/dev/ptmx"));
+    // A task's container has a pts/3 of its own.
+    write("proc/80/stat", "80 (sh) S 78 80 80 " + (136 << 8 | 3) + " -1");
+    write("proc/80/root/dev/pts/3", "");
+    assertThat(probe.idleMillis()).isEqualTo(3 * MINUTE);
+  }
+
+  @Test
+  void ignoresLoginScreensAndRemembersActivityWhenLoginctlFails() throws IOException {
+    write("run/systemd/sessions/c1", "ACTIVE=1\nTYPE=x11\nCLASS=greeter\n");
+    write("run/systemd/sessions/c2", "ACTIVE=1\nTYPE=wayland\nCLASS=lock-screen\n");
+    write("loginctl", "#!/bin/sh\necho IdleHint=no IdleSinceHint=0\n");
+    Path loginctl = root.resolve("loginctl");
+    Files.setPosixFilePermissions(loginctl, PosixFilePermissions.fromString("rwx------"));
+    probe = newProbe(loginctl.toString());
+    assertThat(probe.idleMillis()).isEqualTo(Long.MAX_VALUE);
+
+    write("run/systemd/sessions/2", "ACTIVE=1\nTYPE=x11\nCLASS=user\n");
+    Await.until(Duration.ofSeconds(30), "desktop activity", () -> probe.idleMillis() == 0);
+    Files.delete(loginctl);
+    clock.addAndGet(MINUTE);
+    assertThat(probe.idleMillis()).isEqualTo(MINUTE);
   }
 
   @Test

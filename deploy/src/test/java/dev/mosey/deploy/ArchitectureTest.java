@@ -47,6 +47,7 @@ class ArchitectureTest {
           "files",
           "host",
           "load",
+          "power",
           "schedule",
           "gateway",
           "boot");

@@ -40,6 +40,7 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
    *     (the daemon polls)
    * @param memoryWhy why the kernel cannot enforce memory limits
    * @param files whether the node can mount other nodes' files and, if not, the reason and the fix
+   * @param sleep whether tasks are saved before the machine sleeps or shuts down and, if not, why
    */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record OfNode(
@@ -61,7 +62,51 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
       String liveCure,
       String memory,
       String memoryWhy,
-      String files) {
+      String files,
+      String sleep) {
+    /** Creates a view without the {@code sleep} field. */
+    public OfNode(
+        String node,
+        String version,
+        List<String> roles,
+        List<String> kinds,
+        String supervision,
+        String platform,
+        String cgroup,
+        Boolean container,
+        Boolean root,
+        String store,
+        Map<String, String> engines,
+        Map<String, Long> limits,
+        List<String> labels,
+        Map<String, Double> resources,
+        String live,
+        String liveCure,
+        String memory,
+        String memoryWhy,
+        String files) {
+      this(
+          node,
+          version,
+          roles,
+          kinds,
+          supervision,
+          platform,
+          cgroup,
+          container,
+          root,
+          store,
+          engines,
+          limits,
+          labels,
+          resources,
+          live,
+          liveCure,
+          memory,
+          memoryWhy,
+          files,
+          /* sleep= */ null);
+    }
 
     /** Creates a view without the {@code files} field. */
     public OfNode(
@@ -126,6 +171,32 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
           liveCure,
           memory,
           memoryWhy,
+          text,
+          sleep);
+    }
+
+    /** Returns a copy with another value of {@code sleep}. */
+    public OfNode withSleep(String text) {
+      return new OfNode(
+          node,
+          version,
+          roles,
+          kinds,
+          supervision,
+          platform,
+          cgroup,
+          container,
+          root,
+          store,
+          engines,
+          limits,
+          labels,
+          resources,
+          live,
+          liveCure,
+          memory,
+          memoryWhy,
+          files,
           text);
     }
   }

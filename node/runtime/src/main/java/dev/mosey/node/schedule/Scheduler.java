@@ -15,6 +15,8 @@ import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.owner.GuestAdmission;
+import dev.mosey.policy.owner.InhibitorStatus;
+import dev.mosey.policy.owner.PowerEvent;
 import dev.mosey.policy.place.HomeFairShare;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
@@ -39,6 +41,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -153,10 +157,33 @@ public final class Scheduler {
    * @param remainingTasks the tasks that remain on this node, with the reasons
    */
   public record EvacuationResult(
-      List<ProcessHost.MoveOutcome> outcomes, SortedMap<ProcessId, StayReason> remainingTasks) {}
+      List<ProcessHost.MoveOutcome> outcomes, SortedMap<ProcessId, StayReason> remainingTasks) {
+    /** Returns a copy in which only guests count as remaining, and not the node's own tasks. */
+    public EvacuationResult guestsOnly(NodeName node) {
+      SortedMap<ProcessId, StayReason> guests = new TreeMap<>(remainingTasks);
+      guests.keySet().removeIf(id -> id.home().equals(node));
+      return new EvacuationResult(outcomes, guests);
+    }
+  }
 
   /** Reports the time since the last user activity, or {@link Long#MAX_VALUE} if none was found. */
   public record IdleTimeSampled(long idleMillis) implements Command {}
+
+  /**
+   * Closes the node until {@link PowerResumed}, and saves its tasks.
+   *
+   * @param done completed when no more tasks can be saved, or after the timeout
+   */
+  public record PreparePowerDown(PowerEvent event, Duration timeout, CompletableFuture<Void> done)
+      implements Command {}
+
+  /** Reports that the machine has woken up, or that its sleep or shutdown was cancelled. */
+  public record PowerResumed() implements Command {}
+
+  /** Reports whether the node can delay sleep and shutdown. */
+  public record InhibitorChanged(InhibitorStatus status) implements Command {}
+
+  private record PowerTick() implements Command {}
 
   private record PlaceNow() implements Command {}
 
@@ -172,6 +199,8 @@ public final class Scheduler {
 
   private record TaskOutcomeReceived(ProcessId id, Optional<TaskOutcome> outcome)
       implements Command {}
+
+  private static final Duration POWER_TICK = Duration.ofMillis(100);
 
   private final ActorContext<Command> context;
   private final TimerScheduler<Command> timers;
@@ -193,6 +222,11 @@ public final class Scheduler {
   private boolean isPlacementScheduled;
   private boolean isOfferRoundScheduled;
   private long lastOfferMillis;
+  private InhibitorStatus inhibitorStatus = InhibitorStatus.NO_LOGIND;
+  private boolean isPoweringDown;
+
+  /** The current or latest preparation for sleep or shutdown; null before the first. */
+  private PowerEvacuation powerEvacuation;
 
   /** Creates the actor, which starts its rounds immediately. */
   public static Behavior<Command> create(SchedulerDependencies dependencies) {
@@ -235,8 +269,12 @@ public final class Scheduler {
     timers.startTimerWithFixedDelay(new BalanceTick(), Duration.ofMillis(tunes.millis(Tune.ROUND)));
   }
 
+  private Mode effectiveMode() {
+    return isPoweringDown ? Mode.DRAINING : ownerGate.effectiveMode(switches.mode());
+  }
+
   private void publishMode() {
-    Mode mode = ownerGate.effectiveMode(switches.mode());
+    Mode mode = effectiveMode();
     cluster.setIsolation(switches.isIsolated(), mode != Mode.OPEN && mode.admitsLocalTasks());
     dependencies.host().accept(new ProcessHost.OwnerActivityChanged(!ownerGate.isOpen()));
     dependencies.host().accept(new ProcessHost.ModeChanged(mode));
@@ -276,6 +314,13 @@ public final class Scheduler {
         schedulePlacement();
       }
       case IdleTimeSampled message -> onIdleTimeSampled(message.idleMillis());
+      case PreparePowerDown message -> onPreparePowerDown(message);
+      case PowerTick message -> advancePowerEvacuation();
+      case PowerResumed message -> {
+        timers.cancel(new PowerTick());
+        setPoweringDown(false);
+      }
+      case InhibitorChanged message -> inhibitorStatus = message.status();
       case PlaceNow message -> runPlacement();
       case SendOffers message -> sendOffers();
       case HoldExpired message -> scheduleOffers();
@@ -309,6 +354,32 @@ public final class Scheduler {
     return Behaviors.same();
   }
 
+  private void onPreparePowerDown(PreparePowerDown request) {
+    powerEvacuation = new PowerEvacuation(self, request, dependencies.clock().millis());
+    setPoweringDown(true);
+    // By the first tick, the host has reported the tasks that it accepted just before it closed.
+    timers.startTimerWithFixedDelay(new PowerTick(), POWER_TICK);
+  }
+
+  private void setPoweringDown(boolean poweringDown) {
+    isPoweringDown = poweringDown;
+    publishMode();
+    resendOffers();
+  }
+
+  private void advancePowerEvacuation() {
+    if (powerEvacuation.advance(
+        migrations, cluster, dependencies.host(), this::tryEvict, dependencies.clock().millis())) {
+      timers.cancel(new PowerTick());
+    }
+  }
+
+  private boolean tryEvict(ProcessId id, String reason) {
+    List<Departure> departures = planEvacuation(List.of(id), reason).departures();
+    departures.forEach(this::startEviction);
+    return !departures.isEmpty();
+  }
+
   private void onQueueChanged(QueueChanged update) {
     placement.onQueueChanged(update);
     NextJob previousJob = nextJob;
@@ -336,7 +407,9 @@ public final class Scheduler {
             cluster,
             policy,
             self,
-            now());
+            now(),
+            inhibitorStatus,
+            powerEvacuation == null ? Map.of() : powerEvacuation.unsavedTasks());
     read.replyTo().tell(read.query().apply(view));
   }
 
@@ -385,7 +458,9 @@ public final class Scheduler {
 
   /** Returns how many more tasks are admitted; {@link Integer#MAX_VALUE} means as many as fit. */
   private int admissionLimit() {
-    return switches.offersCapacity() && evacuations.isEmpty() ? freezer.admissionLimit() : 0;
+    return switches.offersCapacity() && evacuations.isEmpty() && !isPoweringDown
+        ? freezer.admissionLimit()
+        : 0;
   }
 
   /** Schedules a single placement round after the messages that are already in the mailbox. */
@@ -489,7 +564,7 @@ public final class Scheduler {
     SchedulerTime now = now();
     policy = policy.observe(cluster.placementStates(now.bootMillis()).values(), now.bootMillis());
     migrations.findTimedOut(now.bootMillis()).forEach(this::onMigrationFinished);
-    if (cluster.hasLoads() && evacuations.isEmpty()) {
+    if (cluster.hasLoads() && evacuations.isEmpty() && !isPoweringDown) {
       migrations
           .balance(cluster, policy, tunes, switches, dependencies.random(), now)
           .forEach(
@@ -586,7 +661,7 @@ public final class Scheduler {
   /** Advances all evacuations and replies to those that have finished. */
   private void advanceEvacuations() {
     if (evacuations.removeIf(this::advanceEvacuation) && evacuations.isEmpty()) {
-      dependencies.modeListener().accept(ownerGate.effectiveMode(switches.mode()));
+      dependencies.modeListener().accept(effectiveMode());
       scheduleOffers();
     }
   }

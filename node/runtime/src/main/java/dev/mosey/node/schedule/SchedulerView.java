@@ -6,6 +6,7 @@ import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.MoveEstimate;
+import dev.mosey.policy.owner.InhibitorStatus;
 import dev.mosey.policy.place.BestNodes;
 import dev.mosey.policy.place.OfferedCapacity;
 import dev.mosey.policy.place.PlacementObstacles;
@@ -41,7 +42,9 @@ public record SchedulerView(
     ClusterView cluster,
     BalancePolicy policy,
     NodeName self,
-    SchedulerTime now) {
+    SchedulerTime now,
+    InhibitorStatus inhibitorStatus,
+    Map<ProcessId, String> unsavedAtLastSleep) {
   /** Returns the known costs of migrating from this node to each other node. */
   public List<LinkView> links() {
     return migrations

@@ -2,6 +2,7 @@ package dev.mosey.node.gateway.nodes;
 
 import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 
+import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
@@ -49,10 +50,7 @@ public final class FeaturesApi {
         .thenApply(page -> ApiResponse.ok(toView(page)));
   }
 
-  /**
-   * Adds a host's ability to mount other nodes' files, the only feature that can change while the
-   * node runs.
-   */
+  /** Adds a host's ability to mount other nodes' files, which can change while the node runs. */
   public static OfNode withMounts(OfNode node, ExportRules.MountCapability mountCapability) {
     String glibc = mountCapability.platform().glibc();
     String description =
@@ -61,6 +59,13 @@ public final class FeaturesApi {
         ? node
         : node.withFiles(
             mountCapability.obstacle() == null ? description : mountCapability.obstacle());
+  }
+
+  /** Adds whether a host saves its tasks before its machine sleeps or shuts down. */
+  public static CompletableFuture<OfNode> withSleep(OfNode node, ActorQueries queries) {
+    return orEmpty(node.kinds()).isEmpty()
+        ? CompletableFuture.completedFuture(node)
+        : queries.queryScheduler(view -> node.withSleep(view.inhibitorStatus().describe()));
   }
 
   private static FeaturesView toView(Page<OfNode> page) {

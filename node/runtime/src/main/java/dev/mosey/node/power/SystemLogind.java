@@ -1,0 +1,93 @@
+package dev.mosey.node.power;
+
+import dev.mosey.policy.owner.PowerEvent;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+
+/** Talks to this machine's logind, and reconnects after an error. */
+final class SystemLogind implements Logind {
+  private static final String SERVICE = "org.freedesktop.login1";
+  private static final SystemBus.Target MANAGER =
+      new SystemBus.Target(SERVICE, "/org/freedesktop/login1", SERVICE + ".Manager");
+
+  /** The hook in share/power/network-pre-down looks for this name. */
+  private static final String LOCK_OWNER = "Mosey";
+
+  /** Applies if logind is configured to wait longer, or forever. */
+  private static final long DELAY_MAX_MILLIS = 600_000;
+
+  private final Map<PowerEvent, Runnable> locks = new EnumMap<>(PowerEvent.class);
+  private SystemBus bus;
+
+  private SystemBus bus() throws IOException {
+    if (bus == null) {
+      if (!Files.exists(Path.of("/run/dbus/system_bus_socket"))) {
+        throw new NoSuchFileException("the system bus");
+      }
+      bus = new SystemBus();
+      bus.subscribe("type='signal',sender='" + SERVICE + "',member='PrepareForSleep'");
+      bus.subscribe("type='signal',sender='" + SERVICE + "',member='PrepareForShutdown'");
+      bus.subscribe("type='signal',member='NameOwnerChanged',arg0='" + SERVICE + "'");
+    }
+    return bus;
+  }
+
+  @Override
+  public PowerEvent pendingEvent() throws IOException {
+    try {
+      if (bus().property(MANAGER, "PreparingForShutdown", 'b') != 0) {
+        return PowerEvent.SHUTDOWN;
+      }
+      return bus().property(MANAGER, "PreparingForSleep", 'b') != 0 ? PowerEvent.SLEEP : null;
+    } catch (IOException e) {
+      if (bus != null) {
+        bus.close();
+        bus = null;
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public Duration delayMax() throws IOException {
+    long micros = bus().property(MANAGER, "InhibitDelayMaxUSec", 't');
+    return Duration.ofMillis(Math.min(Long.divideUnsigned(micros, 1_000), DELAY_MAX_MILLIS));
+  }
+
+  @Override
+  public void lock() throws IOException {
+    // For a combined lock, older versions of logind require a more privileged polkit action.
+    for (PowerEvent event : PowerEvent.values()) {
+      Runnable releasePrevious =
+          locks.put(
+              event,
+              bus()
+                  .call(
+                      MANAGER,
+                      "Inhibit",
+                      event.word(),
+                      LOCK_OWNER,
+                      "Saving running tasks",
+                      "delay"));
+      if (releasePrevious != null) {
+        releasePrevious.run();
+      }
+    }
+  }
+
+  @Override
+  public void unlock() {
+    locks.values().forEach(Runnable::run);
+    locks.clear();
+  }
+
+  @Override
+  public void awaitChange(Duration timeout) throws IOException {
+    bus().awaitMessage(timeout);
+  }
+}

@@ -1,0 +1,5 @@
+/**
+ * Delays sleep and shutdown through systemd-logind. Start with {@link
+ * dev.mosey.node.power.SleepInhibitor}.
+ */
+package dev.mosey.node.power;

@@ -52,6 +52,7 @@ public final class Mosctl {
             .operands(Operand.any("NODE", Values.NODE, "Nodes to show (default: all)."))
             .examples("mosctl status", "mosctl status beta -o wide")
             .does(NodeSubcommands::status));
+    subcommands.add(DoctorCommand.command());
     subcommands.addAll(nodeControlCommands());
     subcommands.addAll(recoveryCommands());
     subcommands.add(
@@ -100,8 +101,9 @@ public final class Mosctl {
                     + " failures."),
         nodeAction("expel", "Migrate running processes off a node")
             .details(
-                "Waits for the migrations and lists the processes that remain. Unlike drain, this"
-                    + " does not stop the node from accepting new work.")
+                "Waits for the migrations and lists the guests that remain. Jobs submitted on the"
+                    + " node also migrate if they can, but may stay. Unlike drain, this does not"
+                    + " stop the node from accepting new work.")
             .options(DEADLINE),
         nodeAction("drain", "Block a node and move its work elsewhere")
             .details(

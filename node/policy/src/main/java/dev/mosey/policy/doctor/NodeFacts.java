@@ -1,0 +1,68 @@
+package dev.mosey.policy.doctor;
+
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.owner.InhibitorStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * A node's observations of its machine. This record is sent between nodes, so fields may only be
+ * added.
+ *
+ * @param failedConnections the ports of other nodes to which this node cannot connect
+ * @param connectedNodes the nodes that accepted a connection on at least one port
+ * @param accounts null in a single-user cluster
+ * @param networkPaths the state of each path at which any node mounts a network file system
+ * @param noexecDirectory the mount point that holds the tasks' work directories if it is mounted
+ *     noexec; otherwise null
+ * @param unsavedTasks some of the tasks that were not saved before the last sleep, with the reasons
+ */
+public record NodeFacts(
+    List<FailedConnection> failedConnections,
+    Set<String> connectedNodes,
+    Accounts accounts,
+    Map<String, PathState> networkPaths,
+    String noexecDirectory,
+    boolean diskFull,
+    ExportRules.MountCapability mounts,
+    Gpus gpus,
+    Sleep sleep,
+    Map<String, String> unsavedTasks) {
+  /** A failed TCP connection to a node's cluster port or HTTP port. */
+  public record FailedConnection(String node, String address, boolean http, String error) {}
+
+  /**
+   * The accounts of the users that are being checked.
+   *
+   * @param failedLookups the users whose lookup failed or timed out
+   */
+  public record Accounts(
+      Map<String, Long> uids,
+      List<String> missing,
+      List<String> failedLookups,
+      boolean hasPamFile) {}
+
+  /** What a node has at a path. */
+  public enum PathState {
+    MOUNTED,
+    /** A local directory with content, as on the file server itself. */
+    LOCAL,
+    /** No directory, or an empty mount point. */
+    ABSENT,
+    @JsonEnumDefaultValue
+    UNRESPONSIVE
+  }
+
+  /**
+   * The machine's GPUs.
+   *
+   * @param withoutDriver the number of NVIDIA cards that NVIDIA's driver does not control
+   * @param deniedUsers the users who cannot open the driver's control device
+   */
+  public record Gpus(int detected, int withoutDriver, List<String> deniedUsers) {}
+
+  /** The machine's handling of sleep. NetworkManager disconnects too early without Mosey's hook. */
+  public record Sleep(InhibitorStatus inhibitor, boolean lacksNetworkHook) {}
+}

@@ -1,0 +1,202 @@
+package dev.mosey.policy.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.policy.doctor.Finding.Severity;
+import dev.mosey.policy.doctor.NodeFacts.FailedConnection;
+import dev.mosey.policy.doctor.NodeFacts.PathState;
+import dev.mosey.policy.doctor.NodeSurvey.ClockOffset;
+import dev.mosey.policy.doctor.NodeSurvey.Contact;
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.owner.InhibitorStatus;
+import dev.mosey.protocol.api.FeaturesView;
+import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
+import dev.mosey.protocol.job.Exports;
+import dev.mosey.protocol.json.Json;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class DiagnosisTest {
+  private final Machine alpha = new Machine("alpha");
+  private final Machine beta = new Machine("beta");
+  private final Machine gamma = new Machine("gamma");
+  private final List<Diagnosis.Directory> directories = new ArrayList<>();
+
+  /** A healthy machine, until a test breaks it. */
+  private static final class Machine {
+    final String name;
+    final Map<String, Object> features =
+        new HashMap<>(
+            Map.of(
+                "version", "0.10.0", "roles", List.of("home", "host"), "labels", List.of("live")));
+    final List<FailedConnection> failures = new ArrayList<>();
+    Set<String> connected = Set.of();
+    Contact contact = Contact.ANSWERED;
+    ClockOffset clock = new ClockOffset(0, 1);
+    Long uid = 1001L;
+    boolean hasPamFile = true;
+    Map<String, PathState> paths = Map.of();
+    String noexec;
+    String architecture = "amd64";
+    String mountObstacle;
+    NodeFacts.Gpus gpus = new NodeFacts.Gpus(0, 0, List.of());
+    InhibitorStatus inhibitor = new InhibitorStatus(InhibitorStatus.State.HELD, 30_000, null);
+
+    Machine(String name) {
+      this.name = name;
+    }
+
+    NodeSurvey survey() {
+      if (contact != Contact.ANSWERED) {
+        return NodeSurvey.unchecked(name, contact, null);
+      }
+      NodeFacts facts =
+          new NodeFacts(
+              failures,
+              connected,
+              new NodeFacts.Accounts(
+                  uid == null ? Map.of() : Map.of("ann", uid),
+                  uid == null ? List.of("ann") : List.of(),
+                  List.of(),
+                  hasPamFile),
+              paths,
+              noexec,
+              false,
+              new ExportRules.MountCapability(
+                  1, new Exports.Platform(architecture, "2.36"), mountObstacle),
+              gpus,
+              new NodeFacts.Sleep(inhibitor, false),
+              Map.of());
+      return new NodeSurvey(
+          name,
+          contact,
+          Json.parse(Json.bytes(features), FeaturesView.OfNode.class),
+          clock,
+          Json.parse(Json.bytes(facts), NodeFacts.class));
+    }
+  }
+
+  private Diagnosis diagnose() {
+    return Diagnosis.of(
+        List.of(alpha.survey(), beta.survey(), gamma.survey()), directories, List.of());
+  }
+
+  private void assertFindings(String... expected) {
+    assertThat(diagnose().items())
+        .allMatch(finding -> !finding.fix().isBlank())
+        .extracting(finding -> finding.severity() + " " + finding.check() + " " + finding.nodes())
+        .containsExactly(expected);
+  }
+
+  @Test
+  void healthyClusterPassesEveryCheck() {
+    assertFindings();
+    assertThat(diagnose().checks()).allMatch(result -> result.status() == Severity.OK);
+  }
+
+  @Test
+  void noCheckPassesForNodeThatReportedNothing() {
+    for (Contact contact : EnumSet.complementOf(EnumSet.of(Contact.ANSWERED))) {
+      beta.contact = contact;
+      assertFindings(
+          contact == Contact.TOO_OLD ? "UNCHECKED VERSIONS [beta]" : "ERROR NODES [beta]");
+      assertThat(diagnose().checks())
+          .allMatch(
+              result ->
+                  result.status() != Severity.OK && result.unchecked().equals(List.of("beta")));
+    }
+  }
+
+  @Test
+  void blamesFirewallOnlyOnMachineThatIsUp() {
+    beta.failures.add(new FailedConnection("gamma", "[fd00::3]:17355", false, "timed out"));
+    beta.failures.add(new FailedConnection("alpha", "10.0.0.1:7626", true, "timed out"));
+    assertFindings("ERROR PORTS [gamma]", "WARNING PORTS [alpha]");
+    gamma.contact = Contact.UNREACHABLE;
+    assertFindings("ERROR NODES [gamma]", "WARNING PORTS [alpha]");
+    alpha.connected = Set.of("gamma");
+    assertFindings("ERROR NODES [gamma]", "ERROR PORTS [gamma]", "WARNING PORTS [alpha]");
+  }
+
+  @Test
+  void blamesClockThatDiffersFromMajorityAndAllowsForSlowCalls() {
+    beta.clock = new ClockOffset(3_000, 2_900);
+    assertFindings();
+    beta.clock = new ClockOffset(3_000, 1);
+    assertFindings("WARNING CLOCKS [beta]");
+    beta.clock = new ClockOffset(-90_000, 1);
+    gamma.clock = beta.clock;
+    assertFindings("ERROR CLOCKS [alpha]");
+  }
+
+  @Test
+  void comparesVersionsByNumberAndMergesEqualFindings() {
+    alpha.features.put("version", "0.9.0");
+    gamma.features.put("version", "0.9.0");
+    assertFindings("WARNING VERSIONS [alpha, gamma]");
+  }
+
+  @Test
+  void differentUidMattersOnlyForLiveMigrationAndNetworkMounts() {
+    alpha.uid = 1002L;
+    assertFindings("WARNING USERS [alpha]");
+    alpha.features.remove("labels");
+    assertFindings("WARNING CRIU [alpha]");
+    alpha.paths = Map.of("/data", PathState.MOUNTED);
+    beta.paths = Map.of("/data", PathState.LOCAL);
+    assertFindings("ERROR USERS [alpha]", "WARNING CRIU [alpha]");
+  }
+
+  @Test
+  void reportsMissingAccountAndPamFileOnlyOnHosts() {
+    beta.uid = null;
+    beta.hasPamFile = false;
+    assertFindings("ERROR USERS [beta]", "WARNING USERS [beta]");
+    beta.features.put("roles", List.of("home"));
+    assertFindings();
+  }
+
+  @Test
+  void reportsUnusableDirectories() {
+    alpha.paths = Map.of("/data", PathState.UNRESPONSIVE);
+    beta.paths = Map.of("/data", PathState.ABSENT);
+    gamma.noexec = "/var";
+    directories.add(
+        new Diagnosis.Directory(
+            "/project", "alpha", Map.of("alpha", Verdict.SAME, "beta", Verdict.DIFFERENT)));
+    assertFindings(
+        "ERROR DIRECTORIES [alpha]",
+        "ERROR DIRECTORIES [beta]",
+        "ERROR DIRECTORIES [gamma]",
+        "WARNING DIRECTORIES [beta]",
+        "UNCHECKED DIRECTORIES [gamma]");
+  }
+
+  @Test
+  void missingOptionalFeaturesAreWarnings() {
+    alpha.mountObstacle = "no /dev/fuse; fix: modprobe fuse";
+    alpha.architecture = "aarch64";
+    beta.features.put("memory_why", "cgroup v2 is not available");
+    gamma.inhibitor = InhibitorStatus.NO_LOGIND;
+    assertFindings(
+        "WARNING FUSE [alpha]",
+        "WARNING FUSE [beta, gamma]",
+        "WARNING CGROUPS [beta]",
+        "WARNING SLEEP [gamma]");
+    assertThat(diagnose().items().getFirst().fix()).isEqualTo("modprobe fuse");
+  }
+
+  @Test
+  void comparesOfferedGpusWithUsableOnes() {
+    alpha.features.put("resources", Map.of("gpu", 1));
+    alpha.gpus = new NodeFacts.Gpus(2, 0, List.of("ann"));
+    beta.features.put("resources", Map.of("gpu", 1));
+    gamma.gpus = new NodeFacts.Gpus(0, 1, List.of());
+    assertFindings("ERROR GPUS [alpha]", "WARNING GPUS [beta]", "WARNING GPUS [gamma]");
+  }
+}

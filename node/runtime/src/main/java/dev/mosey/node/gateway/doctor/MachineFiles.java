@@ -1,0 +1,188 @@
+package dev.mosey.node.gateway.doctor;
+
+import dev.mosey.node.load.GpuProbe;
+import dev.mosey.node.user.Account;
+import dev.mosey.policy.doctor.NodeFacts;
+import dev.mosey.policy.doctor.NodeFacts.PathState;
+import dev.mosey.protocol.id.UserName;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Reads facts about the machine from its system files. All methods may block. */
+final class MachineFiles {
+  private static final Pattern NETWORK_TYPES =
+      Pattern.compile("nfs4?|cifs|smb3|ceph|lustre|gpfs|beegfs|fuse\\.(sshfs|glusterfs|ceph-fuse)");
+  private static final Pattern OCTAL_ESCAPE = Pattern.compile("\\\\([0-7]{3})");
+
+  /** Matches an account with a UID from 1000 to 59999 and a login shell. */
+  private static final Pattern PERSON =
+      Pattern.compile("([^:]+):[^:]*:(\\d{4}|[1-5]\\d{4}):.*(?<!nologin|false)");
+
+  private static final int READ_WRITE = 06;
+
+  private record Mount(String path, String type, List<String> options) {}
+
+  private final Path root;
+
+  /** The root is {@code /} except in tests. */
+  MachineFiles(Path root) {
+    this.root = root;
+  }
+
+  /** Returns the people in /etc/passwd. Directory services are not enumerated. */
+  List<String> localUsers() {
+    return read(root.resolve("etc/passwd"))
+        .lines()
+        .map(PERSON::matcher)
+        .filter(Matcher::matches)
+        .map(line -> line.group(1))
+        .toList();
+  }
+
+  boolean hasPamFile() {
+    return Files.exists(root.resolve("etc/pam.d/mosey"));
+  }
+
+  boolean lacksNetworkHook() {
+    return Files.exists(root.resolve("run/NetworkManager/devices"))
+        && Stream.of("etc", "usr/lib")
+            .noneMatch(
+                prefix ->
+                    Files.isExecutable(
+                        root.resolve(prefix + "/NetworkManager/dispatcher.d/pre-down.d/mosey")));
+  }
+
+  /** Returns the mount points of network file systems, except for users' private FUSE mounts. */
+  List<String> networkMounts() {
+    return mounts().stream()
+        .filter(mount -> NETWORK_TYPES.matcher(mount.type()).matches())
+        .filter(
+            mount -> !mount.type().startsWith("fuse.") || mount.options().contains("allow_other"))
+        .map(Mount::path)
+        .toList();
+  }
+
+  /** Examines a path at which some node mounts a network file system. Hangs if its server does. */
+  PathState stateOf(String path) {
+    boolean hasContent;
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(Path.of(root.toString(), path))) {
+      hasContent = entries.iterator().hasNext();
+    } catch (NoSuchFileException | NotDirectoryException e) {
+      return PathState.ABSENT;
+    } catch (AccessDeniedException e) {
+      hasContent = true;
+    } catch (IOException | DirectoryIteratorException e) {
+      return PathState.UNRESPONSIVE;
+    }
+    // The listing comes first, because it triggers an automount.
+    if (networkMounts().stream().anyMatch(Path.of(path)::startsWith)) {
+      return PathState.MOUNTED;
+    }
+    return hasContent ? PathState.LOCAL : PathState.ABSENT;
+  }
+
+  /** Returns the mount point that holds the directory if it is mounted noexec; otherwise null. */
+  String noexecMount(Path directory) {
+    Path realPath = resolveLinks(directory.toAbsolutePath());
+    return mounts().reversed().stream()
+        .filter(mount -> realPath.startsWith(mount.path()))
+        .max(Comparator.comparingInt(mount -> mount.path().length()))
+        .filter(mount -> mount.options().contains("noexec"))
+        .map(Mount::path)
+        .orElse(null);
+  }
+
+  private static Path resolveLinks(Path path) {
+    try {
+      return path.toRealPath();
+    } catch (IOException notCreatedYet) {
+      return resolveLinks(path.getParent()).resolve(path.getFileName());
+    }
+  }
+
+  private List<Mount> mounts() {
+    return read(root.resolve("proc/self/mounts"))
+        .lines()
+        .map(line -> line.split(" "))
+        .filter(fields -> fields.length > 3)
+        .map(fields -> new Mount(unescape(fields[1]), fields[2], List.of(fields[3].split(","))))
+        .toList();
+  }
+
+  private static String unescape(String path) {
+    return OCTAL_ESCAPE
+        .matcher(path)
+        .replaceAll(
+            code ->
+                Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 8))));
+  }
+
+  /** Examines the GPUs, and whether the daemon and the accounts may use them. */
+  NodeFacts.Gpus gpus(List<Account> accounts) {
+    List<String> denied = new ArrayList<>();
+    Path device =
+        Stream.of("dev/nvidiactl", "dev/kfd")
+            .map(root::resolve)
+            .filter(Files::exists)
+            .findFirst()
+            .orElse(null);
+    if (device != null) {
+      if (!Files.isWritable(device)) {
+        denied.add(UserName.ofThisProcess());
+      }
+      accounts.stream()
+          .filter(account -> !mayOpen(account, device))
+          .forEach(account -> denied.add(account.name()));
+    }
+    return new NodeFacts.Gpus(GpuProbe.of(root).names().size(), countCardsWithoutDriver(), denied);
+  }
+
+  private static boolean mayOpen(Account account, Path device) {
+    try {
+      Map<String, Object> attributes = Files.readAttributes(device, "unix:mode,uid,gid");
+      int groupShift = account.groups().contains((Integer) attributes.get("gid")) ? 3 : 0;
+      int shift = attributes.get("uid").equals(account.uid()) ? 6 : groupShift;
+      return (((int) attributes.get("mode") >> shift) & READ_WRITE) == READ_WRITE;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Counts NVIDIA's display controllers, except for those reserved for virtual machines. */
+  private int countCardsWithoutDriver() {
+    try (Stream<Path> devices = Files.list(root.resolve("sys/bus/pci/devices"))) {
+      return (int)
+          devices
+              .map(device -> read(device.resolve("uevent")))
+              .filter(device -> device.contains("PCI_ID=10DE:") && device.contains("PCI_CLASS=30"))
+              .filter(
+                  device ->
+                      !device.contains("DRIVER=nvidia\n") && !device.contains("DRIVER=vfio-pci\n"))
+              .count();
+    } catch (IOException noPciBus) {
+      return 0;
+    }
+  }
+
+  private static String read(Path file) {
+    try {
+      return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      return "";
+    }
+  }
+}

@@ -2,6 +2,7 @@ package dev.mosey.protocol.id;
 
 import java.net.Inet4Address;
 import java.net.Inet6Address;
+import java.net.InetAddress;
 import java.util.regex.Pattern;
 
 /**
@@ -14,6 +15,12 @@ import java.util.regex.Pattern;
 public record NodeAddress(String host, int port) {
   /** The default cluster port. */
   public static final int PORT_USUAL = 17_355;
+
+  /** The value of {@code mosd.host} with which a node selects its own address. */
+  public static final String AUTO = "auto";
+
+  private static final Pattern LOOPBACK_PATTERN =
+      Pattern.compile("(?i)(ip6-)?localhost(\\..*)?|127\\..*|::1");
 
   private static final int PORT_MAX = 65_535;
   private static final Pattern HOST_NAME_PATTERN =
@@ -68,7 +75,9 @@ public record NodeAddress(String host, int port) {
     String literal = hasBrackets ? host.substring(1, host.length() - 1) : host;
     try {
       if (hasBrackets || literal.indexOf(':') >= 0) {
-        return formatIpv6(Inet6Address.ofLiteral(literal).getAddress(), literal);
+        InetAddress address = Inet6Address.ofLiteral(literal);
+        boolean isIpv4Mapped = address instanceof Inet4Address;
+        return isIpv4Mapped ? address.getHostAddress() : formatIpv6(address.getAddress(), literal);
       }
       if (NUMERIC_PATTERN.matcher(literal).matches()) {
         if (IPV4_PATTERN.matcher(literal).matches()) {
@@ -97,6 +106,16 @@ public record NodeAddress(String host, int port) {
     } catch (IllegalArgumentException e) {
       return host;
     }
+  }
+
+  /** True if the name or address explicitly denotes the loopback interface. */
+  public static boolean isLoopback(String host) {
+    return LOOPBACK_PATTERN.matcher(hostOf(host)).matches();
+  }
+
+  /** True if this value of {@code mosd.host} is {@link #AUTO} or a {@link Subnet}. */
+  public static boolean isAutomatic(String host) {
+    return host.equals(AUTO) || host.contains("/");
   }
 
   /** Puts an IPv6 address in brackets, for use before a port or in a URL. */

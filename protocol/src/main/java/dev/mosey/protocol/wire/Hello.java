@@ -3,6 +3,7 @@ package dev.mosey.protocol.wire;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Cause;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -27,6 +28,7 @@ import java.util.Set;
  * @param size the full number of members; 0 from the first release, which lists them all
  * @param knowsYou whether the recipient is one of those members; null if unknown or not sent
  * @param refusalCause the code for {@code refusal}
+ * @param details more about the sender; {@link Details#NONE} from older nodes
  */
 public record Hello(
     BooksId books,
@@ -43,13 +45,76 @@ public record Hello(
     boolean answer,
     int size,
     Boolean knowsYou,
-    Cause refusalCause)
+    Cause refusalCause,
+    Details details)
     implements WireMessage {
+  /**
+   * The part of a hello that older nodes do not send.
+   *
+   * @param version the sender's Mosey version
+   * @param hostName its machine's host name, by which peers look for it after an address change
+   * @param daemonId a random id of the running daemon, which a copy of its disk does not share
+   * @param moves how often that daemon has changed its address
+   * @param obstacle a one-line reason why the sender cannot join at present, or null
+   * @param peers in a reply to a non-member, the HOST:PORT of the nodes that the sender can reach,
+   *     by name
+   */
+  public record Details(
+      String version,
+      String hostName,
+      String daemonId,
+      int moves,
+      String obstacle,
+      Map<String, String> peers) {
+    public static final Details NONE = new Details(null, null, null, 0, null, Map.of());
+
+    public Details {
+      peers = peers == null ? Map.of() : Map.copyOf(peers);
+    }
+  }
+
   /** Copies the sets, and derives the cause of a refusal if an older node sent no code. */
   public Hello {
     capabilities = Set.copyOf(capabilities);
     members = Set.copyOf(members);
     refusalCause = Cause.resolve(refusalCause, refusal);
+    details = details == null ? Details.NONE : details;
+  }
+
+  /** Creates the message as an older node sends it, without details. */
+  public Hello(
+      BooksId books,
+      int protocol,
+      Set<String> capabilities,
+      String settings,
+      boolean inCluster,
+      Set<NodeName> members,
+      String httpUrl,
+      String streamAddress,
+      long knock,
+      NodeName supports,
+      String refusal,
+      boolean answer,
+      int size,
+      Boolean knowsYou,
+      Cause refusalCause) {
+    this(
+        books,
+        protocol,
+        capabilities,
+        settings,
+        inCluster,
+        members,
+        httpUrl,
+        streamAddress,
+        knock,
+        supports,
+        refusal,
+        answer,
+        size,
+        knowsYou,
+        refusalCause,
+        Details.NONE);
   }
 
   /** Creates the message as an older node sends it, without a code. */

@@ -43,9 +43,15 @@ final class Daemons {
   record StartedDaemon(String name, ProcessHandle process) {}
 
   /**
-   * Returns the running node with this name, or null if there is none or its daemon is restarting.
+   * Returns the running node with this name, or null if there is none or its daemon is restarting
+   * or has not joined yet.
    */
   RunNote findRunning(String name) {
+    RunNote daemonInfo = findListening(name);
+    return daemonInfo == null || daemonInfo.url().isEmpty() ? null : daemonInfo;
+  }
+
+  private RunNote findListening(String name) {
     for (RunNote daemonInfo : context.keys().runningNodes()) {
       if (daemonInfo.name().equals(name) && daemonInfo.alive() && !isRestarting(daemonInfo)) {
         return daemonInfo;
@@ -72,6 +78,10 @@ final class Daemons {
    * be ready yet.
    */
   RunNote findStarted(String name) {
+    RunNote listening = findListening(name);
+    if (listening != null && listening.url().isEmpty()) {
+      return listening;
+    }
     try {
       RunNote daemonInfo = CallerKeys.parseRunNote(Files.readString(nodes.startFile(name)));
       return daemonInfo != null && daemonInfo.alive() ? daemonInfo : null;
@@ -196,6 +206,7 @@ final class Daemons {
             hint(daemon.name(), error));
       }
       if (System.nanoTime() > deadlineNanos
+          || isOffline(daemon.name())
           || isJoinCommand && hasPermanentJoinError(daemon.name())) {
         throw notReadyFailure(daemon.name());
       }
@@ -238,6 +249,13 @@ final class Daemons {
     DaemonError joinError = joinError(name);
     return joinError != null
         && (joinError.cause() == Cause.WRONG_KEY || joinError.cause() == Cause.PORT_BLOCKED);
+  }
+
+  /** True if the daemon runs local jobs, but cannot join until its address changes. */
+  private boolean isOffline(String name) {
+    RunNote listening = findListening(name);
+    DaemonError joinError = listening != null && listening.url().isEmpty() ? joinError(name) : null;
+    return joinError != null && joinError.cause() == Cause.PORT_BLOCKED;
   }
 
   /** Returns why a running daemon has not joined its cluster, or null if it has not reported it. */

@@ -15,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -88,7 +89,7 @@ public final class JoinCommands {
       throw Failure.refused(
           "all nodes listen on loopback only, and you did not start any of them on this machine",
           "start the nodes with --host ADDR, using an address that other machines can reach; for"
-              + " the mosd service, set MOSD_HOST in /etc/default/mosd");
+              + " the mosd service, set MOSD_HOST=auto in /etc/default/mosd");
     }
     String host =
         requestedHost != null
@@ -106,7 +107,9 @@ public final class JoinCommands {
             + (isSingleNode ? " listens" : " listen")
             + " on loopback only; restarting to listen on "
             + host);
-    List<String> seeds = restartOnAddress(context, loopbackNodes, host);
+    List<String> seeds =
+        restartOnAddress(
+            context, loopbackNodes, host, requestedHost == null ? NodeAddress.AUTO : requestedHost);
     return seeds.subList(0, Math.min(seeds.size(), SEEDS_MAX));
   }
 
@@ -125,6 +128,17 @@ public final class JoinCommands {
       String host,
       List<String> seeds,
       double timeoutSeconds) {
+    return join(context, requestedName, host, seeds, timeoutSeconds, List.of());
+  }
+
+  /** Starts a node that joins a cluster, with further arguments for mosd. */
+  public static int join(
+      CommandContext context,
+      String requestedName,
+      String host,
+      List<String> seeds,
+      double timeoutSeconds,
+      List<String> daemonArguments) {
     ServiceCommands service = new ServiceCommands(context, List.of());
     String name = requestedName == null ? service.defaults().name() : parseNodeName(requestedName);
     if (service.findDaemon(name) != null) {
@@ -145,12 +159,14 @@ public final class JoinCommands {
     Path log = nodes.logFile(name);
     boolean hadLog = Files.exists(log);
     LocalNodeSettings.StartOptions newOptions =
-        service.createOptions(
-            name,
-            host,
-            /* isHostExplicit= */ true,
-            seeds,
-            previousOptions == null ? List.of() : previousOptions.extraArguments());
+        service
+            .createOptions(
+                name,
+                host,
+                /* isHostExplicit= */ true,
+                seeds,
+                previousOptions == null ? List.of() : previousOptions.extraArguments())
+            .withArguments(daemonArguments);
     nodes.put(newOptions);
     nodes.write();
     try {
@@ -174,7 +190,10 @@ public final class JoinCommands {
       }
       if (waitingDaemon != null) {
         throw joinError == null
-            ? joinTimeoutFailure(name, newOptions.address(), seeds)
+            ? joinTimeoutFailure(
+                name,
+                NodeAddress.isAutomatic(host) ? "port " + newOptions.port() : newOptions.address(),
+                seeds)
             : Failure.refused(joinError.message(), joinError.hint());
       }
       boolean hintMentionsLog = failure.hint() != null && failure.hint().contains(log.toString());
@@ -231,10 +250,11 @@ public final class JoinCommands {
    * tasks continue.
    *
    * @param host an address of this machine
+   * @param setting the value of {@code mosd.host} that selects the address
    * @return the new {@code HOST:PORT} of each node
    */
   private static List<String> restartOnAddress(
-      CommandContext context, List<RunNote> loopbackNodes, String host) {
+      CommandContext context, List<RunNote> loopbackNodes, String host, String setting) {
     LocalNodeSettings nodes = LocalNodeSettings.load(context.caller());
     Daemons daemons = new Daemons(context, nodes);
     for (RunNote daemonInfo : loopbackNodes) {
@@ -251,7 +271,7 @@ public final class JoinCommands {
                 + "' before restarting");
       }
       for (int port : List.of(savedOptions.port(), savedOptions.httpPort())) {
-        if (!Ports.isFree(port, host)) {
+        if (Ports.isTaken(port, host)) {
           throw Failure.refused(
               "cannot bind port " + port + " on " + host + " for node " + daemonInfo.name(),
               "stop the program that uses the port, or choose another address with --host");
@@ -263,12 +283,19 @@ public final class JoinCommands {
     for (RunNote daemonInfo : loopbackNodes) {
       long deadlineNanos = System.nanoTime() + (long) (RESTART_TIMEOUT_SECONDS * 1e9);
       String previousVersion = daemons.runFileVersion(daemonInfo.name());
-      daemons.restart(daemonInfo, host);
+      try {
+        daemons.restart(daemonInfo, setting);
+      } catch (Failure failure) {
+        if (setting.equals(host)) {
+          throw failure;
+        }
+        daemons.restart(daemonInfo, host); // An older daemon accepts only addresses.
+      }
       // Save the address immediately, because the node restarts on it even if this command is
       // interrupted.
       LocalNodeSettings.StartOptions savedOptions = nodes.get(daemonInfo.name());
       LocalNodeSettings.StartOptions newOptions =
-          savedOptions.withHost(host, /* isExplicit= */ true);
+          savedOptions.withHost(setting, /* isExplicit= */ true);
       nodes.put(newOptions);
       nodes
           .all()
@@ -287,8 +314,10 @@ public final class JoinCommands {
         Daemons.pause();
       }
       ProcessHandle process = ProcessHandle.of(daemonInfo.pid()).orElseThrow();
-      daemons.awaitReady(new Daemons.StartedDaemon(daemonInfo.name(), process), deadlineNanos);
-      addresses.add(newOptions.address());
+      RunNote restarted =
+          daemons.awaitReady(new Daemons.StartedDaemon(daemonInfo.name(), process), deadlineNanos);
+      String selectedHost = NodeAddress.parse(URI.create(restarted.url()).getAuthority()).host();
+      addresses.add(new NodeAddress(selectedHost, newOptions.port()).toString());
     }
     return addresses;
   }

@@ -122,9 +122,14 @@ public final class LocalNodeSettings {
       return options;
     }
 
-    /** Returns the {@code HOST:PORT} at which other nodes reach this node. */
+    /**
+     * Returns the {@code HOST:PORT} at which other nodes reach this node. If the node selects its
+     * own address, the host is {@code auto}, which mosd understands as this machine.
+     */
     String address() {
-      return new NodeAddress(NodeAddress.hostOf(host), port).toString();
+      return new NodeAddress(
+              NodeAddress.isAutomatic(host) ? NodeAddress.AUTO : NodeAddress.hostOf(host), port)
+          .toString();
     }
   }
 
@@ -226,6 +231,19 @@ public final class LocalNodeSettings {
   /** Returns all nodes in the order in which they were first started. */
   public List<StartOptions> all() {
     return List.copyOf(nodes.values());
+  }
+
+  /**
+   * Returns the default address for a node: that of a sibling that listens on the network, since
+   * other machines must reach every member.
+   */
+  String siblingHost() {
+    return nodes.values().stream()
+        .filter(StartOptions::isHostExplicit)
+        .map(StartOptions::host)
+        .filter(host -> !NodeAddress.isLoopback(host))
+        .findFirst()
+        .orElse("127.0.0.1");
   }
 
   /** Adds or replaces a node's options, in memory only. */

@@ -1,5 +1,6 @@
 package dev.mosey.tools.service;
 
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.option.Failure;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -13,8 +14,21 @@ public final class Ports {
 
   private Ports() {}
 
-  /** True if the port can be bound on the given local address. */
+  /**
+   * True if a node with this {@code mosd.host} can bind the port. If the node will select another
+   * address, the port must be free on all of them.
+   */
   static boolean isFree(int port, String host) {
+    boolean isKnownAddress = !NodeAddress.isAutomatic(host) && canBind(/* port= */ 0, host);
+    return canBind(port, isKnownAddress ? host : "0.0.0.0");
+  }
+
+  /** True if the host is a single address on which the port cannot be bound. */
+  static boolean isTaken(int port, String host) {
+    return !NodeAddress.isAutomatic(host) && !canBind(port, host);
+  }
+
+  private static boolean canBind(int port, String host) {
     try (ServerSocket probe = new ServerSocket()) {
       probe.bind(new InetSocketAddress(InetAddress.getByName(host), port));
       return true;
@@ -30,7 +44,9 @@ public final class Ports {
    */
   public static int findFree(int firstPort, String host, Set<Integer> reservedPorts) {
     try {
-      InetAddress.getByName(host);
+      if (!NodeAddress.isAutomatic(host)) {
+        InetAddress.getByName(host);
+      }
     } catch (java.net.UnknownHostException e) {
       throw Failure.usage("cannot resolve '" + host + "' (--host)", null);
     }
@@ -46,6 +62,6 @@ public final class Ports {
             + (firstPort + SEARCH_RANGE - 1)
             + " on "
             + host,
-        "check that the address belongs to this machine");
+        "set mosd.port and mosd.http-port to free ports");
   }
 }

@@ -35,6 +35,57 @@ public final class JoinReasons {
         "another node called " + name + ", with other job records, belongs to the cluster");
   }
 
+  /** The cluster remembers an absent node with this name and different job records. */
+  public static Reason nameReserved(NodeName name) {
+    return new Reason(
+        Cause.NAME_TAKEN,
+        "another node called "
+            + name
+            + ", with other job records, is away; if its data is gone, run 'mosctl forget "
+            + name
+            + "' on a member");
+  }
+
+  /** A node with a loopback address cannot share a cluster with a node on another machine. */
+  public static Reason loopbackOnly(String node, String address, String remoteNode) {
+    return new Reason(
+        Cause.PORT_BLOCKED,
+        "%s listens only on %s, which %s cannot reach from another machine; start %s with %s"
+            .formatted(node, address, remoteNode, node, "--host auto (MOSD_HOST=auto)"));
+  }
+
+  /** The machine is offline, or only on networks where the cluster is not. */
+  public static Reason noNetwork(NodeName node) {
+    return new Reason(
+        Cause.PORT_BLOCKED,
+        node
+            + " is not connected to its cluster's network, and runs only its own jobs until it is");
+  }
+
+  /** The machine has no address that this setting permits. */
+  public static Reason addressGone(NodeName node, String setting, String value) {
+    return new Reason(
+        Cause.PORT_BLOCKED,
+        node
+            + " has no address that matches "
+            + setting
+            + " = "
+            + value
+            + ", and runs only its own jobs; connect that network, or set "
+            + setting
+            + " = auto");
+  }
+
+  /** The node cannot open its ports on its new address. */
+  public static Reason cannotListen(NodeName node, String error) {
+    return new Reason(Cause.PORT_BLOCKED, node + " cannot use its new address: " + error);
+  }
+
+  /** A member reports why another node has not been admitted. */
+  public static Reason notAdmitted(NodeName node, String address, String reason) {
+    return new Reason(Cause.OTHER, node + " at " + address + " cannot join: " + reason);
+  }
+
   /** A copy of the node's data directory is in use at this address. */
   public static Reason duplicate(NodeName name, String address) {
     return new Reason(

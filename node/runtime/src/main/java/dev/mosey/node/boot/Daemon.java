@@ -5,7 +5,10 @@ import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.ClusterTransport;
 import dev.mosey.node.cluster.MemberFile;
 import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.cluster.address.AddressMonitor;
+import dev.mosey.node.cluster.address.ListenAddress;
 import dev.mosey.node.config.ConfigProblems;
+import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.gateway.nodes.DaemonControl;
 import dev.mosey.node.host.workload.HostHandoverState;
@@ -18,10 +21,12 @@ import dev.mosey.node.keeper.WorkloadCgroups;
 import dev.mosey.node.store.Backup;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.MachineIdentity;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.key.KeyDirectory;
@@ -29,9 +34,6 @@ import dev.mosey.protocol.text.FileTrouble;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.BindException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -41,6 +43,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -64,12 +67,16 @@ import org.slf4j.LoggerFactory;
 final class Daemon {
   private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
+  /** How long tools wait for a starting node to rejoin before they use it on its own. */
+  private static final long JOIN_WAIT_SECONDS = 10;
+
   private final NodeSettings settings;
   private final Path restoreFrom;
   private final Optional<NodeName> deputyBy;
   private final Function<String, Optional<ConfigProblems>> restartValidator;
   private final ReadyAnnouncer announcer;
   private final KeyDirectory keyDirectory;
+  private final RunFile runFile;
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
   private final CompletableFuture<Void> stopRequested = new CompletableFuture<>();
 
@@ -113,6 +120,10 @@ final class Daemon {
 
     record MembershipChanged(MembershipView view) implements Event {}
 
+    record AddressPolled(AddressMonitor.Status status) implements Event {}
+
+    record JoinDelayed() implements Event {}
+
     /** The node has failed and must exit. */
     record FatalError(String reason) implements Event {}
   }
@@ -139,7 +150,8 @@ final class Daemon {
     this.deputyBy = Optional.ofNullable(deputyBy).map(NodeName::of);
     this.restartValidator = restartValidator;
     this.keyDirectory = new KeyDirectory(settings.keyDirectory());
-    this.announcer = new ReadyAnnouncer(settings.name(), keyDirectory, out, err);
+    this.runFile = new RunFile(settings.name(), keyDirectory);
+    this.announcer = new ReadyAnnouncer(settings.name(), out, err);
   }
 
   /**
@@ -148,13 +160,17 @@ final class Daemon {
    * @throws DaemonException with a user-facing message if the daemon cannot start or fails
    */
   int run() {
-    checkPortFree(settings.network().port(), "port");
-    checkPortFree(settings.network().httpPort(), "http-port");
+    NetworkSettings network = settings.network();
+    if (NodeAddress.isLoopback(network.bindHost())) {
+      // Fails before anything is created. Other addresses are selected once the store is open.
+      AddressFollower.checkPortsFree(network, ListenAddress.of(network.host(), network.bindHost()));
+    }
     // Loads in parallel with opening the store, and must finish before the first connection.
     CompletableFuture<Boolean> cryptoInstalled =
         CompletableFuture.supplyAsync(NativeCrypto::install);
     ClusterKey key = openClusterKey(cryptoInstalled::join);
     try (NodeStore store = openStore()) {
+      store.directory().recordMachine(MachineIdentity.current(), settings.isAuto("name"));
       HostId self = new HostId(settings.name(), store.directory().identity().session());
       String fence = store.directory().fenceId();
       AtomicFile handoverFile = store.directory().file("succession");
@@ -180,7 +196,7 @@ final class Daemon {
       // On a restart the run file stays until the successor replaces it, so that tools wait for the
       // successor.
       if (successor().isEmpty()) {
-        announcer.removeRunFile();
+        runFile.remove();
       }
     }
   }
@@ -214,17 +230,9 @@ final class Daemon {
       HostId self,
       HostHandoverState inheritedState) {
     ClusterTransport transport = new ClusterTransport(self, settings.cluster().messageBytes());
-    AtomicFile membersFile = store.directory().file("members");
-    ClusterLifecycle cluster =
-        new ClusterLifecycle(
-            new ClusterLifecycle.Dependencies(
-                settings,
-                key,
-                transport,
-                new MemberFile(membersFile::readText, membersFile::writeText),
-                ClusterLifecycle.CAPABILITIES,
-                view -> events.add(new Event.MembershipChanged(view)),
-                reason -> events.add(joinRefusedEvent(store, reason))));
+    ClusterLifecycle cluster = createCluster(key, store, transport);
+    AddressMonitor monitor = new AddressMonitor(settings, cluster.peers());
+    AddressFollower follower = new AddressFollower(settings, cluster, monitor);
     StandbyHomes deputies = startStandbyHomes(store, transport, cluster);
     Node node;
     try {
@@ -237,6 +245,7 @@ final class Daemon {
                   keeper,
                   transport,
                   cluster,
+                  follower.address(),
                   self,
                   reason -> onFatalError(store, reason),
                   stopRequested,
@@ -247,10 +256,14 @@ final class Daemon {
       deputies.close();
       return abortStartup();
     }
-    try {
-      ClusterLifecycle.LocalEndpoints endpoints = node.localEndpoints();
-      cluster.start(endpoints);
-      int exitStatus = runEventLoop(node, cluster, endpoints);
+    try (monitor) {
+      cluster.start(node.localEndpoints());
+      announcer.onPortsOpen();
+      monitor.start(status -> events.add(new Event.AddressPolled(status)));
+      CompletableFuture.delayedExecutor(
+              follower.address().isOffline() ? 0 : JOIN_WAIT_SECONDS, TimeUnit.SECONDS)
+          .execute(() -> events.add(new Event.JoinDelayed()));
+      int exitStatus = runEventLoop(node, cluster, follower);
       if (plannedSuccessor == null) {
         deputies.stop();
       }
@@ -265,6 +278,20 @@ final class Daemon {
       cluster.close();
       node.stop();
     }
+  }
+
+  private ClusterLifecycle createCluster(
+      ClusterKey key, NodeStore store, ClusterTransport transport) {
+    AtomicFile membersFile = store.directory().file("members");
+    return new ClusterLifecycle(
+        new ClusterLifecycle.Dependencies(
+            settings,
+            key,
+            transport,
+            new MemberFile(membersFile::readText, membersFile::writeText),
+            ClusterLifecycle.CAPABILITIES,
+            view -> events.add(new Event.MembershipChanged(view)),
+            reason -> events.add(joinRefusedEvent(store, reason))));
   }
 
   private DaemonControl control(NodeStore store, StandbyHomes deputies) {
@@ -346,14 +373,16 @@ final class Daemon {
     return StandbyHomes.start(settings, store, transport::selfAddress, cluster::view);
   }
 
-  private int runEventLoop(
-      Node node, ClusterLifecycle cluster, ClusterLifecycle.LocalEndpoints endpoints) {
+  private int runEventLoop(Node node, ClusterLifecycle cluster, AddressFollower follower) {
     while (true) {
       switch (takeEvent()) {
         case Event.MembershipChanged change -> {
           node.onMembershipChanged(change.view());
-          announcer.onMembershipChanged(change.view(), endpoints.httpUrl(), node.localHttpUrl());
+          runFile.onMembershipChanged(change.view(), node.httpUrls());
+          announcer.onMembershipChanged(change.view(), node.httpUrls().url());
         }
+        case Event.AddressPolled poll -> follower.follow(poll.status(), node);
+        case Event.JoinDelayed delay -> runFile.onJoinDelayed(node.httpUrls());
         case Event.JoinRefused refusal -> {
           cluster.leave(Duration.ZERO);
           throw new DaemonException(
@@ -418,24 +447,6 @@ final class Daemon {
       } catch (InterruptedException e) {
         LOG.warn("event=interrupted");
       }
-    }
-  }
-
-  private void checkPortFree(int port, String optionName) {
-    if (port == 0) {
-      return;
-    }
-    String host = settings.network().bindHost();
-    try (ServerSocket socket = new ServerSocket()) {
-      socket.setReuseAddress(true);
-      socket.bind(new InetSocketAddress(InetAddress.getByName(host), port));
-    } catch (IOException e) {
-      throw new DaemonException(
-          DaemonException.REFUSED,
-          "port " + port + " on " + host + " is in use",
-          "choose another port with --"
-              + optionName
-              + " (0 picks a free one), or stop the program that uses this one");
     }
   }
 

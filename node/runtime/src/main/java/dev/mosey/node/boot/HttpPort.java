@@ -1,6 +1,7 @@
 package dev.mosey.node.boot;
 
 import dev.mosey.node.cluster.ClusterKey;
+import dev.mosey.node.cluster.address.ListenAddress;
 import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.gateway.Gateway;
 import dev.mosey.protocol.id.NodeAddress;
@@ -9,6 +10,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import org.apache.pekko.http.javadsl.ServerBinding;
 
 /**
  * Binds the HTTP API: plain HTTP on loopback, and TLS on any other address. A node with an external
@@ -18,7 +20,12 @@ import javax.net.ssl.SSLContext;
 final class HttpPort {
   private static final String LOOPBACK = "127.0.0.1";
 
-  private HttpPort() {}
+  private final Gateway gateway;
+  private final NetworkSettings network;
+  private final Supplier<SSLContext> tls;
+  private final String localUrl;
+  private volatile ListenAddress address;
+  private ServerBinding binding;
 
   /**
    * The URLs of the HTTP API.
@@ -29,38 +36,62 @@ final class HttpPort {
   record Urls(String url, String localUrl) {}
 
   /**
-   * Binds the listeners and returns their URLs.
+   * Binds the listeners.
    *
    * @throws DaemonException if a port cannot be bound
    */
-  static Urls open(Gateway gateway, NetworkSettings network, ClusterKey key) {
-    String address = network.host();
-    boolean loopback = network.isLoopback();
-    int requestedPort = network.httpPort();
+  HttpPort(Gateway gateway, NetworkSettings network, ListenAddress address, ClusterKey key) {
+    this.gateway = gateway;
+    this.network = network;
+    this.tls = network.isLoopback() ? null : key::sslContext;
+    this.address = address;
+    this.binding = bind(address.bindHost(), address.bindPort(network.httpPort()), tls);
+    this.localUrl =
+        tls == null
+            ? advertisedUrl()
+            : "http://"
+                + LOOPBACK
+                + ":"
+                + bind(LOOPBACK, /* port= */ 0, /* context= */ null).localAddress().getPort();
+  }
+
+  ListenAddress address() {
+    return address;
+  }
+
+  Urls urls() {
+    return new Urls(advertisedUrl(), localUrl);
+  }
+
+  /**
+   * Moves the external listener. Local tools are not affected.
+   *
+   * @throws DaemonException if the port cannot be bound
+   */
+  void moveTo(ListenAddress next) {
+    if (!next.bindHost().equals(address.bindHost())) {
+      ServerBinding previous = binding;
+      binding = bind(next.bindHost(), next.bindPort(network.httpPort()), tls);
+      previous.unbind();
+    }
+    address = next;
+  }
+
+  private String advertisedUrl() {
+    String host = address.isOffline() ? address.bindHost() : address.host();
+    return (tls == null ? "http://" : "https://")
+        + new NodeAddress(host, binding.localAddress().getPort());
+  }
+
+  private ServerBinding bind(String host, int port, Supplier<SSLContext> context) {
     try {
-      int port =
-          bind(gateway, network.bindHost(), requestedPort, loopback ? null : key::sslContext);
-      String authority = NodeAddress.bracketed(address) + ":" + port;
-      return loopback
-          ? new Urls("http://" + authority, "http://" + authority)
-          : new Urls(
-              "https://" + authority,
-              "http://" + LOOPBACK + ":" + bind(gateway, LOOPBACK, /* port= */ 0, /* tls= */ null));
+      return gateway.bind(host, port, context).toCompletableFuture().join();
     } catch (CompletionException e) {
       throw new DaemonException(
           DaemonException.REFUSED,
-          "cannot open http-port "
-              + requestedPort
-              + " on "
-              + address
-              + ": "
-              + e.getCause().getMessage(),
+          "cannot open http-port " + port + " on " + host + ": " + e.getCause().getMessage(),
           "choose another port with --http-port (0 picks a free one)");
     }
-  }
-
-  private static int bind(Gateway gateway, String host, int port, Supplier<SSLContext> tls) {
-    return gateway.bind(host, port, tls).toCompletableFuture().join().localAddress().getPort();
   }
 
   /** Returns the host names and addresses that clients may use to reach the API. */
@@ -68,6 +99,7 @@ final class HttpPort {
     Set<String> names = new TreeSet<>(Set.of("127.0.0.1", "localhost", "::1"));
     names.add(network.host());
     names.add(network.bindHost());
+    names.removeIf(NodeAddress::isAutomatic);
     return names;
   }
 }

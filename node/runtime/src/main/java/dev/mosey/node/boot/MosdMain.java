@@ -1,5 +1,6 @@
 package dev.mosey.node.boot;
 
+import dev.mosey.node.cluster.address.HostResolver;
 import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.ConfigProblems.Problem;
 import dev.mosey.node.config.ConfigSection;
@@ -9,8 +10,11 @@ import dev.mosey.node.config.SettingsLoader;
 import dev.mosey.node.host.live.LiveProbe;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.load.GpuProbe;
+import dev.mosey.node.store.disk.FormerName;
+import dev.mosey.node.store.disk.MachineIdentity;
 import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.node.stream.StreamSettings;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Help;
@@ -39,12 +43,15 @@ public final class MosdMain {
 
   /** Runs the daemon until it is stopped, then halts the JVM or executes the successor. */
   public static void main(String[] args) {
+    ServiceEnvironment.remember();
+    HostResolver.limitCaching();
     List<Daemon> daemonHolder = new ArrayList<>(1);
     int exitStatus = run(args, System.getenv(), System.out, System.err, daemonHolder::add);
     Optional<Daemon.Successor> successor =
         daemonHolder.stream().findFirst().flatMap(Daemon::successor);
     if (exitStatus == 0 && successor.isPresent()) {
       try {
+        ServiceEnvironment.exportForSuccessor();
         DaemonHandover.exec(
             DaemonHandover.successorCommand(List.of(args), successor.get().host()),
             successor.get().handoverState());
@@ -81,7 +88,9 @@ public final class MosdMain {
               withDetectedCapabilities(settings),
               options.restoreFrom(),
               options.deputyBy(),
-              host -> validateRestart(options, environment, host),
+              host ->
+                  validateRestart(
+                      options, ServiceEnvironment.forSuccessor(environment), settings.name(), host),
               out,
               err);
       onCreated.accept(daemon);
@@ -112,7 +121,7 @@ public final class MosdMain {
    * would be another version.
    */
   private static Optional<ConfigProblems> validateRestart(
-      MosdOptions options, Map<String, String> environment, String host) {
+      MosdOptions options, Map<String, String> environment, NodeName name, String host) {
     if (!DaemonHandover.isSuccessorSameVersion()) {
       return Optional.empty();
     }
@@ -126,6 +135,7 @@ public final class MosdMain {
               flags,
               SettingsLoader.fileToRead(options.config(), options.keyDirectory(), environment),
               environment,
+              name,
               problems)
           .users()
           .check(problems);
@@ -140,6 +150,17 @@ public final class MosdMain {
     ConfigProblems problems = new ConfigProblems();
     Path file = SettingsLoader.fileToRead(options.config(), options.keyDirectory(), environment);
     NodeSettings settings = load(options.flags(), file, environment, problems);
+    NodeName defaultName = settings.name();
+    Optional<NodeName> formerName = formerName(settings).filter(name -> !name.equals(defaultName));
+    if (formerName.isPresent()) {
+      LoggerFactory.getLogger(MosdMain.class)
+          .warn(
+              "event=name-kept name={}: the machine was renamed, but its node keeps its name and"
+                  + " jobs",
+              formerName.get());
+      problems = new ConfigProblems();
+      settings = load(options.flags(), file, environment, formerName.get(), problems);
+    }
     settings.users().check(problems);
     for (Problem warning : problems.warnings()) {
       printError(err, "warning: " + warning.message(), warning.hint());
@@ -153,6 +174,15 @@ public final class MosdMain {
       throw new DaemonException(DaemonException.USAGE, lastError.message(), lastError.hint());
     }
     return settings;
+  }
+
+  private static Optional<NodeName> formerName(NodeSettings settings) {
+    if (!settings.isAuto("name")) {
+      return Optional.empty();
+    }
+    return settings.isAuto("data")
+        ? FormerName.beside(settings.data(), MachineIdentity.current())
+        : FormerName.inDirectory(settings.data(), MachineIdentity.current());
   }
 
   /**
@@ -184,7 +214,16 @@ public final class MosdMain {
       Path file,
       Map<String, String> environment,
       ConfigProblems problems) {
-    NodeSettings settings = SettingsLoader.load(flags, file, environment, problems);
+    return load(flags, file, environment, /* keptName= */ null, problems);
+  }
+
+  private static NodeSettings load(
+      Map<String, Object> flags,
+      Path file,
+      Map<String, String> environment,
+      NodeName keptName,
+      ConfigProblems problems) {
+    NodeSettings settings = SettingsLoader.load(flags, file, environment, keptName, problems);
     ConfigSection mosd = ConfigSection.of(settings.effectiveConfig(), problems);
     HostSettings.from(mosd);
     StreamSettings.from(mosd);

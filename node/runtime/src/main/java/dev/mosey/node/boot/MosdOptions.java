@@ -31,7 +31,8 @@ public final class MosdOptions {
           Option.value(
               "--host",
               "ADDR",
-              "Set the address at which other nodes reach this one (default: 127.0.0.1)."),
+              "Set the address at which other nodes reach this one: auto, a network such as"
+                  + " 10.8.0.0/24, or an address (default: 127.0.0.1)."),
           Option.value(
               "--port",
               "PORT",

@@ -8,9 +8,9 @@ import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.cluster.PekkoConfig;
 import dev.mosey.node.cluster.Recipients;
 import dev.mosey.node.cluster.Transport;
+import dev.mosey.node.cluster.address.ListenAddress;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.MultiUserSettings;
-import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.config.UnsafeSettings;
 import dev.mosey.node.files.JobFiles;
@@ -54,6 +54,7 @@ import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeAddress;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.UserName;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
@@ -74,6 +75,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
@@ -116,7 +118,7 @@ final class Node {
   private final CompletableFuture<JobFiles> jobFiles = new CompletableFuture<>();
   private final Gateway gateway;
   private final PlacementGate placementGate;
-  private final HttpPort.Urls httpUrls;
+  private final HttpPort httpPort;
   private final Optional<LocalLogin> login;
   private final BooksId booksId;
   private MembershipView lastMembership;
@@ -135,6 +137,7 @@ final class Node {
    * The services and callbacks that a node needs.
    *
    * @param keeper supervises the node's workloads
+   * @param address the address at startup
    * @param self this node's name and session
    * @param onFatalError receives a one-line message when the node must exit
    * @param stopRequested completes when the daemon is asked to stop or has failed
@@ -150,6 +153,7 @@ final class Node {
       Keeper keeper,
       ClusterTransport transport,
       ClusterLifecycle cluster,
+      ListenAddress address,
       HostId self,
       Consumer<String> onFatalError,
       CompletableFuture<?> stopRequested,
@@ -220,9 +224,11 @@ final class Node {
     // The local host always accepts this node's current job records, even if the database was
     // recreated.
     host.tell(new ProcessHost.SupersedeBooks(booksId, system.ignoreRef()));
-    this.httpUrls = HttpPort.open(gateway, dependencies.settings().network(), dependencies.key());
+    this.httpPort =
+        new HttpPort(
+            gateway, dependencies.settings().network(), dependencies.address(), dependencies.key());
     this.login = openLocalLogin();
-    gateway.onOpened(httpUrls.url(), booksId);
+    gateway.onOpened(httpUrls().url(), booksId);
   }
 
   private BlobServer createBlobServer(NodeStore store, StreamSettings streams) {
@@ -266,7 +272,7 @@ final class Node {
                   dependencies.key()::issuePersonalToken,
                   userSettings.administrators(),
                   dependencies.self().node().value(),
-                  httpUrls.localUrl(),
+                  httpUrls().localUrl(),
                   Clock.systemUTC())));
     } catch (IOException e) {
       throw new DaemonException(
@@ -470,15 +476,35 @@ final class Node {
     return openFuture.join();
   }
 
-  /** Returns the API URL for tools on this machine. */
-  String localHttpUrl() {
-    return httpUrls.localUrl();
+  HttpPort.Urls httpUrls() {
+    return httpPort.urls();
+  }
+
+  /**
+   * Moves the HTTP API to a new address, and makes streams reconnect from there.
+   *
+   * @throws DaemonException if the port cannot be bound
+   */
+  void moveTo(ListenAddress address) {
+    httpPort.moveTo(address);
+
+    disconnectStreams(node -> true);
+  }
+
+  /** A connection to or from a vanished address would otherwise hang until its read timeout. */
+  private void disconnectStreams(Predicate<NodeName> nodes) {
+    fetcher.disconnect(nodes);
+    homeFetcher.disconnect(nodes);
   }
 
   /** Returns the identity and endpoints that this node advertises to its peers. */
   ClusterLifecycle.LocalEndpoints localEndpoints() {
     return new ClusterLifecycle.LocalEndpoints(
-        booksId, httpUrls.url(), blobServer::serve, this::openLegacyStreamPort);
+        httpPort.address(),
+        booksId,
+        httpUrls().url(),
+        blobServer::serve,
+        this::openLegacyStreamPort);
   }
 
   /**
@@ -486,9 +512,9 @@ final class Node {
    * HOST:PORT.
    */
   private String openLegacyStreamPort() {
-    NetworkSettings network = dependencies.settings().network();
-    InetSocketAddress bindAddress = new InetSocketAddress(network.bindHost(), 0);
-    return new NodeAddress(network.host(), blobServer.listen(bindAddress).getPort()).toString();
+    ListenAddress address = httpPort.address();
+    InetSocketAddress bindAddress = new InetSocketAddress(address.bindHost(), 0);
+    return new NodeAddress(address.host(), blobServer.listen(bindAddress).getPort()).toString();
   }
 
   /** Forwards a membership change to the local actors. */
@@ -498,6 +524,7 @@ final class Node {
       home.tell(new Home.Joined(/* hasJoined= */ true));
     }
     placementGate.onMembershipChanged(view.member());
+    disconnectStreams(node -> view.hasMovedSince(lastMembership, node));
     boolean unchanged =
         view.members().equals(lastMembership.members())
             && view.unreachable().equals(lastMembership.unreachable());

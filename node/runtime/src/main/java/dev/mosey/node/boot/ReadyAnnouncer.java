@@ -4,57 +4,57 @@ import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
-import dev.mosey.protocol.key.KeyDirectory;
-import dev.mosey.protocol.key.RunNote;
-import java.io.IOException;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reports the progress of joining to the user or tool that started the daemon: the reasons for a
- * delay, then the run file and the ready line. Runs on the main thread.
+ * delay, then the ready line. Runs on the main thread.
  */
 final class ReadyAnnouncer {
-  private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
+  /** A node that waits for its cluster or its network must not hold up the machine's boot. */
+  private static final Duration JOIN_WAIT_MAX = Duration.ofSeconds(15);
+
+  private final SystemdNotifier systemd = new SystemdNotifier(System.getenv("NOTIFY_SOCKET"));
   private final NodeName name;
-  private final KeyDirectory keyDirectory;
+
   private final PrintStream out;
   private final PrintStream err;
   private final Set<Reason> reportedJoinBlockers = new HashSet<>();
 
-  /** Null until the node has been announced. */
-  private RunNote runNote;
+  private boolean isAnnounced;
 
-  ReadyAnnouncer(NodeName name, KeyDirectory keyDirectory, PrintStream out, PrintStream err) {
+  ReadyAnnouncer(NodeName name, PrintStream out, PrintStream err) {
     this.name = name;
-    this.keyDirectory = keyDirectory;
+
     this.out = out;
     this.err = err;
   }
 
+  void onPortsOpen() {
+    systemd.setStatus(name + " has not joined its cluster yet");
+    systemd.readyAfter(JOIN_WAIT_MAX);
+  }
+
   /** Announces the node the first time that it is a member. */
-  void onMembershipChanged(MembershipView view, String httpUrl, String localUrl) {
-    if (runNote != null) {
+  void onMembershipChanged(MembershipView view, String httpUrl) {
+    if (isAnnounced) {
       return;
     }
     if (!view.member()) {
       reportJoinBlockers(view.connectivityProblems());
       return;
     }
-    runNote = RunNote.ofThisProcess(name.value(), httpUrl, localUrl);
-    try {
-      runNote.leave(keyDirectory);
-    } catch (IOException e) {
-      LOG.warn("event=no-run-note: commands need --node to find this node", e);
-    }
+    isAnnounced = true;
     int size = view.members().size();
     out.println("mosd: " + name + " is up in a cluster of " + size + ", " + httpUrl);
     out.flush();
+    systemd.setStatus(name + " is up");
+    systemd.readyAfter(Duration.ZERO);
   }
 
   /**
@@ -64,6 +64,7 @@ final class ReadyAnnouncer {
   private void reportJoinBlockers(List<Reason> reasons) {
     for (Reason reason : reasons) {
       if (reportedJoinBlockers.add(reason)) {
+        systemd.setStatus(name + " has not joined its cluster: " + reason.text());
         String hint = JoinReasons.hint(reason.cause());
         err.print(
             "mosd: "
@@ -77,12 +78,6 @@ final class ReadyAnnouncer {
                 + "\n");
         err.flush();
       }
-    }
-  }
-
-  void removeRunFile() {
-    if (runNote != null) {
-      runNote.remove(keyDirectory);
     }
   }
 }

@@ -7,6 +7,7 @@ import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.SharedStore;
 import dev.mosey.node.store.disk.DataDirectory;
 import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -299,6 +300,10 @@ final class StandbyHomes implements AutoCloseable {
     command.addAll(List.of("--name", home.value(), "--role", NodeSettings.HOME));
     command.addAll(List.of("--data", dataDirectory.toString(), "--port", "0", "--http-port", "0"));
     command.addAll(List.of("--seed", selfAddress.get(), "--config", configFile.toString()));
+    if (!NodeAddress.isAutomatic(settings.network().host())) {
+      // The configured address may have been replaced.
+      command.addAll(List.of("--host", NodeAddress.parse(selfAddress.get()).host()));
+    }
     Path log = directory().resolve(home + ".log");
     int logOffset = Files.exists(log) ? Files.readString(log).length() : 0;
     Process process =

@@ -1,13 +1,16 @@
 package dev.mosey.node.cluster;
 
 import com.typesafe.config.Config;
+import dev.mosey.node.cluster.address.AddressMonitor;
+import dev.mosey.node.cluster.address.ListenAddress;
+import dev.mosey.node.cluster.address.PeerLocator;
 import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.BooksId;
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
-import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import java.net.BindException;
@@ -19,12 +22,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
@@ -41,8 +46,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Manages this node's cluster membership, from joining to leaving. It runs a dedicated actor
- * system, which terminates when the other nodes remove this one. It then starts a new system and
- * rejoins; to the rest of the daemon, the peers merely appear unreachable for a while. Thread-safe.
+ * system, which terminates when the other nodes remove this one or its address changes. It then
+ * starts a new system and rejoins; to the rest of the daemon, the peers merely appear unreachable
+ * for a while. Thread-safe.
  */
 public final class ClusterLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterLifecycle.class);
@@ -62,7 +68,14 @@ public final class ClusterLifecycle {
   private volatile MembershipView view;
   private volatile ActorSystem<Membership.Command> system;
   private volatile boolean leaving;
+  private volatile Reason addressProblem;
+  private final PeerLocator locator = new PeerLocator();
+  private final String daemonId = UUID.randomUUID().toString();
+
+  // Guarded by this.
   private NodePort nodePort;
+  private LocalEndpoints endpoints;
+  private int moves;
 
   /**
    * The services and callbacks that the lifecycle needs.
@@ -92,6 +105,7 @@ public final class ClusterLifecycle {
    *     returns its HOST:PORT
    */
   public record LocalEndpoints(
+      ListenAddress address,
       BooksId books,
       String httpUrl,
       Consumer<Socket> streamHandler,
@@ -115,18 +129,77 @@ public final class ClusterLifecycle {
    *
    * @throws BindException if the port is in use
    */
-  public void start(LocalEndpoints endpoints) throws BindException {
-    if (nodePort == null) {
-      NetworkSettings network = dependencies.settings().network();
-      Map<Byte, Consumer<Socket>> handlers =
-          Map.of(
-              StreamEndpoint.MARK,
-              endpoints.streamHandler(),
-              ReachabilityProbe.MARKER,
-              probe::serve);
-      nodePort = NodePort.open(network.bindHost(), network.port(), handlers);
+  public synchronized void start(LocalEndpoints localEndpoints) throws BindException {
+    nodePort = openPort(localEndpoints);
+    endpoints = localEndpoints;
+    startActorSystem();
+  }
+
+  /**
+   * Rejoins the cluster at another address. Pekko identifies a member by its address, so the actor
+   * system is replaced.
+   *
+   * @throws BindException if the port is in use there; nothing has changed then
+   */
+  public synchronized void move(LocalEndpoints newEndpoints) throws BindException {
+    if (!newEndpoints.address().bindHost().equals(endpoints.address().bindHost())) {
+      NodePort newPort = openPort(newEndpoints);
+      nodePort.close();
+      nodePort = newPort;
     }
-    ActorSystem<Membership.Command> actorSystem = createActorSystem(endpoints);
+    endpoints = newEndpoints;
+    moves++;
+    CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.clusterDowningReason());
+  }
+
+  /** Sets the reason why other nodes cannot reach this node's address; null clears it. */
+  public void setAddressProblem(Reason problem) {
+    addressProblem = problem;
+    ActorSystem<Membership.Command> currentSystem = system;
+    if (currentSystem != null) {
+      currentSystem.tell(new Membership.AddressProblemChanged());
+    }
+  }
+
+  /** Returns the view of the cluster from which this node's address is selected. */
+  public AddressMonitor.Peers peers() {
+    return new AddressMonitor.Peers(
+        () ->
+            Stream.concat(
+                    dependencies.settings().network().seeds().stream()
+                        .map(seed -> new PeerLocator.Peer(seed, /* hostName= */ null)),
+                    dependencies.memberFile().stored().stream().map(MemberFile.KnownMember::toPeer))
+                .toList(),
+        this::reachesOtherMachine,
+        probe::hasClusterKey,
+        locator);
+  }
+
+  private boolean reachesOtherMachine() {
+    return view.nodes().values().stream()
+            .filter(MembershipView.Node::reachable)
+            .map(node -> NodeAddress.parse(node.address()).host())
+            .distinct()
+            .limit(2)
+            .count()
+        > 1;
+  }
+
+  private NodePort openPort(LocalEndpoints localEndpoints) throws BindException {
+    ListenAddress address = localEndpoints.address();
+    return NodePort.open(
+        address.bindHost(),
+        address.bindPort(dependencies.settings().network().port()),
+        Map.of(
+            StreamEndpoint.MARK,
+            localEndpoints.streamHandler(),
+            ReachabilityProbe.MARKER,
+            probe::serve));
+  }
+
+  private void startActorSystem() {
+    int movesAtStart = moves;
+    ActorSystem<Membership.Command> actorSystem = createActorSystem();
     system = actorSystem;
     nodePort.serve(remotingPort(actorSystem));
     BoundedTermination.install(actorSystem, this::onTerminationStuck);
@@ -135,7 +208,7 @@ public final class ClusterLifecycle {
         .whenComplete(
             (done, failure) -> {
               if (!leaving) {
-                new Thread(() -> rejoin(endpoints), "mosd-reboot").start();
+                new Thread(() -> rejoin(movesAtStart), "mosd-reboot").start();
               }
             });
   }
@@ -195,7 +268,7 @@ public final class ClusterLifecycle {
   }
 
   /** Closes the cluster port. */
-  public void close() {
+  public synchronized void close() {
     if (nodePort != null) {
       nodePort.close();
     }
@@ -279,22 +352,35 @@ public final class ClusterLifecycle {
     }
   }
 
-  private void rejoin(LocalEndpoints endpoints) {
-    LOG.warn("event=removed-from-cluster: joining again");
+  private synchronized void rejoin(int movesAtStart) {
+    if (moves == movesAtStart) {
+      LOG.warn("event=removed-from-cluster: joining again");
+    }
     updateView(new MembershipView(dependencies.settings().name(), false, view.nodes()));
     if (!leaving) {
-      try {
-        start(endpoints);
-      } catch (BindException e) { // Not expected: the port is already bound.
-        dependencies.onRefused().accept(new Reason(Cause.OTHER, String.valueOf(e.getMessage())));
-      }
+      startActorSystem();
     }
   }
 
-  private ActorSystem<Membership.Command> createActorSystem(LocalEndpoints endpoints) {
+  /** Returns the seeds, with the current address for those that denote this machine. */
+  private List<NodeAddress> seeds() {
+    NetworkSettings network = dependencies.settings().network();
+    return network.seeds().stream()
+        .map(
+            seed ->
+                seed.host().equals(NodeAddress.AUTO) || seed.host().equals(network.host())
+                    ? new NodeAddress(endpoints.address().host(), seed.port())
+                    : seed)
+        .toList();
+  }
+
+  private ActorSystem<Membership.Command> createActorSystem() {
+    int configuredPort = dependencies.settings().network().port();
+    NodeAddress address =
+        new NodeAddress(
+            endpoints.address().host(), configuredPort == 0 ? nodePort.port() : configuredPort);
     Config config =
-        PekkoConfig.forClusterSystem(
-            dependencies.settings(), endpoints.books().storeId(), nodePort.port());
+        PekkoConfig.forClusterSystem(dependencies.settings(), endpoints.books().storeId(), address);
     ActorSystemSetup setup =
         ActorSystemSetup.create(
             BootstrapSetup.create(config),
@@ -303,6 +389,9 @@ public final class ClusterLifecycle {
   }
 
   private Behavior<Membership.Command> guardian(LocalEndpoints endpoints) {
+    List<NodeAddress> seeds = seeds();
+    MembershipDependencies.Presence presence =
+        new MembershipDependencies.Presence(daemonId, moves, () -> addressProblem, locator);
     return Behaviors.setup(
         context -> {
           String selfAddress = Cluster.get(context.getSystem()).selfMember().address().hostPort();
@@ -315,7 +404,7 @@ public final class ClusterLifecycle {
           return Membership.create(
               new MembershipDependencies(
                   dependencies.settings().cluster(),
-                  dependencies.settings().network().seeds(),
+                  seeds,
                   dependencies.transport().self(),
                   endpoints.books(),
                   dependencies.capabilities(),
@@ -327,7 +416,8 @@ public final class ClusterLifecycle {
                   dependencies.memberFile(),
                   this::updateView,
                   dependencies.onRefused(),
-                  this::yieldToOtherCluster));
+                  this::yieldToOtherCluster,
+                  presence));
         });
   }
 

@@ -1,12 +1,16 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.node.store.disk.MachineIdentity;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Hello;
 import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** Builds this node's hello messages and interprets those of its peers. Confined to one actor. */
 final class HelloExchange {
@@ -21,6 +25,15 @@ final class HelloExchange {
 
   private static final long NO_ROUND = 0;
 
+  /** Bounds the size of a reply, and the number of routes that a joining node tests. */
+  private static final int LISTED_PEERS_MAX = 64;
+
+  private static final String VERSION =
+      Objects.requireNonNullElse(
+          HelloExchange.class.getPackage().getImplementationVersion(), "development");
+
+  private final String hostName = MachineIdentity.hostNameNow();
+
   private final MembershipDependencies dependencies;
   private final Set<HostId> legacyPeers = new HashSet<>();
   private String streamAddress = "";
@@ -34,8 +47,21 @@ final class HelloExchange {
    *
    * @param inCluster true if this node is a member
    * @param members the current members, or the remembered ones before joining
+   * @param obstacle why this node cannot join, or null
+   * @param peers see {@link Hello.Details#peers}
    */
-  record Roster(boolean inCluster, Set<NodeName> members) {}
+  record Roster(
+      boolean inCluster, Set<NodeName> members, Reason obstacle, Map<String, String> peers) {
+    Roster withPeers(Map<String, String> addresses) {
+      return new Roster(
+          inCluster,
+          members,
+          obstacle,
+          addresses.entrySet().stream()
+              .limit(LISTED_PEERS_MAX)
+              .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+    }
+  }
 
   /** Builds a request whose reply need not be matched with a round. */
   Hello request(NodeName recipient, Roster roster) {
@@ -92,7 +118,14 @@ final class HelloExchange {
         isReply,
         members.size(),
         recipient == null ? null : members.contains(recipient),
-        Reason.causeOf(refusal));
+        Reason.causeOf(refusal),
+        new Hello.Details(
+            VERSION,
+            hostName,
+            dependencies.presence().daemonId(),
+            dependencies.presence().moves(),
+            Reason.textOf(roster.obstacle()),
+            roster.peers()));
   }
 
   /**

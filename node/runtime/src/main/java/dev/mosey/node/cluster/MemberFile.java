@@ -1,6 +1,8 @@
 package dev.mosey.node.cluster;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import dev.mosey.node.cluster.address.PeerLocator;
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
 import java.util.ArrayList;
@@ -21,7 +23,7 @@ public final class MemberFile {
 
   private final Supplier<Optional<String>> reader;
   private final Consumer<String> writer;
-  private List<KnownMember> storedMembers = List.of();
+  private volatile List<KnownMember> storedMembers = List.of();
   private boolean firstStart;
 
   /**
@@ -30,8 +32,25 @@ public final class MemberFile {
    * @param address its last known cluster address, as HOST:PORT
    * @param storeId the id of its job records; a node with the same name and another id is a
    *     different node
+   * @param hostName the host name of its machine, or null if unknown
+   * @param hostOnly true if it lacks the home role, so that it has no jobs to lose
+   * @param awaySinceMillis when it became unreachable, in epoch milliseconds, or 0
    */
-  public record KnownMember(NodeName name, String address, String storeId) {}
+  public record KnownMember(
+      NodeName name,
+      String address,
+      String storeId,
+      String hostName,
+      boolean hostOnly,
+      long awaySinceMillis) {
+    KnownMember withAwaySince(long millis) {
+      return new KnownMember(name, address, storeId, hostName, hostOnly, millis);
+    }
+
+    PeerLocator.Peer toPeer() {
+      return new PeerLocator.Peer(NodeAddress.parse(address), hostName);
+    }
+  }
 
   private record Content(List<KnownMember> members) {}
 
@@ -59,6 +78,11 @@ public final class MemberFile {
     }
     byte[] bytes = text.get().getBytes(java.nio.charset.StandardCharsets.UTF_8);
     storedMembers = List.copyOf(Json.parse(bytes, Content.class).members());
+    return storedMembers;
+  }
+
+  /** Returns the members last read or written. May be called from any thread. */
+  List<KnownMember> stored() {
     return storedMembers;
   }
 

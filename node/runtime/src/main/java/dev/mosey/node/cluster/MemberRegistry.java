@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.pekko.cluster.Member;
@@ -37,12 +38,22 @@ final class MemberRegistry {
   private Map<NodeName, Member> membersByName;
 
   /** A hello with its sender's session and address. */
-  record ReceivedHello(HostId sender, String address, Hello hello) {}
+  record ReceivedHello(HostId sender, String address, Hello hello) {
+    /** True if the same daemon sent the other hello, and has changed its address since. */
+    boolean followsMoveFrom(ReceivedHello other) {
+      Hello.Details otherDetails = other.hello.details();
+      return hello.details().moves() > otherDetails.moves()
+          && Objects.equals(hello.details().daemonId(), otherDetails.daemonId());
+    }
+  }
 
   MemberRegistry(NodeName self, List<KnownMember> knownMembers) {
     this.self = self;
     knownMembers.forEach(knownMember -> this.knownMembers.put(knownMember.name(), knownMember));
     this.knownMembers.remove(self);
+    knownMembers.stream()
+        .filter(known -> known.awaySinceMillis() != 0)
+        .forEach(known -> unreachableSinceMillis.put(known.name(), known.awaySinceMillis()));
   }
 
   /** Adds or removes a member according to its status. */
@@ -66,16 +77,24 @@ final class MemberRegistry {
   }
 
   /**
-   * Records a hello. Returns false, and ignores the hello, if a later session of the sender is
-   * already known.
+   * Records a hello. Returns false, and ignores the hello, if a later session or address of the
+   * sender is already known.
    */
   boolean recordHello(ReceivedHello received) {
     ReceivedHello previous = hellos.get(received.sender().node());
-    if (previous != null && previous.sender().session() > received.sender().session()) {
+    if (previous != null
+        && (previous.sender().session() > received.sender().session()
+            || previous.followsMoveFrom(received))) {
       return false;
     }
     hellos.put(received.sender().node(), received);
     return true;
+  }
+
+  /** True if the hello comes from a known daemon that has changed its address. */
+  boolean hasMoved(ReceivedHello received) {
+    ReceivedHello previous = hellos.get(received.sender().node());
+    return previous != null && received.followsMoveFrom(previous);
   }
 
   /**
@@ -88,10 +107,46 @@ final class MemberRegistry {
             (name, member) -> {
               if (!unreachable.contains(member.uniqueAddress())) {
                 String storeId = PekkoConfig.parseStoreId(member.getRoles());
-                knownMembers.put(name, new KnownMember(name, addressOf(member), storeId));
+                knownMembers.put(
+                    name,
+                    new KnownMember(
+                        name,
+                        addressOf(member),
+                        storeId,
+                        hostNameOf(name),
+                        !member.hasRole(NodeSettings.HOME),
+                        /* awaySinceMillis= */ 0));
               }
             });
     knownMembers.remove(self);
+  }
+
+  private String hostNameOf(NodeName name) {
+    ReceivedHello lastHello = hellos.get(name);
+    KnownMember known = knownMembers.get(name);
+    return lastHello != null
+        ? lastHello.hello().details().hostName()
+        : known == null ? null : known.hostName();
+  }
+
+  /** Returns the known members to store, with the times at which they became unreachable. */
+  List<KnownMember> membersToStore() {
+    return knownMembers.values().stream()
+        .map(known -> known.withAwaySince(unreachableSinceMillis.getOrDefault(known.name(), 0L)))
+        .toList();
+  }
+
+  /** Returns the HOST:PORT of each other member that is reachable, by name. */
+  Map<String, String> reachableAddresses() {
+    Map<String, String> addresses = new HashMap<>();
+    byName()
+        .forEach(
+            (name, member) -> {
+              if (!name.equals(self) && !unreachable.contains(member.uniqueAddress())) {
+                addresses.put(name.value(), addressOf(member));
+              }
+            });
+    return addresses;
   }
 
   void forget(NodeName name) {
@@ -189,7 +244,15 @@ final class MemberRegistry {
 
   /** Adds a node from outside this cluster to the known members. */
   void remember(NodeName name, String address, Hello hello) {
-    knownMembers.put(name, new KnownMember(name, address, hello.books().storeId()));
+    knownMembers.put(
+        name,
+        new KnownMember(
+            name,
+            address,
+            hello.books().storeId(),
+            hello.details().hostName(),
+            /* hostOnly= */ false,
+            /* awaySinceMillis= */ 0));
   }
 
   MembershipView view(boolean isMember, long nowMillis, List<Reason> connectivityProblems) {
@@ -200,9 +263,10 @@ final class MemberRegistry {
     for (NodeName name : names) {
       Member member = currentMembers.get(name);
       boolean reachable = member != null && !unreachable.contains(member.uniqueAddress());
-      if (reachable) {
+      // While this node joins, Pekko reports a member before reporting that it is unreachable.
+      if (reachable && isMember) {
         unreachableSinceMillis.remove(name);
-      } else {
+      } else if (!reachable) {
         unreachableSinceMillis.putIfAbsent(name, nowMillis);
       }
       String address = member == null ? knownMembers.get(name).address() : addressOf(member);
@@ -214,7 +278,7 @@ final class MemberRegistry {
               address,
               member != null,
               reachable,
-              unreachableSinceMillis.getOrDefault(name, 0L),
+              reachable ? 0 : unreachableSinceMillis.getOrDefault(name, 0L),
               lastHello == null ? null : lastHello.hello(),
               member != null && member.hasRole(NodeSettings.HOME),
               member == null ? Resources.NONE : PekkoConfig.parseResources(member.getRoles())));

@@ -1,8 +1,9 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.node.cluster.join.Applicants;
+import dev.mosey.node.cluster.join.JoinGate;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.policy.reason.JoinReasons;
-import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Envelope;
@@ -76,6 +77,8 @@ public final class Membership {
   private final DuplicateNodeDetector duplicateDetector;
   private final HelloExchange helloExchange;
   private final ReachabilityTracker reachability;
+  private final JoinGate joinGate;
+  private final Applicants applicants = new Applicants();
   private final Map<Long, Long> sentMillisByRound = new HashMap<>();
   private final HelloRetrySchedule discoveryRetries = new HelloRetrySchedule(REPLY_TTL_ROUNDS);
   private final HelloRetrySchedule helloRetries = new HelloRetrySchedule(EAGER_HELLO_ROUNDS);
@@ -108,6 +111,9 @@ public final class Membership {
       implements Command {}
 
   private record ClusterChanged(ClusterDomainEvent event) implements Command {}
+
+  /** Reports that this node's address has become usable or unusable. */
+  record AddressProblemChanged() implements Command {}
 
   private record KeyMismatch(String address) implements Command {}
 
@@ -142,6 +148,7 @@ public final class Membership {
     this.reachability =
         new ReachabilityTracker(
             dependencies, selfAddress, outcome -> self.tell(new ProbeCompleted(outcome)));
+    this.joinGate = new JoinGate(dependencies.self().node(), selfAddress, this::probeRoute);
     this.duplicateDetector = new DuplicateNodeDetector(roundMillis() * REPLY_TTL_ROUNDS);
   }
 
@@ -174,6 +181,9 @@ public final class Membership {
   private Behavior<Command> onCommand(Command command) {
     switch (command) {
       case Tick tick -> {
+        if (applicants.expire(registry.addresses(), nowMillis())) {
+          schedulePublish();
+        }
         if (phase == Phase.DISCOVERING) {
           runDiscoveryRound();
         } else if (hasJoined()) {
@@ -198,6 +208,7 @@ public final class Membership {
       case Forget forget -> forget(forget);
       case ProbeCompleted completion -> onProbeCompleted(completion);
       case Publish publish -> publish();
+      case AddressProblemChanged change -> publish();
     }
     return Behaviors.same();
   }
@@ -209,6 +220,7 @@ public final class Membership {
   private void startDiscovery() {
     phase = Phase.DISCOVERING;
     replies.clear();
+    joinGate.reset();
     keyMismatches.reset();
     discoveryStartRound = currentRound;
     tickEvery(dependencies.settings().discoveryInterval());
@@ -222,6 +234,7 @@ public final class Membership {
           discoveryTargets(),
           replies.keySet(),
           registry.knownMembers().keySet());
+      dependencies.memberFile().write(registry.membersToStore());
     }
     Hello hello = helloExchange.request(/* recipient= */ null, roster(), currentRound);
     Map<String, NodeName> unresponsive = new HashMap<>();
@@ -269,8 +282,9 @@ public final class Membership {
             isSeed,
             founderVote.isFree(nowMillis()),
             currentRound - discoveryStartRound > REPLY_TTL_ROUNDS);
+    Optional<String> contact = joinGate.advance(nowMillis());
     switch (JoinPolicy.decide(localState, peers)) {
-      case JoinPolicy.Decision.Join join -> join(replies.get(join.contact()).received().address());
+      case JoinPolicy.Decision.Join join -> contact.ifPresent(this::join);
       case JoinPolicy.Decision.Bootstrap bootstrap -> join(selfAddress);
       case JoinPolicy.Decision.Wait wait -> {}
     }
@@ -316,8 +330,19 @@ public final class Membership {
   }
 
   private void onProbeCompleted(ProbeCompleted completion) {
-    reachability.recordOutcome(completion.outcome());
+    ReachabilityTracker.Outcome outcome = completion.outcome();
+    reachability.recordOutcome(outcome);
+    if (phase == Phase.DISCOVERING) {
+      joinGate.onProbed(outcome.address(), reachability.failureOf(outcome), nowMillis());
+      decide();
+    }
     schedulePublish();
+  }
+
+  /** Sends a reply, because the peer would answer a request with a second probe. */
+  private void probeRoute(String name, String address) {
+    reachability.startProbe(
+        NodeName.of(name), address, helloExchange.describeSelf(roster()), /* httpUrl= */ null);
   }
 
   private void sendHello(NodeName name, String address) {
@@ -326,68 +351,114 @@ public final class Membership {
 
   private void onHello(HelloArrived arrival) {
     Envelope envelope = arrival.envelope();
-    HostId sender = envelope.from();
+    NodeName sender = envelope.from().node();
     Hello hello = (Hello) envelope.message();
-    if (sender.equals(dependencies.self()) && arrival.address().equals(selfAddress)) {
+    if (isMisdirected(envelope, hello)) {
       return;
     }
+    MemberRegistry.ReceivedHello received =
+        new MemberRegistry.ReceivedHello(envelope.from(), arrival.address(), hello);
+    String memberAddress = registry.addresses().get(sender);
+    boolean isFromMember = arrival.address().equals(memberAddress);
     Reason refusal =
         NodeAdmission.refusalReason(
             dependencies.self(),
             helloExchange.describeSelf(roster()),
             registry.storeIds(),
-            sender,
+            envelope.from(),
             hello);
-    String memberAddress = registry.addresses().get(sender.node());
-    if (refusal == null && memberAddress != null && memberAddress.equals(arrival.address())) {
+    if (refusal == null && !(isFromMember && hello.inCluster())) {
+      refusal =
+          NodeAdmission.conflictWithKnownMembers(selfAddress, registry.knownMembers(), received);
+    }
+    if (refusal == null && isFromMember) {
       Long sentMillis = hello.answer() ? sentMillisByRound.get(hello.knock()) : null;
-      duplicateDetector.recordReply(
-          sender.node(), sentMillis == null ? Long.MIN_VALUE : sentMillis);
+      duplicateDetector.recordReply(sender, sentMillis == null ? Long.MIN_VALUE : sentMillis);
     } else if (refusal == null && memberAddress != null) {
-      switch (duplicateDetector.classify(sender.node(), arrival.address(), nowMillis())) {
+      DuplicateNodeDetector.Verdict verdict =
+          registry.hasMoved(received)
+              ? DuplicateNodeDetector.Verdict.SUCCESSOR
+              : duplicateDetector.classify(sender, arrival.address(), nowMillis());
+      switch (verdict) {
         case UNDECIDED -> {
           dependencies
               .transport()
-              .sendTo(
-                  memberAddress,
-                  sender.node(),
-                  helloExchange.request(sender.node(), roster(), nextRound()));
+              .sendTo(memberAddress, sender, helloExchange.request(sender, roster(), nextRound()));
           return;
         }
-        case DUPLICATE -> refusal = JoinReasons.duplicate(sender.node(), memberAddress);
-        case SUCCESSOR -> LOG.info("event=moved node={} from={}", sender.node(), memberAddress);
+        case DUPLICATE -> refusal = JoinReasons.duplicate(sender, memberAddress);
+        case SUCCESSOR -> LOG.info("event=moved node={} from={}", sender, memberAddress);
       }
     }
-    if (hasJoined()
-        && memberAddress == null
-        && hello.capabilities().contains(HelloExchange.ONE_PORT)) {
-      reachability.recordContact(sender.node(), arrival.address());
+    if (hasJoined() && !isFromMember) {
+      recordApplicant(received, refusal);
     }
-    if (helloExchange.registerLegacyPeer(sender, hello)) {
-      sendHello(sender.node(), arrival.address());
+    if (helloExchange.registerLegacyPeer(envelope.from(), hello)) {
+      sendHello(sender, arrival.address());
     }
     if (hello.refusal() != null && !hasJoined()) {
       dependencies
           .onRefused()
-          .accept(
-              JoinReasons.rejectedBy(
-                  sender.node(), Reason.of(hello.refusalCause(), hello.refusal())));
+          .accept(JoinReasons.rejectedBy(sender, Reason.of(hello.refusalCause(), hello.refusal())));
     }
-    if (refusal == null && hello.refusal() == null) {
-      acceptHello(new MemberRegistry.ReceivedHello(sender, arrival.address(), hello));
+    // A node that cannot join must not be elected as the founder either.
+    if (refusal == null && hello.refusal() == null && hello.details().obstacle() == null) {
+      acceptHello(received, /* isRouteOpen= */ hello.answer() || arrival.viaProbe());
     }
     if (!hello.answer()) {
-      NodeName votedFor = phase == Phase.DISCOVERING ? castVote() : null;
-      Hello reply = helloExchange.reply(sender.node(), roster(), hello.knock(), votedFor, refusal);
-      if (arrival.viaProbe()) {
-        reachability.startProbe(sender.node(), arrival.address(), reply, /* httpUrl= */ null);
-      } else {
-        dependencies.transport().sendTo(arrival.address(), sender.node(), reply);
-      }
+      reply(arrival, hello, refusal);
     }
   }
 
-  private void acceptHello(MemberRegistry.ReceivedHello received) {
+  /** True for this daemon's own hello, and for a reply to the previous holder of its address. */
+  private boolean isMisdirected(Envelope envelope, Hello hello) {
+    return dependencies.presence().daemonId().equals(hello.details().daemonId())
+        || hello.answer()
+            && envelope.to() != null
+            && !envelope.to().equals(dependencies.self().node());
+  }
+
+  private void recordApplicant(MemberRegistry.ReceivedHello received, Reason refusal) {
+    NodeName name = received.sender().node();
+    String obstacle = received.hello().details().obstacle();
+    if (refusal != null) {
+      applicants.onRefused(name, received.address(), refusal, nowMillis());
+    } else {
+      applicants.onRequest(name, received.address(), obstacle, nowMillis());
+    }
+    if (refusal != null || obstacle != null) {
+      reachability.forgetContact(name);
+    } else if (received.hello().capabilities().contains(HelloExchange.ONE_PORT)) {
+      reachability.recordContact(name, received.address());
+    }
+  }
+
+  private void reply(HelloArrived arrival, Hello request, Reason refusal) {
+    NodeName sender = arrival.envelope().from().node();
+    NodeName votedFor = phase == Phase.DISCOVERING ? castVote() : null;
+    HelloExchange.Roster roster =
+        request.inCluster() ? roster() : roster().withPeers(peersFor(sender));
+    Hello reply = helloExchange.reply(sender, roster, request.knock(), votedFor, refusal);
+    if (arrival.viaProbe()) {
+      reachability.startProbe(sender, arrival.address(), reply, /* httpUrl= */ null);
+    } else {
+      dependencies.transport().sendTo(arrival.address(), sender, reply);
+    }
+  }
+
+  /** Returns the HOST:PORT, by name, of the nodes that a non-member should contact. */
+  private Map<String, String> peersFor(NodeName recipient) {
+    Map<String, String> peers = new HashMap<>();
+    if (hasJoined()) {
+      peers.putAll(applicants.aheadOf(recipient, nowMillis()));
+      peers.putAll(registry.reachableAddresses());
+    } else {
+      replies.forEach((name, reply) -> peers.put(name.value(), reply.received().address()));
+    }
+    return peers;
+  }
+
+  private void acceptHello(MemberRegistry.ReceivedHello received, boolean isRouteOpen) {
     if (!registry.recordHello(received)) {
       return;
     }
@@ -396,6 +467,7 @@ public final class Membership {
     long now = nowMillis();
     Long sentMillis = hello.answer() ? sentMillisByRound.get(hello.knock()) : null;
     Reply previous = replies.get(name);
+    joinGate.onHello(name, received.address(), hello, now + roundMillis() * REPLY_TTL_ROUNDS);
     // A peer's report that it is in a cluster counts however late it arrives. Only votes age from
     // the time of the request.
     if (sentMillis != null && !hello.inCluster()) {
@@ -406,7 +478,9 @@ public final class Membership {
     for (Member staleMember : registry.staleMembers(name, received.address())) {
       cluster.manager().tell(new Down(staleMember.address()));
     }
-    resolveSplitBrain(name, received.address(), hello);
+    if (isRouteOpen) {
+      resolveSplitBrain(name, received.address(), hello);
+    }
   }
 
   private void resolveSplitBrain(NodeName peer, String address, Hello hello) {
@@ -419,7 +493,7 @@ public final class Membership {
       phase = Phase.YIELDING;
       // This node may have forgotten the peer, and would then not contact it when rejoining.
       registry.remember(peer, address, hello);
-      dependencies.memberFile().write(registry.knownMembers().values());
+      dependencies.memberFile().write(registry.membersToStore());
       int size = Math.max(hello.size(), hello.members().size());
       dependencies.onYield().accept("the cluster of " + peer + " has " + size + " members");
     }
@@ -480,7 +554,8 @@ public final class Membership {
 
   private void forget(Forget forget) {
     registry.forget(forget.name());
-    forget.replyTo().tell(dependencies.memberFile().write(registry.knownMembers().values()));
+    applicants.forget(forget.name());
+    forget.replyTo().tell(dependencies.memberFile().write(registry.membersToStore()));
     publish();
   }
 
@@ -499,14 +574,13 @@ public final class Membership {
     isPublishScheduled = false;
     if (isSelfMember()) {
       registry.rememberMembers();
-      dependencies.memberFile().write(registry.knownMembers().values());
-    }
-    List<Reason> connectivityProblems = new ArrayList<>(reachability.blockedReasons());
-    if (!hasJoined() && keyMismatchReason != null) {
-      connectivityProblems.add(keyMismatchReason);
+      registry.memberNames().forEach(reachability::forgetContact);
     }
     MembershipView view =
-        registry.view(hasJoined(), System.currentTimeMillis(), connectivityProblems);
+        registry.view(hasJoined(), System.currentTimeMillis(), connectivityProblems());
+    if (isSelfMember()) {
+      dependencies.memberFile().write(registry.membersToStore());
+    }
     if (!view.equals(publishedView)) {
       publishedView = view;
       dependencies.transport().updateAddresses(registry.addresses());
@@ -514,15 +588,57 @@ public final class Membership {
     }
   }
 
-  private HelloExchange.Roster roster() {
-    return new HelloExchange.Roster(
-        hasJoined(), hasJoined() ? registry.memberNames() : registry.knownMembers().keySet());
+  private List<Reason> connectivityProblems() {
+    Reason obstacle = obstacle();
+    if (obstacle != null) {
+      return List.of(obstacle);
+    }
+    List<Reason> problems = new ArrayList<>(reachability.blockedReasons());
+    problems.addAll(applicants.problems());
+    if (!hasJoined() && keyMismatchReason != null) {
+      problems.add(keyMismatchReason);
+    }
+    return problems;
   }
 
-  /** Returns the addresses to contact during discovery: the seeds and the known members. */
+  /** Returns why this node cannot join or be reached, or null. */
+  private Reason obstacle() {
+    Reason addressProblem = dependencies.presence().addressProblem().get();
+    return addressProblem != null || phase != Phase.DISCOVERING
+        ? addressProblem
+        : joinGate.obstacle(nowMillis());
+  }
+
+  private HelloExchange.Roster roster() {
+    return new HelloExchange.Roster(
+        hasJoined(),
+        hasJoined() ? registry.memberNames() : registry.knownMembers().keySet(),
+        obstacle(),
+        Map.of());
+  }
+
+  /**
+   * Returns the addresses to contact during discovery: the seeds, the known members, and wherever
+   * those may have moved.
+   */
   private Set<String> discoveryTargets() {
     Set<String> targets = seeds();
-    registry.knownMembers().values().forEach(knownMember -> targets.add(knownMember.address()));
+    for (MemberFile.KnownMember known : registry.knownMembers().values()) {
+      targets.add(known.address());
+      if (!replies.containsKey(known.name())) {
+        dependencies
+            .presence()
+            .locator()
+            .alternatives(known.toPeer())
+            .forEach(address -> targets.add(address.toString()));
+      }
+    }
+    for (Reply reply : replies.values()) {
+      targets.add(reply.received().address());
+      if (!reply.received().hello().inCluster()) {
+        targets.addAll(reply.received().hello().details().peers().values());
+      }
+    }
     targets.remove(selfAddress);
     return targets;
   }

@@ -1,5 +1,6 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.node.cluster.address.PeerLocator;
 import dev.mosey.node.config.ClusterSettings;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
@@ -25,6 +26,7 @@ import java.util.function.Supplier;
  * @param onRefused called with the reason when this node cannot join
  * @param onYield called with a one-line reason when this node must leave its cluster to join
  *     another
+ * @param presence this daemon's place in the network
  */
 record MembershipDependencies(
     ClusterSettings settings,
@@ -40,4 +42,15 @@ record MembershipDependencies(
     MemberFile memberFile,
     Consumer<MembershipView> onChange,
     Consumer<Reason> onRefused,
-    Consumer<String> onYield) {}
+    Consumer<String> onYield,
+    Presence presence) {
+  /**
+   * The state that outlives an actor system.
+   *
+   * @param daemonId a random id of this daemon
+   * @param moves how often it has changed its address
+   * @param addressProblem returns why other nodes cannot reach this node's address, or null
+   */
+  record Presence(
+      String daemonId, int moves, Supplier<Reason> addressProblem, PeerLocator locator) {}
+}

@@ -71,6 +71,13 @@ public record MembershipView(
     return names(/* isMember= */ false);
   }
 
+  /** True if the node had another address in the earlier view. */
+  public boolean hasMovedSince(MembershipView earlier, NodeName name) {
+    Node before = earlier.nodes.get(name);
+    Node now = nodes.get(name);
+    return before != null && now != null && !before.address().equals(now.address());
+  }
+
   private Set<NodeName> names(boolean isMember) {
     Set<NodeName> names = new TreeSet<>();
     for (Node node : nodes.values()) {

@@ -1,11 +1,14 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.node.cluster.join.LoopbackRule;
 import dev.mosey.node.config.ClusterSettings;
+import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Hello;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 
@@ -46,6 +49,36 @@ final class NodeAdmission {
       return JoinReasons.settingsDiffer(self.node());
     }
     return null;
+  }
+
+  /**
+   * Returns the reason to refuse a non-member because of the nodes that this one remembers, or
+   * null.
+   *
+   * @param selfAddress this node's HOST:PORT
+   */
+  static Reason conflictWithKnownMembers(
+      String selfAddress,
+      Map<NodeName, MemberFile.KnownMember> knownMembers,
+      MemberRegistry.ReceivedHello received) {
+    NodeName name = received.sender().node();
+    Hello hello = received.hello();
+    MemberFile.KnownMember namesake = knownMembers.get(name);
+    // A sender that remembers members was admitted before, so this node missed a 'mosctl forget'.
+    if (namesake != null
+        && !namesake.hostOnly()
+        && hello.members().isEmpty()
+        && hello.books() != null
+        && !hello.books().storeId().equals(namesake.storeId())) {
+      return JoinReasons.nameReserved(name);
+    }
+    if (!LoopbackRule.isLoopback(received.address()) || LoopbackRule.isLoopback(selfAddress)) {
+      return null;
+    }
+    Map<String, String> addresses = new HashMap<>();
+    knownMembers.values().forEach(known -> addresses.put(known.name().value(), known.address()));
+    return LoopbackRule.violation(
+        name.value(), received.address(), addresses, NetworkSettings::isLocalAddress);
   }
 
   private static boolean isMultiUser(Hello hello) {

@@ -5,8 +5,8 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigValueFactory;
 import dev.mosey.node.config.ClusterSettings;
-import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.job.Resources;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -95,13 +95,13 @@ public final class PekkoConfig {
    * Returns the configuration of the cluster's actor system.
    *
    * @param storeId the id of the node's job records
-   * @param port the cluster port, on which {@link NodePort} listens
+   * @param address the advertised address, at which {@link NodePort} listens
    */
-  static Config forClusterSystem(NodeSettings settings, String storeId, int port) {
+  static Config forClusterSystem(NodeSettings settings, String storeId, NodeAddress address) {
     Map<String, Object> overrides = new LinkedHashMap<>();
-    NetworkSettings network = settings.network();
-    overrides.put("pekko.remote.artery.canonical.hostname", network.host());
-    overrides.put("pekko.remote.artery.canonical.port", port);
+
+    overrides.put("pekko.remote.artery.canonical.hostname", address.host());
+    overrides.put("pekko.remote.artery.canonical.port", address.port());
     overrides.put(
         "pekko.remote.artery.bind.hostname", InetAddress.getLoopbackAddress().getHostAddress());
     overrides.put("pekko.remote.artery.bind.port", 0);

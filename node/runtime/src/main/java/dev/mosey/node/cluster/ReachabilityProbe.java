@@ -99,6 +99,25 @@ final class ReachabilityProbe {
     }
   }
 
+  /** True if a node with the cluster key listens at the address. Blocks for several seconds. */
+  boolean hasClusterKey(NodeAddress address) {
+    try (Socket plainSocket = new Socket()) {
+      connect(plainSocket, address.toString());
+      plainSocket.getOutputStream().write(MARKER);
+      try (SSLSocket socket =
+          (SSLSocket)
+              sslContext
+                  .get()
+                  .getSocketFactory()
+                  .createSocket(plainSocket, address.toString(), 0, true)) {
+        socket.startHandshake();
+        return true;
+      }
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /** Asynchronously handles an incoming probe whose marker byte has been read. */
   void serve(Socket socket) {
     Thread.ofVirtual().name("node-visitor").start(() -> receive(socket));

@@ -1,11 +1,11 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.node.cluster.join.LoopbackRule;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Envelope;
 import dev.mosey.protocol.wire.Hello;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -99,7 +99,13 @@ final class ReachabilityTracker {
 
   /** Records that a non-member at HOST:PORT has contacted this node. */
   void recordContact(NodeName name, String address) {
+    forgetContact(name);
     recentContacts.put(address, new Contact(name, round()));
+  }
+
+  /** Stops treating the node's last contact as a sign that it is up. */
+  void forgetContact(NodeName name) {
+    recentContacts.values().removeIf(contact -> contact.name().equals(name));
   }
 
   void recordOutcome(Outcome outcome) {
@@ -120,24 +126,25 @@ final class ReachabilityTracker {
 
   /** Returns one user-facing reason for each blocked route. */
   List<Reason> blockedReasons() {
-    List<Reason> reasons = new ArrayList<>();
-    for (BlockedRoute route : blockedRoutes.values()) {
-      Outcome lastOutcome = route.lastOutcome();
-      if (route.failures() >= FAILURES_MIN) {
-        reasons.add(
-            lastOutcome.result().forwardError() != null
-                ? JoinReasons.portBlocked(
-                    dependencies.self().node().value(),
-                    lastOutcome.peer(),
-                    lastOutcome.address(),
-                    lastOutcome.result().forwardError())
-                : JoinReasons.portBlocked(
-                    lastOutcome.peer(),
-                    dependencies.self().node().value(),
-                    selfAddress,
-                    lastOutcome.result().reverseError()));
-      }
+    return blockedRoutes.values().stream()
+        .filter(route -> route.failures() >= FAILURES_MIN)
+        .map(route -> failureOf(route.lastOutcome()))
+        .toList();
+  }
+
+  /** Returns the reason for a failed probe, or null if both directions are open. */
+  Reason failureOf(Outcome outcome) {
+    String self = dependencies.self().node().value();
+    ReachabilityProbe.Result result = outcome.result();
+    if (result.forwardError() != null) {
+      return JoinReasons.portBlocked(
+          self, outcome.peer(), outcome.address(), result.forwardError());
     }
-    return reasons;
+    if (result.reverseError() == null) {
+      return null;
+    }
+    return LoopbackRule.isLoopback(selfAddress) && !LoopbackRule.isLoopback(outcome.address())
+        ? JoinReasons.loopbackOnly(self, selfAddress, outcome.peer())
+        : JoinReasons.portBlocked(outcome.peer(), self, selfAddress, result.reverseError());
   }
 }

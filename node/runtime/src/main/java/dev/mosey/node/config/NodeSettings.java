@@ -65,6 +65,11 @@ public record NodeSettings(
     return overrides.withFallback(ConfigFactory.defaultReference());
   }
 
+  /** True if the setting, given relative to {@code mosd}, is {@code auto}. */
+  public boolean isAuto(String key) {
+    return ConfigSection.AUTO.equals(effectiveConfig().getAnyRef("mosd." + key));
+  }
+
   public NodeSettings withMachine(MachineSettings machine) {
     return new NodeSettings(
         name,
@@ -88,10 +93,13 @@ public record NodeSettings(
         overrides);
   }
 
-  static NodeSettings read(ConfigSection mosd, DefaultPaths defaultPaths, Config overrides) {
+  static NodeSettings read(
+      ConfigSection mosd, DefaultPaths defaultPaths, NodeName keptName, Config overrides) {
     NodeName name =
         mosd.isAuto("name")
-            ? mosd.parse("name", ignored -> NodeName.of(defaultPaths.shortHostName()))
+            ? mosd.parse(
+                "name",
+                ignored -> keptName != null ? keptName : NodeName.of(defaultPaths.shortHostName()))
             : mosd.parse("name", NodeName::of);
     Set<String> roles = new TreeSet<>(mosd.list("role"));
     if (roles.isEmpty() || !ROLES.containsAll(roles)) {
@@ -101,16 +109,18 @@ public record NodeSettings(
           "use home, host or both");
     }
     MultiUserSettings users = MultiUserSettings.read(mosd.subsection("users"));
-    return new NodeSettings(
-        name,
+    Path data =
         mosd.isAuto("data")
             ? defaultPaths.dataDirectory(name == null ? "nameless" : name.value())
-            : defaultPaths.toAbsolutePath(mosd.text("data")),
+            : defaultPaths.toAbsolutePath(mosd.text("data"));
+    return new NodeSettings(
+        name,
+        data,
         mosd.isAuto("key-dir")
             ? defaultPaths.keyDirectory()
             : defaultPaths.toAbsolutePath(mosd.text("key-dir")),
         Set.copyOf(roles),
-        NetworkSettings.read(mosd),
+        NetworkSettings.read(mosd, data),
         MachineSettings.read(mosd),
         ClusterSettings.read(mosd.subsection("cluster"), users.shared()),
         ShutdownSettings.read(mosd.subsection("shutdown")),

@@ -10,6 +10,7 @@ import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.text.Nearest;
 import dev.mosey.protocol.text.NotText;
 import dev.mosey.protocol.text.Typeset;
@@ -74,6 +75,18 @@ public final class SettingsLoader {
       Path file,
       Map<String, String> environment,
       ConfigProblems problems) {
+    return load(flags, file, environment, /* keptName= */ null, problems);
+  }
+
+  /**
+   * Loads the settings. Unless null, {@code keptName} replaces the host name as the default name.
+   */
+  public static NodeSettings load(
+      Map<String, Object> flags,
+      Path file,
+      Map<String, String> environment,
+      NodeName keptName,
+      ConfigProblems problems) {
     SettingsLoader loader = new SettingsLoader(environment, problems);
     Config overrides =
         fromFlags(flags)
@@ -81,7 +94,7 @@ public final class SettingsLoader {
             .withFallback(file == null ? ConfigFactory.empty() : loader.fromFile(file));
     Config mergedConfig = overrides.withFallback(loader.reference);
     ConfigSection mosd = new ConfigSection(ROOT, mergedConfig, loader.reference, problems);
-    return NodeSettings.read(mosd, new DefaultPaths(environment), overrides);
+    return NodeSettings.read(mosd, new DefaultPaths(environment), keptName, overrides);
   }
 
   /** Returns true if the key, which includes the {@code mosd.} prefix, names a setting. */

@@ -17,7 +17,9 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.WeakHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -32,6 +34,10 @@ public final class BlobConnectionPool implements AutoCloseable {
   private final Supplier<SSLContext> sslContext;
   private final StreamSettings settings;
   private final Map<InetSocketAddress, Deque<Connection>> idleConnections = new HashMap<>();
+
+  /** The TCP socket and peer of every connection, including those in use. Guarded by this. */
+  private final Map<Socket, NodeName> peersBySocket = new WeakHashMap<>();
+
   private boolean closed;
 
   BlobConnectionPool(
@@ -91,6 +97,9 @@ public final class BlobConnectionPool implements AutoCloseable {
   private Connection connect(NodeName node, StreamEndpoint endpoint) throws IOException {
     InetSocketAddress address = endpoint.address();
     ReadAheadSocket tcpSocket = new ReadAheadSocket();
+    synchronized (this) {
+      peersBySocket.put(tcpSocket, node);
+    }
     try {
       tcpSocket.connect(
           new InetSocketAddress(address.getHostString(), address.getPort()),
@@ -202,6 +211,18 @@ public final class BlobConnectionPool implements AutoCloseable {
         : failure;
   }
 
+  /**
+   * Breaks all connections to these nodes. Closes the TCP sockets, because closing TLS can block.
+   */
+  synchronized void disconnect(Predicate<NodeName> nodes) {
+    peersBySocket.forEach(
+        (socket, node) -> {
+          if (nodes.test(node)) {
+            close(socket);
+          }
+        });
+  }
+
   private synchronized Connection takeIdle(InetSocketAddress address) {
     Deque<Connection> connections = idleConnections.get(address);
     if (connections == null) {
@@ -237,8 +258,12 @@ public final class BlobConnectionPool implements AutoCloseable {
   }
 
   private static void close(Connection connection) {
+    close(connection.socket());
+  }
+
+  private static void close(Socket socket) {
     try {
-      connection.socket().close();
+      socket.close();
     } catch (IOException e) {
       // The connection is discarded anyway.
     }

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
@@ -222,6 +223,11 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
    */
   public BlobConnectionPool.Duplex open(NodeName node, String line) throws IOException {
     return connections.open(node, line);
+  }
+
+  /** Breaks all connections to these nodes, so that their users reconnect. */
+  public void disconnect(Predicate<NodeName> nodes) {
+    connections.disconnect(nodes);
   }
 
   @Override

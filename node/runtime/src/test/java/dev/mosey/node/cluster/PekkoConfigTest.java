@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigValueFactory;
 import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.config.SettingsLoader;
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,7 @@ class PekkoConfigTest {
             new ConfigProblems());
     Set<String> roles =
         new TreeSet<>(
-            PekkoConfig.forClusterSystem(settings, "store", 0)
+            PekkoConfig.forClusterSystem(settings, "store", new NodeAddress("127.0.0.1", 0))
                 .getStringList("pekko.cluster.roles"));
     assertThat(PekkoConfig.parseName(roles)).isEqualTo("alpha");
     assertThat(PekkoConfig.parseResources(roles))
@@ -61,7 +62,7 @@ class PekkoConfigTest {
         .doesNotContain("JacksonCborSerializer", "ClusterShardingMessageSerializer")
         .doesNotContain("ArteryMessageSerializer");
     Config cluster =
-        PekkoConfig.forClusterSystem(settings, "store", 0)
+        PekkoConfig.forClusterSystem(settings, "store", new NodeAddress("127.0.0.1", 0))
             .withValue("pekko.actor.provider", ConfigValueFactory.fromAnyRef("local"));
     assertThat(serializers(cluster))
         .contains("WireSerializer", "ArteryMessageSerializer", "ClusterMessageSerializer")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.wire.Envelope;
@@ -120,12 +121,25 @@ class ReachabilityProbeTest {
   }
 
   private ReachabilityTracker newTracker(
-      ReachabilityProbe probe, java.util.function.Consumer<ReachabilityTracker.Outcome> listener) {
+      String selfAddress, java.util.function.Consumer<ReachabilityTracker.Outcome> listener) {
     MembershipDependencies dependencies =
         new MembershipDependencies(
-            null, List.of(), ALPHA, null, Set.of(), "", () -> "", null, probe, null, null, null,
-            null, null);
-    return new ReachabilityTracker(dependencies, localAddress(), listener);
+            null,
+            List.of(),
+            ALPHA,
+            null,
+            Set.of(),
+            "",
+            () -> "",
+            null,
+            localProbe,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null);
+    return new ReachabilityTracker(dependencies, selfAddress, listener);
   }
 
   private static final ReachabilityProbe.Result BLOCKED =
@@ -133,7 +147,7 @@ class ReachabilityProbeTest {
 
   @Test
   void reportsBlockedPortUntilProbeSucceeds() {
-    ReachabilityTracker tracker = newTracker(localProbe, result -> {});
+    ReachabilityTracker tracker = newTracker("10.0.0.1:17355", result -> {});
     tracker.recordContact(BETA, "10.0.0.2:17355");
     for (int i = 0; i < 2; i++) {
       assertThat(tracker.blockedReasons()).isEmpty();
@@ -147,7 +161,7 @@ class ReachabilityProbeTest {
     tracker.recordOutcome(
         new ReachabilityTracker.Outcome("beta", "10.0.0.2:17355", returnPathBlocked));
     assertThat(tracker.blockedReasons())
-        .containsExactly(JoinReasons.portBlocked("beta", "alpha", localAddress(), "timed out"));
+        .containsExactly(JoinReasons.portBlocked("beta", "alpha", "10.0.0.1:17355", "timed out"));
     tracker.recordOutcome(
         new ReachabilityTracker.Outcome(
             "beta", "10.0.0.2:17355", new ReachabilityProbe.Result(null, null, true)));
@@ -155,9 +169,26 @@ class ReachabilityProbeTest {
   }
 
   @Test
+  void blamesOwnLoopbackAddressInsteadOfFirewall() {
+    ReachabilityTracker.Outcome outcome =
+        new ReachabilityTracker.Outcome(
+            "beta", "10.0.0.2:17355", ReachabilityProbe.Result.reverseBlocked("refused"));
+    assertThat(newTracker(localAddress(), result -> {}).failureOf(outcome))
+        .isEqualTo(JoinReasons.loopbackOnly("alpha", localAddress(), "beta"));
+  }
+
+  @Test
+  void recognizesOnlyNodeWithClusterKey() throws IOException {
+    NodeAddress address = new NodeAddress("127.0.0.1", remotePort.port());
+    ClusterKey otherKey = ClusterKey.open(new KeyDirectory(keys.resolve("other")));
+    assertThat(localProbe.hasClusterKey(address)).isTrue();
+    assertThat(new ReachabilityProbe(otherKey::sslContext).hasClusterKey(address)).isFalse();
+  }
+
+  @Test
   void periodicallyProbesKnownNonMembers() throws InterruptedException {
     LinkedBlockingQueue<ReachabilityTracker.Outcome> outcomes = new LinkedBlockingQueue<>();
-    ReachabilityTracker tracker = newTracker(localProbe, outcomes::add);
+    ReachabilityTracker tracker = newTracker(localAddress(), outcomes::add);
     tracker.recordContact(BETA, "127.0.0.1:" + remotePort.port());
     for (int i = 0; i < 5; i++) {
       assertThat(outcomes).isEmpty();

@@ -2,6 +2,7 @@ package dev.mosey.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.cluster.address.ListenAddress;
 import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.config.SettingsLoader;
@@ -54,6 +55,7 @@ final class SplitBrainRecoveryTest {
                 rejection -> {}));
     lifecycle.start(
         new ClusterLifecycle.LocalEndpoints(
+            ListenAddress.of("127.0.0.1", "127.0.0.1"),
             new BooksId(name, "store-" + name, 1, 1),
             "http://127.0.0.1:1",
             ignored -> {},

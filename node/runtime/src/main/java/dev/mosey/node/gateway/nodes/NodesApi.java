@@ -29,6 +29,7 @@ import dev.mosey.protocol.api.NodeView;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.BooksId;
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
@@ -287,7 +288,9 @@ public final class NodesApi {
         isSelf ? dependencies.features().supervision() : null,
         isSelf ? loads.readErrors() : null,
         NodeView.Books.of(books),
-        isSelf ? dependencies.features().version() : null,
+        isSelf
+            ? dependencies.features().version()
+            : node.hello() == null ? null : node.hello().details().version(),
         isUp || node.unreachableSinceMillis() == 0
             ? null
             : Instant.ofEpochMilli(node.unreachableSinceMillis()).toString(),
@@ -394,7 +397,7 @@ public final class NodesApi {
   }
 
   private CompletableFuture<ApiResponse> restart(String host) {
-    if (host != null && !NetworkSettings.isLocalAddress(host)) {
+    if (host != null && !NodeAddress.isAutomatic(host) && !NetworkSettings.isLocalAddress(host)) {
       throw ApiException.refused(
           "'" + host + "' is not an address of node " + dependencies.self(),
           "run 'ip address' on that node to list its addresses");

@@ -19,6 +19,8 @@ import java.util.random.RandomGenerator;
  * <pre>
  *   lock       PID of the process that holds the lock
  *   identity   node name, store ID, session, location
+ *   machine    host name and hardware, which reveal a cloned disk
+ *   address    the last network address
  *   ballast    reserved space, released when the disk fills up
  *   seen       last known write to the job records in a database
  *   books/     RocksDB: journal, snapshots, history, spool
@@ -84,6 +86,9 @@ public final class DataDirectory implements AutoCloseable {
   private final DiskSpaceMonitor space;
   private final boolean isNew;
   private DataDirectoryIdentity identity;
+
+  /** The machine to record once the cluster has admitted the node, or null. */
+  private MachineFile unconfirmedMachine;
 
   private DataDirectory(
       Path path,
@@ -218,7 +223,7 @@ public final class DataDirectory implements AutoCloseable {
    * Returns a hash of the machine ID, path and inode. Hashing keeps the machine ID confidential.
    * The device number is omitted because it can change between boots, especially in containers.
    */
-  private static String locationOf(Path path) {
+  static String locationOf(Path path) {
     try {
       Path file = Path.of("/etc/machine-id");
       String machineId = Files.isReadable(file) ? Files.readString(file).strip() : "";
@@ -237,15 +242,33 @@ public final class DataDirectory implements AutoCloseable {
    * @throws StoreException REFUSED if the path is not a data directory, or CORRUPT
    */
   public static NodeName nameOf(Path path) {
-    AtomicFile file = new AtomicFile(path.resolve("identity"));
-    return file.readText()
-        .map(text -> DataDirectoryIdentity.parse(text, file.path().toString()).name())
+    return identityOf(path)
+        .map(DataDirectoryIdentity::name)
         .orElseThrow(
             () ->
                 StoreException.refused(
                     path + " is not a Mosey data directory",
                     "specify a directory that contains the file 'identity' and the directory"
                         + " 'books'"));
+  }
+
+  static Optional<DataDirectoryIdentity> identityOf(Path path) {
+    AtomicFile file = new AtomicFile(path.resolve("identity"));
+    return file.readText().map(text -> DataDirectoryIdentity.parse(text, file.path().toString()));
+  }
+
+  /**
+   * Records the machine that uses the directory. If it may be a clone of the previous one, the
+   * directory counts as {@linkplain #isRelocated relocated}.
+   */
+  public synchronized void recordMachine(MachineIdentity machine, boolean isNamedAfterHost) {
+    MachineFile current = new MachineFile(machine, isNamedAfterHost);
+    MachineFile previous = MachineFile.read(path).orElse(null);
+    if (previous != null && !previous.machine().matches(machine)) {
+      unconfirmedMachine = current;
+    } else if (!current.equals(previous)) {
+      current.write(path);
+    }
   }
 
   public Path path() {
@@ -286,11 +309,15 @@ public final class DataDirectory implements AutoCloseable {
    * may still be running. Stays true across restarts until {@link #confirmLocation} is called.
    */
   public synchronized boolean isRelocated() {
-    return !identity.location().equals(Optional.of(location));
+    return unconfirmedMachine != null || !identity.location().equals(Optional.of(location));
   }
 
   /** Records the current location in the identity. Call once the node has joined the cluster. */
   public synchronized void confirmLocation() {
+    if (unconfirmedMachine != null) {
+      unconfirmedMachine.write(path);
+      unconfirmedMachine = null;
+    }
     if (!isRelocated()) {
       return;
     }

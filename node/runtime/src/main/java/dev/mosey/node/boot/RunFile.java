@@ -1,0 +1,60 @@
+package dev.mosey.node.boot;
+
+import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.key.KeyDirectory;
+import dev.mosey.protocol.key.RunNote;
+import java.io.IOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Maintains the file through which local tools find this daemon. Runs on the main thread. */
+final class RunFile {
+  private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
+  private final NodeName name;
+  private final KeyDirectory keyDirectory;
+  private boolean hasJoined;
+
+  /** Null until the file has been written. */
+  private RunNote note;
+
+  RunFile(NodeName name, KeyDirectory keyDirectory) {
+    this.name = name;
+    this.keyDirectory = keyDirectory;
+  }
+
+  /** Writes the file once the node has joined, and again after each address change. */
+  void onMembershipChanged(MembershipView view, HttpPort.Urls urls) {
+    hasJoined |= view.member();
+    if (hasJoined) {
+      write(urls.url(), urls.localUrl());
+    }
+  }
+
+  /**
+   * Lets tools use a node that is still waiting for its cluster. The empty URL marks that state.
+   */
+  void onJoinDelayed(HttpPort.Urls urls) {
+    if (!hasJoined) {
+      write("", urls.localUrl());
+    }
+  }
+
+  private void write(String url, String localUrl) {
+    if (note != null && note.url().equals(url)) {
+      return;
+    }
+    note = RunNote.ofThisProcess(name.value(), url, localUrl);
+    try {
+      note.leave(keyDirectory);
+    } catch (IOException e) {
+      LOG.warn("event=no-run-note: commands need --node to find this node", e);
+    }
+  }
+
+  void remove() {
+    if (note != null) {
+      note.remove(keyDirectory);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package dev.mosey.node.cluster.join;
+
+import dev.mosey.policy.reason.JoinReasons;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Tracks the nodes that have recently asked this member to admit them. Confined to one actor. */
+public final class Applicants {
+  /** How long a node counts as about to join. Bounds the delay that an unreachable node causes. */
+  private static final long JOINING_MILLIS = 8_000;
+
+  /** A refused daemon exits, so its reason must outlast it for an administrator to see it. */
+  private static final long REFUSAL_MILLIS = 300_000;
+
+  private static final long SILENCE_MILLIS = 20_000;
+
+  /** In order of first application. */
+  private final Map<NodeName, Applicant> applicants = new LinkedHashMap<>();
+
+  private record Applicant(String address, long sinceMillis, long expiryMillis, String obstacle) {}
+
+  /** Records a request. The obstacle is the applicant's own reason for not joining, or null. */
+  public void onRequest(NodeName name, String address, String obstacle, long nowMillis) {
+    Applicant previous = applicants.get(name);
+    applicants.put(
+        name,
+        new Applicant(
+            address,
+            previous == null ? nowMillis : previous.sinceMillis(),
+            nowMillis + SILENCE_MILLIS,
+            obstacle));
+  }
+
+  public void onRefused(NodeName name, String address, Reason refusal, long nowMillis) {
+    applicants.put(
+        name, new Applicant(address, nowMillis, nowMillis + REFUSAL_MILLIS, refusal.text()));
+  }
+
+  public void forget(NodeName name) {
+    applicants.remove(name);
+  }
+
+  /** Drops the nodes that have joined or given up, and returns true if there were any. */
+  public boolean expire(Map<NodeName, String> memberAddresses, long nowMillis) {
+    return applicants
+        .entrySet()
+        .removeIf(
+            entry ->
+                nowMillis >= entry.getValue().expiryMillis()
+                    || entry.getValue().address().equals(memberAddresses.get(entry.getKey())));
+  }
+
+  /**
+   * Returns the HOST:PORT, by name, of the nodes that are about to join before this one. Two nodes
+   * that cannot reach each other could otherwise join together.
+   */
+  public Map<String, String> aheadOf(NodeName name, long nowMillis) {
+    return applicants.entrySet().stream()
+        .takeWhile(entry -> !entry.getKey().equals(name))
+        .filter(
+            entry ->
+                entry.getValue().obstacle() == null
+                    && nowMillis - entry.getValue().sinceMillis() < JOINING_MILLIS)
+        .collect(
+            Collectors.toMap(entry -> entry.getKey().value(), entry -> entry.getValue().address()));
+  }
+
+  /** Returns one reason for each node that cannot join. */
+  public List<Reason> problems() {
+    return applicants.entrySet().stream()
+        .filter(entry -> entry.getValue().obstacle() != null)
+        .map(
+            entry ->
+                JoinReasons.notAdmitted(
+                    entry.getKey(), entry.getValue().address(), entry.getValue().obstacle()))
+        .toList();
+  }
+}

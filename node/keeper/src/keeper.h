@@ -39,6 +39,7 @@ enum frame_type {
   STATS = 12,
   HAND_OVER = 13,
   RESIZE = 14,
+  SUSPEND_AT = 15,
   /* keeper to daemon */
   WELCOME = 64,
   STARTED = 65,
@@ -55,6 +56,9 @@ enum frame_type {
   INHERITED = 76,
   STOPPED = 77,
 };
+
+/* The bits in WELCOME. They extend the protocol, whose version must not change while a keeper can outlive its daemon. */
+enum feature { FEATURE_SUSPEND = 1 };
 
 enum stream { STREAM_STDIN = 0, STREAM_STDOUT = 1, STREAM_STDERR = 2, STREAM_CONTROL = 3 };
 
@@ -151,6 +155,12 @@ size_t tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count);
 /* Freezes and then kills root's descendants. Returns how many were still alive. */
 size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count);
 void tree_signal(pid_t root, int number);
+/* Sends SIGSTOP to root's running descendants, in a single scan. */
+void tree_stop(pid_t root, pid_t excluded);
+/* Returns the PIDs of root's stopped descendants in an array that the caller frees. */
+pid_t *tree_list_stopped(pid_t root, size_t *stopped_count);
+/* Sends SIGCONT to root's descendants, except the excluded processes themselves. */
+void tree_resume(pid_t root, const pid_t *excluded, size_t excluded_count);
 bool tree_has_step(pid_t root);
 /*
  * Counts root's children, except the excluded one and those that are exiting. Sets *busy if a child may be about to

@@ -7,7 +7,8 @@
  * Failure handling:
  *   - The daemon exits, closes its pipe or misses the heartbeat timeout: the keeper kills everything and exits.
  *   - A lease expires: both the keeper and the warden kill the workload, in case one of them is stopped. If both are
- *     stopped, a kernel timer kills the warden shortly afterwards.
+ *     stopped, a kernel timer kills the warden shortly afterwards. After SUSPEND_AT the warden suspends the workload
+ *     instead.
  *   - The keeper dies: the kernel sends SIGTERM to every warden, which kills its descendants and exits.
  *   - A warden dies: the kernel sends SIGKILL to the main process. The keeper adopts and kills the other processes.
  *   - All of them die at once: the next daemon kills the remaining processes, which it finds by MOSEY_FENCE.
@@ -44,9 +45,11 @@
  *                            pipes. After HAND_OVER_ACK the keeper sends nothing until the new daemon's HELLO, which
  *                            it answers with WELCOME and INHERITED.
  *  14 RESIZE                 u16 terminal rows, u16 terminal columns
+ *  15 SUSPEND_AT             like SET_LEASE, but expiry stops the whole tree. Only a later SET_LEASE or SUSPEND_AT
+ *                            resumes it; THAW and SIGCONT take effect then.
  *
  * keeper to daemon
- *  64 WELCOME (ID 0)         u32 version, u32 PID of the keeper
+ *  64 WELCOME (ID 0)         u32 version, u32 PID of the keeper, u32 features (1: SUSPEND_AT; older keepers omit them)
  *  65 STARTED                u32 PID
  *  66 OUTPUT                 u8 stream (1: stdout, 2: stderr, 3: control), bytes
  *  67 EXITED                 u32 kind (0: exit code, 1: signal), u32 value, u64 user us, u64 system us, u64 peak memory
@@ -174,9 +177,10 @@ static void handle_hello(const struct frame *frame) {
   keeper.hello_received = true;
   keeper.in_handover = false;
   keeper.heartbeat_deadline_ms = monotonic_ms() + keeper.heartbeat_timeout_ms;
-  uint8_t payload[8];
+  uint8_t payload[12];
   put_u32(payload, PROTOCOL_VERSION);
   put_u32(payload + 4, (uint32_t)keeper.pid);
+  put_u32(payload + 8, FEATURE_SUSPEND);
   send_to_daemon(WELCOME, 0, payload, sizeof payload);
   for (uint32_t i = 0; i < keeper.slot_count; i++)
     if (keeper.slots[i].state == BUSY || keeper.slots[i].state == DEAD) send_to_daemon(INHERITED, keeper.slots[i].workload, NULL, 0);
@@ -254,7 +258,8 @@ static void report_usage(void) {
 
 static bool is_well_formed(const struct frame *frame) {
   switch (frame->type) {
-    case SET_LEASE: return frame->size == 8;
+    case SET_LEASE:
+    case SUSPEND_AT: return frame->size == 8;
     case CREDIT: return frame->size == 5;
     case INPUT: return frame->size >= 1;
     case STREAM_END: return frame->size == 1;
@@ -285,7 +290,7 @@ static void handle_frame(const struct frame *frame) {
   if (!is_well_formed(frame)) protocol_error("unknown or malformed frame", frame);
   struct slot *slot = slot_of(frame->workload);
   if (!slot || slot->state != BUSY) return; /* the workload has just finished */
-  if (frame->type == SET_LEASE) {
+  if (frame->type == SET_LEASE || frame->type == SUSPEND_AT) {
     slot_set_lease(slot, frame);
   } else if (frame->type == KILL) {
     slot_kill(slot);

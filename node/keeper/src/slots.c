@@ -93,7 +93,7 @@ static void become_idle(struct slot *slot) {
   slot->workload = 0;
   slot->lease_boot_ns = 0;
   slot->kill_deadline_ms = 0;
-  slot->lease_expired = false;
+  slot->lease_expired = slot->suspends = false;
   keeper.busy_count--;
   if (++keeper.idle_count > keeper.idle_max) retire(slot);
 }
@@ -239,7 +239,9 @@ void slots_enforce_leases(void) {
   for (uint32_t i = 0; i < keeper.slot_count; i++) {
     struct slot *slot = &keeper.slots[i];
     if (slot->state != BUSY || !slot->lease_boot_ns || slot->lease_expired) continue;
-    if (slot->lease_boot_ns <= now)
+    if (slot->lease_boot_ns <= now && slot->suspends)
+      kill(slot->pid, SIGCONT); /* in case the warden is stopped */
+    else if (slot->lease_boot_ns <= now)
       expire_lease(slot);
     else if (!next || slot->lease_boot_ns < next)
       next = slot->lease_boot_ns;
@@ -257,10 +259,11 @@ void slot_begin_lease(struct slot *slot, uint64_t lease_boot_ns) {
 
 void slot_set_lease(struct slot *slot, const struct frame *frame) {
   if (slot->lease_expired) return;
-  if (slot->lease_boot_ns && slot->lease_boot_ns <= boot_ns()) {
+  if (!slot->suspends && slot->lease_boot_ns && slot->lease_boot_ns <= boot_ns()) {
     expire_lease(slot); /* the renewal is too late: the home may already have acted on the expiry */
     return;
   }
+  slot->suspends = frame->type == SUSPEND_AT;
   slot_begin_lease(slot, get_u64(frame->payload));
   slot_send(slot, frame);
 }

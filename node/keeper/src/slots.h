@@ -28,6 +28,7 @@ struct slot {
   uint64_t lease_boot_ns;   /* lease expiry on CLOCK_BOOTTIME; 0: no lease needed */
   int64_t kill_deadline_ms; /* when the keeper kills the warden itself; 0: no kill in progress */
   bool lease_expired;
+  bool suspends; /* on expiry the warden suspends the workload, and the lease can still be renewed */
 };
 
 struct keeper {
@@ -61,9 +62,9 @@ void slot_kill(struct slot *slot);
 void slot_read(struct slot *slot);
 /* Records a lease without notifying the warden, which gets the initial lease in the SPAWN frame. */
 void slot_begin_lease(struct slot *slot, uint64_t lease_boot_ns);
-/* Applies a SET_LEASE frame and forwards it to the warden, unless the lease has already expired. */
+/* Applies a SET_LEASE or SUSPEND_AT frame and forwards it to the warden, unless an expiry has killed the workload. */
 void slot_set_lease(struct slot *slot, const struct frame *frame);
-/* Kills the workloads whose lease has expired, and arms the timer for the next expiry. */
+/* Kills or suspends the workloads whose lease has expired, and arms the timer for the next expiry. */
 void slots_enforce_leases(void);
 void slots_reap(void);
 /* Makes all idle wardens exit. */

@@ -252,6 +252,33 @@ size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count) {
   return alive;
 }
 
+void tree_stop(pid_t root, pid_t excluded) {
+  struct process *processes;
+  size_t count = tree_scan(&processes);
+  tree_select(processes, count, root, &excluded, 1);
+  for (size_t i = 0; i < count; i++)
+    if (processes[i].selected && !is_stopped_or_dead(&processes[i])) kill(processes[i].pid, SIGSTOP);
+}
+
+pid_t *tree_list_stopped(pid_t root, size_t *stopped_count) {
+  struct process *processes;
+  size_t count = tree_scan(&processes);
+  pid_t *pids = calloc(tree_select(processes, count, root, NULL, 0), sizeof *pids);
+  *stopped_count = 0;
+  for (size_t i = 0; pids && i < count; i++)
+    if (processes[i].selected && processes[i].state == 'T') pids[(*stopped_count)++] = processes[i].pid;
+  return pids;
+}
+
+/* Children usually resume first, so that a shell with job control does not find its foreground job stopped. */
+void tree_resume(pid_t root, const pid_t *excluded, size_t excluded_count) {
+  struct process *processes;
+  size_t count = tree_scan(&processes);
+  tree_select(processes, count, root, NULL, 0);
+  for (size_t i = count; i-- > 0;)
+    if (processes[i].selected && !contains(excluded, excluded_count, processes[i].pid)) kill(processes[i].pid, SIGCONT);
+}
+
 void tree_signal(pid_t root, int number) {
   struct process *processes;
   size_t count = tree_scan(&processes);

@@ -9,6 +9,9 @@
  *
  * The warden enforces the lease independently, because the keeper may be stopped. If the warden is stopped too, a
  * watchdog timer in the kernel kills it shortly after the expiry, which kills the workload's main process.
+ *
+ * A lease set by SUSPEND_AT suspends the workload instead, until it is renewed. Its watchdog continues the warden rather
+ * than killing it: after a system suspend both timers fire at once, and the workload must survive that.
  */
 #define _GNU_SOURCE
 #include "keeper.h"
@@ -40,6 +43,7 @@ enum {
   GRACE_PERIOD_MS = 100,   /* time for helper processes to exit after the main process */
   GRACE_PERIODS_MAX = 10,  /* the grace period repeats while they may be waiting for a CPU */
   STEP_GRACE_PERIODS_MAX = 300,
+  STOP_REPEAT_MS = 1000, /* a process outside Mosey can send SIGCONT to a suspended workload */
 };
 
 struct output {
@@ -77,8 +81,17 @@ static int nice_value;
 static int64_t autogroup_due, kill_due; /* ms on CLOCK_MONOTONIC; 0: not scheduled */
 static int kill_delay_ms;
 static int lease_timer = -1;
-static timer_t watchdog;
-static bool has_watchdog;
+static timer_t kill_watchdog, wake_watchdog;
+static bool has_watchdogs;
+static bool suspends_on_expiry;
+
+/* The suspension of a workload whose lease has expired. */
+static struct {
+  int64_t stop_due;      /* when to stop the processes again; 0: not suspended */
+  pid_t *stopped;        /* the processes that were stopped before, and stay so afterwards */
+  size_t stopped_count;
+  uint8_t signal, scope; /* the last job control signal, which is held until the renewal; 0: none */
+} suspension;
 
 static uint32_t *credit_of(const struct output *output) { return &credits[output->stream == STREAM_CONTROL]; }
 
@@ -159,21 +172,47 @@ static struct itimerspec one_shot_at(uint64_t ns) {
 }
 
 /* An expiry of 0 means no lease, and disarms the timers. */
-static void set_lease(uint64_t expiry_boot_ns) {
+static void set_lease(uint64_t expiry_boot_ns, bool suspends) {
   static bool armed;
   if (!armed && !expiry_boot_ns) return;
   armed = expiry_boot_ns;
+  suspends_on_expiry = suspends;
   struct itimerspec expiry = one_shot_at(expiry_boot_ns);
   timerfd_settime(lease_timer, TFD_TIMER_ABSTIME, &expiry, NULL);
-  if (!has_watchdog) return;
-  struct itimerspec watchdog_expiry = one_shot_at(expiry_boot_ns ? expiry_boot_ns + WATCHDOG_DELAY_MS * 1000000u : 0);
-  timer_settime(watchdog, TIMER_ABSTIME, &watchdog_expiry, NULL);
+  if (!has_watchdogs) return;
+  struct itimerspec kill_at = one_shot_at(armed && !suspends ? expiry_boot_ns + WATCHDOG_DELAY_MS * 1000000u : 0);
+  struct itimerspec wake_at = one_shot_at(suspends ? expiry_boot_ns : 0);
+  timer_settime(kill_watchdog, TIMER_ABSTIME, &kill_at, NULL);
+  timer_settime(wake_watchdog, TIMER_ABSTIME, &wake_at, NULL);
+}
+
+static bool is_suspended(void) { return suspension.stop_due; }
+
+static void suspend(void) {
+  if (is_suspended()) {
+    tree_stop(getpid(), session_holder);
+  } else {
+    suspension.stopped = tree_list_stopped(getpid(), &suspension.stopped_count);
+    tree_freeze(getpid(), &session_holder, session_holder != 0);
+  }
+  suspension.stop_due = monotonic_ms() + STOP_REPEAT_MS;
+}
+
+static void clear_suspension(void) {
+  suspension.stop_due = 0;
+  suspension.signal = 0;
+  free(suspension.stopped);
+  suspension.stopped = NULL;
 }
 
 static void check_lease_timer(void) {
   uint64_t expirations;
   if (read(lease_timer, &expirations, sizeof expirations) != sizeof expirations || !workload) return;
-  set_lease(0); /* disarms the watchdog, which could kill the warden before it has killed the whole tree */
+  if (suspends_on_expiry) {
+    suspend();
+    return;
+  }
+  set_lease(0, false); /* disarms the watchdog, which could kill the warden before it has killed the whole tree */
   channel_send(&keeper, LEASE_EXPIRED, workload, NULL, 0);
   start_killing();
 }
@@ -209,7 +248,8 @@ static void reset_workload(void) {
   kill_due = 0;
   session_holder = 0;
   close_fd(&session_hold_fd);
-  set_lease(0);
+  set_lease(0, false);
+  clear_suspension();
 }
 
 /* ---- workload input and output ---- */
@@ -323,7 +363,7 @@ static void reap(void) {
       break;
     }
     if (WIFSTOPPED(status)) {
-      if (pid == main_pid && !frozen && !killing) report_stop();
+      if (pid == main_pid && !frozen && !killing && !is_suspended()) report_stop();
       continue;
     }
     if (pid == session_holder) {
@@ -403,7 +443,7 @@ static void handle_spawn(const struct frame *frame) {
   credits[0] = spawn.output_credit;
   credits[1] = spawn.control_credit;
   nice_value = spawn.nice;
-  set_lease(spawn.lease_boot_ns);
+  set_lease(spawn.lease_boot_ns, false);
   inputs[0] = (struct input){.fd = -1, .stream = STREAM_STDIN, .open = spawn.flags & (SPAWN_STDIN_PIPE | SPAWN_TERMINAL)};
   inputs[1] = (struct input){.fd = -1, .stream = STREAM_CONTROL, .open = spawn.flags & SPAWN_CONTROL};
 
@@ -491,13 +531,30 @@ static void record_signal(int number) {
   if (!main_exited && !is_exiting(main_pid)) signals_sent |= (uint64_t)1 << (number - 1);
 }
 
-static void send_signal(const struct frame *frame) {
-  int number = frame->payload[0];
+static bool is_job_control(int number) {
+  return number == SIGCONT || number == SIGSTOP || number == SIGTSTP || number == SIGTTIN || number == SIGTTOU;
+}
+
+static void send_signal(uint8_t number, uint8_t scope) {
+  if (is_suspended() && is_job_control(number)) {
+    suspension.signal = number;
+    suspension.scope = scope;
+    return;
+  }
   record_signal(number);
-  if (frame->payload[1] == SCOPE_TREE)
+  if (scope == SCOPE_TREE)
     tree_signal(getpid(), number);
   else if (!main_exited)
     kill(-main_pid, number);
+}
+
+static void renew_lease(uint64_t expiry_boot_ns, bool suspends) {
+  set_lease(expiry_boot_ns, suspends);
+  if (!is_suspended() || killing || (expiry_boot_ns && expiry_boot_ns <= boot_ns())) return;
+  uint8_t held_signal = suspension.signal;
+  if (!frozen) tree_resume(getpid(), suspension.stopped, suspension.stopped_count);
+  clear_suspension();
+  if (held_signal && !frozen) send_signal(held_signal, suspension.scope);
 }
 
 static void handle_frame(const struct frame *frame) {
@@ -510,7 +567,7 @@ static void handle_frame(const struct frame *frame) {
     case CREDIT: add_credit(frame); break;
     case INPUT: accept_input(frame); break;
     case STREAM_END: end_stream(frame->payload[0]); break;
-    case SIGNAL: send_signal(frame); break;
+    case SIGNAL: send_signal(frame->payload[0], frame->payload[1]); break;
     case RESIZE: terminal_resize(inputs[0].fd, get_u16(frame->payload), get_u16(frame->payload + 2)); break;
     case FREEZE:
       frozen = true;
@@ -519,14 +576,16 @@ static void handle_frame(const struct frame *frame) {
       break;
     case THAW:
       frozen = false;
-      tree_signal(getpid(), SIGCONT);
+      suspension.stopped_count = 0;
+      if (!is_suspended()) tree_resume(getpid(), NULL, 0);
       break;
     case KILL:
       check_lease_timer(); /* if the lease has expired, disarms the watchdog before it can interrupt the kill */
       record_signal(SIGKILL);
       start_killing();
       break;
-    case SET_LEASE: set_lease(get_u64(frame->payload)); break;
+    case SET_LEASE:
+    case SUSPEND_AT: renew_lease(get_u64(frame->payload), frame->type == SUSPEND_AT); break;
     default: kill_tree_and_exit(2);
   }
 }
@@ -575,7 +634,8 @@ static void initialize(int fd, pid_t keeper_pid) {
   if (signals < 0 || lease_timer < 0) _exit(4);
   /* The watchdog works even on a stopped process. It is needed only if the warden and the keeper are both stopped. */
   struct sigevent kill_self = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
-  has_watchdog = timer_create(CLOCK_BOOTTIME, &kill_self, &watchdog) == 0;
+  struct sigevent wake_self = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGCONT};
+  has_watchdogs = timer_create(CLOCK_BOOTTIME, &kill_self, &kill_watchdog) == 0 && timer_create(CLOCK_BOOTTIME, &wake_self, &wake_watchdog) == 0;
   keeper = (struct channel){.in_fd = fd, .out_fd = fd};
   outputs[0] = (struct output){-1, STREAM_STDOUT};
   outputs[1] = (struct output){-1, STREAM_STDERR};
@@ -586,14 +646,16 @@ static void initialize(int fd, pid_t keeper_pid) {
 static int timeout_ms(void) {
   int64_t due = autogroup_due;
   if (kill_due && (!due || kill_due < due)) due = kill_due;
+  if (is_suspended() && (!due || suspension.stop_due < due)) due = suspension.stop_due;
   if (!due) return -1;
   int64_t remaining = due - monotonic_ms();
   return remaining < 0 ? 0 : (int)remaining;
 }
 
 static void run_timers(void) {
-  if (!autogroup_due && !kill_due) return;
+  if (!autogroup_due && !kill_due && !is_suspended()) return;
   int64_t now = monotonic_ms();
+  if (is_suspended() && now >= suspension.stop_due) suspend();
   if (autogroup_due && now >= autogroup_due) set_autogroup_nice();
   if (kill_due && now >= kill_due) killing ? start_killing() : kill_leftovers();
 }

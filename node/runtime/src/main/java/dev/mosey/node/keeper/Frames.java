@@ -23,6 +23,9 @@ final class Frames {
   static final int HEADER_BYTES = 13;
   static final int CHUNK_BYTES = 64 << 10;
 
+  /** The bit in WELCOME with which a keeper announces {@link #SUSPEND_AT}. */
+  static final int FEATURE_SUSPEND = 1;
+
   /** Pseudo-limits that carry the uid and gid to run as. */
   static final byte LIMIT_USER = (byte) 128;
 
@@ -48,6 +51,7 @@ final class Frames {
   static final byte KILL = 11;
   static final byte STATS = 12;
   static final byte HAND_OVER = 13;
+  static final byte SUSPEND_AT = 15;
 
   static final byte WELCOME = 64;
   static final byte STARTED = 65;
@@ -131,6 +135,10 @@ final class Frames {
 
   void setLease(long workloadId, long bootMillis) {
     beginFrame(SET_LEASE, workloadId, 8).putLong(nanos(bootMillis));
+  }
+
+  void suspendAt(long workloadId, long bootMillis) {
+    beginFrame(SUSPEND_AT, workloadId, 8).putLong(nanos(bootMillis));
   }
 
   void credit(long workloadId, WorkloadStream stream, int bytes) {

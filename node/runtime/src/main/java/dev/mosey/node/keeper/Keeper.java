@@ -3,8 +3,8 @@ package dev.mosey.node.keeper;
 import java.time.Duration;
 
 /**
- * Supervises workloads on behalf of the daemon. The keeper kills a workload when its lease expires,
- * and all workloads when the daemon dies or misses the heartbeat timeout.
+ * Supervises workloads on behalf of the daemon. The keeper kills or suspends a workload when its
+ * lease expires, and kills all workloads when the daemon dies or misses the heartbeat timeout.
  */
 public interface Keeper extends AutoCloseable {
 

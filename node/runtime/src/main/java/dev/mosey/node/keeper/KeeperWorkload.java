@@ -28,6 +28,13 @@ public interface KeeperWorkload {
    */
   void leaseUntil(long bootMillis);
 
+  /**
+   * Like {@link #leaseUntil}, but expiry suspends the workload until the lease is renewed or
+   * cleared. Neither {@link #thaw} nor SIGCONT resumes it earlier. A keeper inherited from an older
+   * version kills the workload instead.
+   */
+  void suspendAt(long bootMillis);
+
   /** Lets the workload run without a lease. */
   void clearLease();
 

@@ -89,6 +89,7 @@ final class NativeKeeper implements Keeper {
   private volatile long lastFrameNanos = System.nanoTime();
   private volatile long lastHeartbeatNanos = System.nanoTime();
   private volatile String lastError = "";
+  private volatile boolean canSuspend;
 
   private NativeKeeper(
       KeeperSettings settings, String fence, Consumer<String> onExit, KeeperProcess process) {
@@ -238,6 +239,27 @@ final class NativeKeeper implements Keeper {
     return process.pid();
   }
 
+  boolean isAwaitingWelcome() {
+    return welcomeReceived.getCount() > 0;
+  }
+
+  boolean canSuspend() {
+    return canSuspend;
+  }
+
+  /** Stops an idle keeper of an older version, so that the daemon starts the current one. */
+  private void retireIfOutdated() {
+    if (canSuspend || inheritedState == null || isAwaitingWelcome()) {
+      return;
+    }
+    synchronized (queueLock) {
+      if (workloads.isEmpty()) {
+        lastError = "the task supervisor (mosd-keeper) is from an older version";
+        closeQueue();
+      }
+    }
+  }
+
   // ---- requests ----
 
   @Override
@@ -293,6 +315,7 @@ final class NativeKeeper implements Keeper {
     }
     boolean wasStalled = now - lastHeartbeatNanos > timeoutNanos / 2;
     lastHeartbeatNanos = now;
+    retireIfOutdated();
     if (wasStalled) {
       // No heartbeats were sent during the stall, which may also have affected the keeper.
       heartbeatsUnanswered.set(0);
@@ -465,6 +488,8 @@ final class NativeKeeper implements Keeper {
           throw new IllegalStateException(
               "mosd-keeper uses unsupported protocol version " + version);
         }
+        payload.getInt(); // The PID.
+        canSuspend = payload.hasRemaining() && (payload.getInt() & Frames.FEATURE_SUSPEND) != 0;
         welcomeReceived.countDown();
       }
       case Frames.ALIVE -> heartbeatsUnanswered.set(0);

@@ -39,6 +39,18 @@ final class NativeKeeperWorkload implements KeeperWorkload {
   }
 
   @Override
+  public void suspendAt(long bootMillis) {
+    if (keeper.isAwaitingWelcome()) {
+      return; // An inherited keeper still has the previous deadline, and its features are unknown.
+    }
+    if (keeper.canSuspend() && bootMillis > 0) {
+      keeper.send(frames -> frames.suspendAt(id, bootMillis));
+    } else {
+      leaseUntil(bootMillis);
+    }
+  }
+
+  @Override
   public void clearLease() {
     keeper.send(frames -> frames.setLease(id, 0));
   }

@@ -111,12 +111,12 @@ final class HelperConnection implements AutoCloseable {
         .name(name)
         .start(
             () -> {
-              try (remote) {
+              // The helper's side closes first, because closing TLS waits for a blocked write.
+              try (remote;
+                  this) {
                 copy.execute();
               } catch (IOException closed) {
                 // The mount connects again and continues after the last frame that arrived.
-              } finally {
-                close();
               }
             });
   }

@@ -20,7 +20,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +45,7 @@ import org.slf4j.LoggerFactory;
 public final class HomeExports implements Home.PlacementListener {
   private static final Logger LOG = LoggerFactory.getLogger(HomeExports.class);
   private static final long START_SECONDS = 20;
+  private static final long STOP_SECONDS = 10;
 
   private record PendingRollback(String user, CompletableFuture<Resumption.Answer> response) {}
 
@@ -228,7 +231,8 @@ public final class HomeExports implements Home.PlacementListener {
               FileServer.class,
               user,
               Integer.toString(settings.watchesMax()),
-              Long.toString(settings.rollbackBytes()));
+              Long.toString(settings.rollbackBytes()),
+              createSessionsDirectory(directory, user).toString());
       Process starter =
           HelperPrograms.start(
               account, directory, HelperPrograms.viewCommand("detach", javaCommand));
@@ -236,6 +240,21 @@ public final class HomeExports implements Home.PlacementListener {
       starter.getInputStream().close();
     }
     return server;
+  }
+
+  /** Returns the path relative to the helpers' directory. A full disk does not stop the server. */
+  private Path createSessionsDirectory(Path helperDirectory, String user) {
+    Path relative =
+        Path.of(FileServer.SESSIONS_DIRECTORY, UUID.nameUUIDFromBytes(Json.bytes(user)).toString());
+    try {
+      Files.setPosixFilePermissions(
+          Files.createDirectories(helperDirectory.resolve(FileServer.SESSIONS_DIRECTORY)),
+          PosixFilePermissions.fromString("rwx--x--x"));
+      users.makeDirectory(user, helperDirectory.resolve(relative));
+    } catch (IOException e) {
+      LOG.warn("event=file-sessions-unavailable user={} reason=\"{}\"", user, e.getMessage());
+    }
+    return relative;
   }
 
   private synchronized void forgetIfStarting(
@@ -272,6 +291,7 @@ public final class HomeExports implements Home.PlacementListener {
     } finally {
       synchronized (this) {
         servers.remove(user, server);
+        notifyAll();
       }
       failRequestsOf(user);
     }
@@ -321,8 +341,19 @@ public final class HomeExports implements Home.PlacementListener {
     }
   }
 
+  /** Waits until the servers have saved their sessions, because systemd kills them afterwards. */
   synchronized void close() {
     List.copyOf(servers.keySet())
         .forEach(user -> sendToServer(user, () -> Frame.of(Control.EXIT).put(false)));
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(STOP_SECONDS);
+    try {
+      while (!placements.isEmpty()
+          && servers.values().stream().anyMatch(CompletableFuture::isDone)
+          && System.nanoTime() < deadlineNanos) {
+        TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

@@ -163,7 +163,7 @@ final class AttemptLifecycle {
    */
   void finish(Attempt attempt, Runnable callback) {
     boolean wasAttached = attempt.isAttached;
-    if (!wasAttached || !attempt.hasChanges || attempt.isLost()) {
+    if (!wasAttached || !attempt.hasChanges || attempt.isLost() || canFinishWithoutHome(attempt)) {
       callback.run();
       return;
     }
@@ -173,6 +173,16 @@ final class AttemptLifecycle {
           attempt.isAttached = false;
           callback.run();
         });
+  }
+
+  /** A task need not wait for an absent home if its changes would survive even a crash there. */
+  private boolean canFinishWithoutHome(Attempt attempt) {
+    return home.isUnreachable()
+        && CachePolicy.survivesNewSession(
+            !locks.ownersOf(attempt).isEmpty(),
+            home.hasUnanswered(attempt),
+            /* hasRebooted= */ true,
+            home.lastContactMillis() - attempt.lastChangeMillis);
   }
 
   /** Unregisters an attempt and fails its pending requests. */
@@ -190,23 +200,27 @@ final class AttemptLifecycle {
    * Resumes in a new server session. Attempts that may have lost writes or locks are marked as
    * lost.
    */
-  void recover(Collection<HomeLink.Call> unanswered, boolean hasRebooted, long lastContactMillis) {
+  void recover(Collection<HomeLink.Call> unanswered, HomeLink.SessionEnd end) {
+    boolean hasRebooted = end == HomeLink.SessionEnd.MACHINE_CRASHED;
     for (Attempt attempt : attempts.all()) {
       boolean isUncertain =
           unanswered.stream()
               .anyMatch(
                   call -> call.attempt == attempt && call.wasTransmitted && !call.isRepeatable);
-      long changeAge = lastContactMillis - attempt.lastChangeMillis;
-      boolean holdsLock = !locks.ownersOf(attempt).isEmpty();
-      if (!CachePolicy.survivesNewSession(holdsLock, isUncertain, hasRebooted, changeAge)) {
+      long changeAge = home.lastContactMillis() - attempt.lastChangeMillis;
+      boolean losesLock =
+          locks.ownersOf(attempt).stream()
+              .anyMatch(owner -> end != HomeLink.SessionEnd.SAVED || !owner.isReclaimable());
+      if (!CachePolicy.survivesNewSession(losesLock, isUncertain, hasRebooted, changeAge)) {
         attempt.markLost(
             "the home node's file server was restarted, so the task's "
-                + (holdsLock ? "locks were released" : "last writes may be lost"));
+                + (losesLock ? "locks were released" : "last writes may be lost"));
       } else if (!attempt.isLost()) {
         attach(attempt, () -> {});
       }
     }
     handles.reopenAll();
+    attempts.all().stream().filter(attempt -> !attempt.isLost()).forEach(locks::reclaim);
     inodes.listedDirectories().forEach(listings::refresh);
   }
 }

@@ -79,6 +79,15 @@ final class Attempts {
             || ((field(status, "SigPnd", 16) | field(status, "ShdPnd", 16)) & SIGKILL_BIT) != 0);
   }
 
+  /**
+   * Returns whether a thread is in execve, between discarding its memory and loading the program.
+   */
+  boolean isInExec(int thread) {
+    return status(thread)
+        .lines()
+        .anyMatch(line -> line.startsWith("VmExe:") && line.endsWith(" 0 kB"));
+  }
+
   private int parentOf(int pid) {
     return (int) field(status(pid), "PPid", 10);
   }

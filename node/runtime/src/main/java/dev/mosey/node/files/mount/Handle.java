@@ -28,6 +28,12 @@ final class Handle {
   /** The error of a rejected write, which every later write and close reports. */
   int error;
 
+  /** True if the file could not be opened again in a new session of the server. */
+  boolean isStale;
+
+  /** The attempt that last read through this handle, or null. */
+  Attempt reader;
+
   boolean hasLocked;
   long lastChunk;
   int sequentialChunks;
@@ -41,5 +47,14 @@ final class Handle {
 
   boolean isWritable() {
     return attempt != null;
+  }
+
+  /** Restarts an attempt that uses a stale handle, because the program may ignore the error. */
+  void loseIfStale(Attempt user) {
+    if (isStale && user != null) {
+      user.markLost(
+          "the home node's file server was restarted, and a file that the task has open was deleted"
+              + " or replaced");
+    }
   }
 }

@@ -198,7 +198,7 @@ final class Handles {
         HomeLink.Call call = home.begin(Op.OPEN, handle.attempt);
         Target byPath = new Target(0, handle.inode.path(), handle.inode.attributes.id());
         byPath.write(call.frame).put(handle.number).put(handle.flags).put(0);
-        home.send(call, (errno, reply) -> {}); // If it fails, so does the next read or write.
+        home.send(call, (errno, reply) -> handle.isStale = errno != 0);
       }
     }
   }

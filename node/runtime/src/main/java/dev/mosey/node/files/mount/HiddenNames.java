@@ -30,7 +30,8 @@ final class HiddenNames {
     for (String path : home.hiddenPaths()) {
       if (path.endsWith(name) && path.equals(directory.path() + "/" + name)) {
         Attempt attempt = attempts.of(request.pid);
-        if (attempt != null) {
+        // Mosey's own commands are meant to find the host's key and daemon.
+        if (attempt != null && !name.equals("mosey")) {
           attempt.hiddenPath = FileNames.displayName(path);
         }
         return links.computeIfAbsent(path, this::create);

@@ -30,6 +30,14 @@ final class HomeLink {
     void accept(int errno, Frame fields);
   }
 
+  /** How the server's previous session ended. */
+  enum SessionEnd {
+    /** All executed changes are on disk and have been answered. */
+    SAVED,
+    SERVER_CRASHED,
+    MACHINE_CRASHED
+  }
+
   /** Receives the link's events on behalf of the mount. */
   interface Listener {
     void onNotice(Notice kind, Frame fields);
@@ -40,7 +48,7 @@ final class HomeLink {
     /**
      * The server does not know this mount any more. Requests sent here precede the repeated ones.
      */
-    void onSessionLost(Collection<Call> unanswered, boolean hasRebooted, long lastContactMillis);
+    void onSessionLost(Collection<Call> unanswered, SessionEnd end);
   }
 
   /** A request. The caller appends its fields to the frame before sending it. */
@@ -100,6 +108,19 @@ final class HomeLink {
 
   FrameSocket socket() {
     return socket;
+  }
+
+  long lastContactMillis() {
+    return lastContactMillis;
+  }
+
+  boolean isUnreachable() {
+    return !isWelcomed || Mount.now() - lastContactMillis > 3 * HEARTBEAT_MILLIS;
+  }
+
+  boolean hasUnanswered(Attempt attempt) {
+    listener.beforeRequest();
+    return unanswered.values().stream().anyMatch(call -> call.attempt == attempt);
   }
 
   List<String> hiddenPaths() {
@@ -242,7 +263,12 @@ final class HomeLink {
     String boot = welcome.readString();
     hiddenPaths = welcome.readStrings();
     if (nonce != 0 && session != nonce) {
-      resetSession(!boot.equals(bootId));
+      if (welcome.hasMore() && welcome.readBoolean()) {
+        applySavedReplies(welcome);
+        resetSession(SessionEnd.SAVED);
+      } else {
+        resetSession(boot.equals(bootId) ? SessionEnd.SERVER_CRASHED : SessionEnd.MACHINE_CRASHED);
+      }
     }
     nonce = session;
     bootId = boot;
@@ -252,13 +278,25 @@ final class HomeLink {
     stream.resume(socket::queue, received);
   }
 
-  private void resetSession(boolean hasRebooted) {
+  private void applySavedReplies(Frame replies) {
+    while (replies.hasMore()) {
+      Frame reply = replies.readFrame();
+      reply.readEnum(Notice.ALL);
+      Call call = unanswered.remove(reply.readLong());
+      if (call != null) {
+        complete(call, reply.readInt(), reply);
+      }
+    }
+    unanswered.values().forEach(call -> call.wasTransmitted = false);
+  }
+
+  private void resetSession(SessionEnd end) {
     listener.beforeRequest();
     List<Call> pendingCalls = List.copyOf(unanswered.values());
     unanswered.clear();
     deferredFrames.clear();
     stream = new ReliableStream();
-    listener.onSessionLost(pendingCalls, hasRebooted, lastContactMillis);
+    listener.onSessionLost(pendingCalls, end);
     for (Call call : pendingCalls) {
       if (call.attempt == null || !call.attempt.isLost()) {
         transmit(call);

@@ -3,10 +3,12 @@ package dev.mosey.node.files.mount;
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.LockKind;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.policy.files.ByteRanges;
+import dev.mosey.policy.files.LockRecovery;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,6 +36,10 @@ final class Locks {
       this.kind = kind;
       this.id = id;
     }
+
+    boolean isReclaimable() {
+      return LockRecovery.isReclaimable(inode.attributes.size(), handle.isWritable(), ranges);
+    }
   }
 
   private record LockRequest(
@@ -45,7 +51,7 @@ final class Locks {
       long first,
       long last) {
     long length() {
-      return last == Long.MAX_VALUE ? 0 : last - first + 1;
+      return lengthOf(first, last);
     }
   }
 
@@ -217,6 +223,38 @@ final class Locks {
     if (handle.hasLocked) {
       removeOwners(handle.inode, owner -> owner.handle == handle);
     }
+  }
+
+  /** Takes an attempt's locks again in a new session, provided that the files are unchanged. */
+  void reclaim(Attempt attempt) {
+    for (Owner owner : ownersOf(attempt)) {
+      String reason =
+          "another program used the locked file "
+              + FileNames.displayName(owner.inode.path())
+              + " while the home node's file server was stopped";
+      for (ByteRanges.Range range : owner.ranges.all()) {
+        HomeLink.Call call = home.begin(Op.RECLAIM_LOCK, attempt);
+        Attributes.write(call.frame, owner.inode.attributes)
+            .put(owner.handle.number)
+            .put(owner.id)
+            .put(owner.kind);
+        call.frame
+            .put(range.isExclusive() ? Flags.F_WRLCK : Flags.F_RDLCK)
+            .put(range.first())
+            .put(lengthOf(range.first(), range.last()));
+        home.send(
+            call,
+            (errno, reply) -> {
+              if (errno != 0) {
+                attempt.markLost(reason);
+              }
+            });
+      }
+    }
+  }
+
+  private static long lengthOf(long first, long last) {
+    return last == Long.MAX_VALUE ? 0 : last - first + 1;
   }
 
   /** Returns the owners of an attempt's locks. */

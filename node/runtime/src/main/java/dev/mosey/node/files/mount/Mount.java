@@ -41,6 +41,7 @@ public final class Mount {
   private long connectDueMillis;
   private long tickDueMillis;
   private long statusDueMillis;
+  private long unblockDueMillis;
   private boolean isReady;
   private boolean shouldExit;
 
@@ -131,16 +132,28 @@ public final class Mount {
       statusDueMillis =
           now + (device.blockedRequests().isEmpty() ? SECOND_MILLIS : BUSY_TICK_MILLIS);
       dispatcher.tickEverySecond();
-      unblockDyingTasks(now);
       reportStatus(now);
+    }
+    if (now >= unblockDueMillis) {
+      unblockDueMillis = now + BUSY_TICK_MILLIS;
+      unblockTasks(now);
     }
   }
 
-  /** Even SIGKILL cannot terminate a process whose request has been read but not answered. */
-  private void unblockDyingTasks(long now) {
+  /**
+   * Even SIGKILL cannot terminate a process whose request has been read but not answered. On
+   * kernels such as Linux 6.1, a process that closes a file in execve blocks all readers of its
+   * {@code /proc/PID/stat}, including the keeper. Its writes are still delivered.
+   */
+  private void unblockTasks(long now) {
     for (FuseRequest request : List.copyOf(device.blockedRequests().values())) {
-      if (now - request.blockedSinceMillis >= BUSY_TICK_MILLIS && attempts.isDying(request.pid)) {
+      if (now - request.blockedSinceMillis < BUSY_TICK_MILLIS) {
+        continue;
+      }
+      if (attempts.isDying(request.pid)) {
         device.reply(request, Errno.EINTR);
+      } else if (request.opcode == FuseRequest.FLUSH && attempts.isInExec(request.pid)) {
+        device.reply(request, 0);
       }
     }
   }

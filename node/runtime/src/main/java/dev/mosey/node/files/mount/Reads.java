@@ -32,6 +32,7 @@ final class Reads {
   void read(FuseRequest request, Handle handle, long offset, int length) {
     Attempt attempt = attempts.of(request.pid);
     if (attempt != null) {
+      handle.reader = attempt;
       attempt.transferredBytes += Math.clamp(handle.inode.attributes.size() - offset, 0, length);
     }
     // The rest of a chunk would be dropped again by the next write or lock.
@@ -97,7 +98,12 @@ final class Reads {
           }
           HomeLink.Call call = home.begin(Op.READ);
           call.frame.put(handle.number).put(offset).put(length);
-          home.send(call, reply);
+          home.send(
+              call,
+              (error, data) -> {
+                handle.loseIfStale(handle.reader);
+                reply.accept(error, data);
+              });
         });
   }
 

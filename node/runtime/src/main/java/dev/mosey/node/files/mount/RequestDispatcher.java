@@ -295,9 +295,8 @@ final class RequestDispatcher {
     }
 
     @Override
-    public void onSessionLost(
-        Collection<HomeLink.Call> unanswered, boolean hasRebooted, long lastContactMillis) {
-      lifecycle.recover(unanswered, hasRebooted, lastContactMillis);
+    public void onSessionLost(Collection<HomeLink.Call> unanswered, HomeLink.SessionEnd end) {
+      lifecycle.recover(unanswered, end);
     }
   }
 }

@@ -138,6 +138,7 @@ final class Writes {
   /** The kernel writes mapped pages through any writable handle, so they may be another task's. */
   private void reject(Handle handle, int errno, boolean hasMappedPages) {
     Inode inode = handle.inode;
+    handle.loseIfStale(handle.attempt);
     boolean isFirst = handle.error == 0;
     handle.error = errno;
     handle.attempt.failWrite(inode.path(), errno);

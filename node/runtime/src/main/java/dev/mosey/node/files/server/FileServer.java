@@ -9,15 +9,20 @@ import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.FrameSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The main thread of a file server. Executes the daemon's commands and forwards inotify events. */
 public final class FileServer {
+  /** Holds the saved sessions, in the helpers' directory. The number is the format's version. */
+  public static final String SESSIONS_DIRECTORY = "sessions-1";
+
   private static final int CONTROL_SLOT = 0;
   private static final int WATCHES_SLOT = 1;
   private static final int TICK_MILLIS = 1_000;
@@ -29,33 +34,38 @@ public final class FileServer {
   private static final long IDLE_MILLIS = 30_000;
   private static final long DAEMON_START_MILLIS = 60_000;
 
-  /** Longer than the longest default lease. */
+  private static final long SAVE_TIMEOUT_MILLIS = 20_000;
+
+  /** After this time the server exits, and mounts continue from their saved sessions. */
   private static final long DAEMON_ABSENCE_MILLIS = 900_000;
 
   private final String user;
   private final Grants grants = new Grants();
   private final Watches watches;
   private final UndoLogs undoLogs;
+  private final SavedSessions savedSessions;
   private final ExecutorService background =
       Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
   private final AtomicInteger rollbacks = new AtomicInteger();
-  private final Map<String, MountSession> sessions = new HashMap<>();
+  private final Map<String, MountSession> sessions = new ConcurrentHashMap<>();
   private final Poller poller = new Poller(2);
   private FrameSocket control;
   private long connectedMillis = now();
   private long lastBusyMillis = now();
   private long connectDueMillis = now();
   private boolean isDaemonStopped;
+  private volatile boolean isExiting;
 
-  private FileServer(String user, int watchesMax, long undoBytesMax) {
+  private FileServer(String user, int watchesMax, long undoBytesMax, Path sessionsDirectory) {
+    this.savedSessions = new SavedSessions(sessionsDirectory);
     this.undoLogs = new UndoLogs(Path.of(UndoLogs.DIRECTORY), undoBytesMax);
     this.user = user;
     this.watches = new Watches(watchesMax);
   }
 
   /**
-   * The arguments are the user's name, the maximum number of inotify watches, and the maximum size
-   * of one undo log in bytes.
+   * The arguments are the user's name, the maximum number of inotify watches, the maximum size of
+   * one undo log in bytes, and the directory of saved sessions.
    */
   public static void main(String[] arguments) {
     Thread.setDefaultUncaughtExceptionHandler(
@@ -63,8 +73,16 @@ public final class FileServer {
           bug.printStackTrace();
           Runtime.getRuntime().halt(1);
         });
-    new FileServer(arguments[0], Integer.parseInt(arguments[1]), Long.parseLong(arguments[2]))
-        .run();
+    // The daemon of an older version passes no directory.
+    Path sessionsDirectory = Path.of(arguments.length > 3 ? arguments[3] : SESSIONS_DIRECTORY);
+    FileServer server =
+        new FileServer(
+            arguments[0],
+            Integer.parseInt(arguments[1]),
+            Long.parseLong(arguments[2]),
+            sessionsDirectory);
+    Runtime.getRuntime().addShutdownHook(new Thread(server::onExit));
+    server.run();
   }
 
   static long now() {
@@ -131,9 +149,24 @@ public final class FileServer {
         if (frame.readBoolean()) {
           System.exit(0);
         }
+        saveSessions();
         control.close();
       }
     }
+  }
+
+  private void onExit() {
+    isExiting = true;
+    saveSessions();
+  }
+
+  private void saveSessions() {
+    CompletableFuture.allOf(
+            sessions.values().stream()
+                .map(MountSession::scheduleSave)
+                .toArray(CompletableFuture[]::new))
+        .completeOnTimeout(null, SAVE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+        .join();
   }
 
   private void resume(Frame frame) {
@@ -159,14 +192,17 @@ public final class FileServer {
     Grants.Client client = new Grants.Client(frame.readString(), frame.readString());
     List<String> directories = frame.readStrings();
     List<String> hiddenPaths = frame.readStrings();
-    FrameSocket socket = FrameSocket.connect(Frame.of(Control.SERVER_DATA).put(ticket));
+    FrameSocket socket =
+        isExiting ? null : FrameSocket.connect(Frame.of(Control.SERVER_DATA).put(ticket));
     if (socket == null) {
       return;
     }
     String key = String.join(" ", mount, client.host(), client.exportsKey());
     MountSession session = sessions.get(key);
     if (session == null || !session.adopt(socket)) {
-      session = MountSession.start(client, grants, undoLogs, watches, directories, hiddenPaths);
+      session =
+          MountSession.start(
+              client, grants, undoLogs, watches, savedSessions, directories, hiddenPaths);
       sessions.put(key, session);
       session.adopt(socket);
     }

@@ -1,5 +1,6 @@
 package dev.mosey.node.files.server;
 
+import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Poller;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.undo.UndoLogs;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** Serves one mount on a thread of its own, over any number of successive connections. */
@@ -21,6 +23,10 @@ final class MountSession {
   /** A session without attempts holds only caches, which a mount can rebuild. */
   private static final long DISCONNECTED_MILLIS = 30_000;
 
+  /** A broken connection is usually replaced sooner, which avoids flushing the disks. */
+  private static final long SAVE_AFTER_MILLIS = 2_000;
+
+  private final SavedSessions savedSessions;
   private final long nonce = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
   private final Poller poller = new Poller(1);
   private final ReliableStream stream = new ReliableStream();
@@ -33,7 +39,14 @@ final class MountSession {
   private long connectedMillis = FileServer.now();
   private long heartbeatMillis = FileServer.now();
 
-  private MountSession() {}
+  /** The saved session to delete before the next request: this one, its predecessor, or 0. */
+  private long savedNonce;
+
+  private boolean hasUnsavedRequests;
+
+  private MountSession(SavedSessions savedSessions) {
+    this.savedSessions = savedSessions;
+  }
 
   /** Returns at once. A disk that hangs blocks only the session's thread. */
   static MountSession start(
@@ -41,9 +54,10 @@ final class MountSession {
       Grants grants,
       UndoLogs undoLogs,
       Watches watches,
+      SavedSessions savedSessions,
       List<String> directories,
       List<String> hiddenPaths) {
-    MountSession session = new MountSession();
+    MountSession session = new MountSession(savedSessions);
     Thread.ofPlatform()
         .daemon()
         .name("session-" + client.host())
@@ -68,6 +82,44 @@ final class MountSession {
     poller.post(() -> handler.fence());
   }
 
+  /** Disconnects and saves the session, because the machine may shut down. Thread-safe. */
+  CompletableFuture<Void> scheduleSave() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    if (!hasAttempts()
+        || !poller.post(
+            () -> {
+              disconnect();
+              save();
+              done.complete(null);
+            })) {
+      done.complete(null);
+    }
+    return done;
+  }
+
+  private void save() {
+    if (!hasUnsavedRequests || !hasAttempts()) {
+      return;
+    }
+    hasUnsavedRequests = false;
+    savedNonce = nonce;
+    try {
+      tree.sync();
+      savedSessions.save(nonce, stream.unacknowledged());
+    } catch (IOException | Errno e) {
+      System.err.println(
+          "mosey: cannot save the file server's session, so tasks may restart after a reboot: "
+              + e.getMessage());
+    }
+  }
+
+  private void deleteSaved() {
+    if (savedNonce != 0) {
+      savedSessions.delete(savedNonce);
+      savedNonce = 0;
+    }
+  }
+
   boolean hasEnded() {
     return hasEnded;
   }
@@ -88,10 +140,16 @@ final class MountSession {
         serve();
       } else {
         disconnect();
+        if (FileServer.now() - connectedMillis >= SAVE_AFTER_MILLIS) {
+          save();
+        }
       }
     }
     poller.close();
     handler.close();
+    if (savedNonce == nonce) {
+      deleteSaved();
+    }
     hasEnded = true;
   }
 
@@ -114,6 +172,8 @@ final class MountSession {
     if (!isHandshakeDone) {
       onHello(frame);
     } else if (stream.accept(frame, acknowledged)) {
+      deleteSaved();
+      hasUnsavedRequests = true;
       handler.handle(frame);
       socket.flush();
     }
@@ -125,9 +185,15 @@ final class MountSession {
       socket.close();
       return;
     }
-    long received = hello.readLong() == nonce ? hello.readLong() : 0;
+    long knownNonce = hello.readLong();
+    long received = knownNonce == nonce ? hello.readLong() : 0;
     Frame welcome = new Frame().put(nonce).put(stream.receivedCount()).put(bootId());
-    socket.queue(welcome.put(tree.scope().hidden()), 0);
+    welcome.put(tree.scope().hidden());
+    if (knownNonce != 0 && knownNonce != nonce) {
+      savedSessions.appendTo(welcome, knownNonce);
+      savedNonce = knownNonce;
+    }
+    socket.queue(welcome, 0);
     stream.resume(socket::queue, received);
     isHandshakeDone = true;
   }

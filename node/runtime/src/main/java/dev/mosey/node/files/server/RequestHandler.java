@@ -174,6 +174,7 @@ final class RequestHandler {
           locks.test(files.get(request.readLong()), LockTable.Request.read(request), reply);
       case LOCK ->
           lock(attempt, files.get(request.readLong()), LockTable.Request.read(request), reply);
+      case RECLAIM_LOCK -> reclaimLock(attempt, request);
       case PARK_LOCK, ADOPT_LOCK -> handOver(op, attempt, request, reply);
       case UNPARK_LOCKS -> reply.put(grants.parkedLocks().release(attempts.get(attempt).task()));
       case CREATE, MKNOD, SYMLINK, LINK, REMOVE ->
@@ -209,6 +210,21 @@ final class RequestHandler {
       feed.flush();
     }
     Attributes.write(reply, tree.describe(handle.descriptor()));
+  }
+
+  /** The attempt's next writes are already on their way, and must not run without the lock. */
+  private void reclaimLock(long attempt, Frame request) {
+    try {
+      Attributes expected = Attributes.read(request);
+      OpenFiles.Handle handle = files.get(request.readLong());
+      locks.set(handle, attempt, LockTable.Request.read(request));
+      if (!expected.isSameVersion(tree.describe(handle.descriptor()))) {
+        throw new Errno(Errno.ESTALE);
+      }
+    } catch (Errno e) {
+      detach(attempt);
+      throw e;
+    }
   }
 
   private void handOver(Op op, long attempt, Frame request, Frame reply) {

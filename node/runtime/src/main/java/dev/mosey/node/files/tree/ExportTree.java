@@ -11,8 +11,10 @@ import dev.mosey.node.files.wire.Target;
 import dev.mosey.policy.files.ExportScope;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -37,6 +39,10 @@ public final class ExportTree {
   private final List<String> resolvedHiddenPaths;
   private final ExportScope scope;
   private final long mainDevice;
+
+  /** The topmost directory that has been opened on each device. */
+  private final Map<Long, String> deviceDirectories = new HashMap<>();
+
   private Set<FileId> hiddenLinks = Set.of();
   private long hiddenLinksExpiry = Long.MIN_VALUE;
 
@@ -107,7 +113,27 @@ public final class ExportTree {
       file.close();
       throw new Errno(Errno.ESTALE);
     }
+    if (attributes.isDirectory()) {
+      String known = deviceDirectories.get(device());
+      if (known == null || target.path().length() < known.length()) {
+        deviceDirectories.put(device(), target.path());
+      }
+    }
     return file;
+  }
+
+  /**
+   * Flushes every file system that the session has used to its disk.
+   *
+   * @throws Errno if one cannot be flushed
+   */
+  public void sync() {
+    for (String path : deviceDirectories.values()) {
+      try (Descriptor directory =
+          open(Flags.AT_FDCWD, path, Flags.O_RDONLY | Flags.O_DIRECTORY, 0)) {
+        Libc.SYNCFS.call(directory.number());
+      }
+    }
   }
 
   /** Opens an entry. A named pipe that has replaced a file does not block the session. */

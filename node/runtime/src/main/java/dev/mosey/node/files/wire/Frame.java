@@ -84,6 +84,11 @@ public final class Frame {
     return putRest(fields.bytes, 0, fields.size());
   }
 
+  /** Appends another frame as one field. */
+  public Frame putFrame(Frame nested) {
+    return put(nested.size()).putAll(nested);
+  }
+
   private ByteBuffer ensureCapacity(int length) {
     if (bytes.remaining() < length) {
       int capacity = Math.max(2 * bytes.capacity(), bytes.position() + length);
@@ -137,6 +142,13 @@ public final class Frame {
       texts.add(readString());
     }
     return texts;
+  }
+
+  /** Reads a nested frame. */
+  public Frame readFrame() {
+    byte[] nested = new byte[readInt()];
+    bytes.get(nested);
+    return new Frame(nested);
   }
 
   /** Returns whether unread fields remain. */

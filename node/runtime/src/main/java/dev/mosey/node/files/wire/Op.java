@@ -67,7 +67,12 @@ public enum Op {
    * Target, name, new directory, new name, flags → attributes of both directories, of both entries
    * and of the replaced file.
    */
-  RENAME(true);
+  RENAME(true),
+  /**
+   * Expected attributes, then as for {@code LOCK} → nothing. Takes a lock of a saved session again,
+   * and detaches the attempt if that fails.
+   */
+  RECLAIM_LOCK(true);
 
   /** Nodes whose versions differ do not mount each other's files. */
   public static final int PROTOCOL_VERSION = 1;

@@ -2,6 +2,7 @@ package dev.mosey.node.files.wire;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 
 /**
  * Delivers frames exactly once and in order over a series of connections. Each side keeps what it
@@ -33,6 +34,11 @@ public final class ReliableStream {
     discardThrough(peerReceived);
     connection = newConnection;
     unacknowledged.forEach(this::transmit);
+  }
+
+  /** Returns the sent frames that the peer may not have received. */
+  public List<Frame> unacknowledged() {
+    return List.copyOf(unacknowledged);
   }
 
   /** Keeps further frames for the next connection. */

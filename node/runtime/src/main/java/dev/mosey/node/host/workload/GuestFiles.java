@@ -1,5 +1,6 @@
 package dev.mosey.node.host.workload;
 
+import dev.mosey.node.files.server.FileServer;
 import dev.mosey.node.files.undo.UndoLogs;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.user.Account;
@@ -122,6 +123,7 @@ public final class GuestFiles {
     return !isShared()
         || Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
             && !name.equals(UndoLogs.DIRECTORY)
+            && !name.equals(FileServer.SESSIONS_DIRECTORY)
             && !name.equals(EXPOSED_DIRECTORY)
             && !name.equals(IMAGES_DIRECTORY);
   }

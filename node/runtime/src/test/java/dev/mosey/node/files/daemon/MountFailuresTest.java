@@ -154,4 +154,74 @@ class MountFailuresTest {
     assertThat(task.finish().outcome()).isEqualTo(Outcome.LOST);
     assertThat(mount.run("beta", "echo new >f; cat f")).isEqualTo("new");
   }
+
+  @Test
+  void everyOperationIsExecutedOnceAcrossShutdownsOfHome() throws IOException {
+    TestMount.Task task =
+        mount.start(
+            "beta",
+            "set -e; exec 8>>log; for i in $(seq 400); do echo $i; echo $i >&8; echo $i >>other;"
+                + " done");
+    task.lost.thenRun(task::kill);
+    for (int line = 1; line <= 400; line++) {
+      assertThat(task.readLine()).isEqualTo(Integer.toString(line));
+      if (line % 110 == 0) {
+        mount.shutDownHome();
+        mount.startHome();
+      }
+    }
+    assertThat(task.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+    assertThat(Files.readAllLines(mount.file("log")))
+        .isEqualTo(Files.readAllLines(mount.file("other")))
+        .isEqualTo(IntStream.rangeClosed(1, 400).mapToObj(Integer::toString).toList());
+  }
+
+  @Test
+  void shutdownOfHomeLosesOnlyTasksWhoseLocksOrOpenFilesCannotBeRestored() throws IOException {
+    String script =
+        "echo old >$f; exec 9>>$f; flock 9; echo ready; read; echo new >&9; sync $f; echo written;"
+            + " read";
+    TestMount.Task survivor = mount.start("beta", "f=lock; " + script);
+    List<TestMount.Task> losers =
+        List.of(
+            mount.start("beta", "f=changed; " + script),
+            mount.start("beta", "exec 9>empty; flock 9; echo ready; read; read"),
+            mount.start("beta", "exec 9>deleted; rm deleted; echo ready; read; echo x >&9; read"));
+    assertThat(survivor.readLine()).isEqualTo("ready");
+    for (TestMount.Task task : losers) {
+      assertThat(task.readLine()).isEqualTo("ready");
+    }
+    mount.shutDownHome();
+    Files.writeString(mount.file("changed"), "another holder");
+    survivor.proceed();
+    for (TestMount.Task task : losers) {
+      task.proceed();
+    }
+    mount.startHome();
+    losers.forEach(task -> task.lost.orTimeout(30, TimeUnit.SECONDS).join());
+    assertThat(survivor.lost).isNotDone();
+    assertThat(survivor.readLine()).isEqualTo("written");
+    assertThat(isLocked()).isTrue();
+    assertThat(mount.file("lock")).hasContent("old\nnew");
+    assertThat(mount.file("changed")).hasContent("another holder");
+  }
+
+  /** Kernels such as Linux 6.1 close files in execve under a lock that the keeper's scans need. */
+  @Test
+  void processStaysReadableDuringExecWhileHomeIsUnreachable() throws Exception {
+    TestMount.Task task =
+        mount.start(
+            "beta",
+            "perl -e '$|=1; open F, q(>out); syswrite F, 1; print qq($$\\n"
+                + "); <STDIN>; syswrite F, 2; exec q(/bin/true)'");
+    Path stat = Path.of("/proc", task.readLine(), "stat");
+    mount.dropConnections(false);
+    task.proceed();
+    TestMount.await(() -> task.taskMount.usage().blockedMillis() > 0 || Files.notExists(stat));
+    assertThat(new ProcessBuilder("cat", stat.toString()).start().waitFor(30, TimeUnit.SECONDS))
+        .isTrue();
+    mount.dropConnections(true);
+    assertThat(task.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+    assertThat(mount.file("out")).hasContent("12");
+  }
 }

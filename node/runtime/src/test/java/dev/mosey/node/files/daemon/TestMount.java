@@ -134,10 +134,21 @@ final class TestMount implements AutoCloseable {
   /** Replaces the home's daemon. Its file server stays, unless it is killed too. */
   void restartHome(boolean killsServer) throws IOException {
     dropConnections(false);
-    home.close();
     if (killsServer) {
       helpersOf(HOME.value()).forEach(TestMount::kill);
     }
+    home.close();
+    startHome();
+  }
+
+  /** Stops the daemon and then kills the file server, as systemd does. */
+  void shutDownHome() throws IOException {
+    home.close();
+    helpersOf(HOME.value()).forEach(TestMount::kill);
+    dropConnections(false);
+  }
+
+  void startHome() {
     home = service(HOME);
     tasks.stream().filter(task -> task.isPlaced).forEach(Task::place);
     home.exports().onAllReported(task -> true);

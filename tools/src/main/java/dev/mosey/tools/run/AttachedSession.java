@@ -20,10 +20,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
@@ -46,6 +48,9 @@ final class AttachedSession {
   private static final long RECONNECT_TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
   private static final long RECONNECT_DELAY_MILLIS = 200;
   private static final int SIGNAL_STATUS_BASE = 128;
+
+  /** Longer than the interval between a host's heartbeats. */
+  private static final long SIGNAL_TIMEOUT_SECONDS = 8;
 
   /** Output is acknowledged after this many bytes, which lets the host discard it. */
   private static final long ACK_INTERVAL_BYTES = 256 * 1024;
@@ -78,8 +83,22 @@ final class AttachedSession {
   /** True if stdout failed for a reason other than a closed pipe. */
   private boolean isOutputLost;
 
+  /**
+   * True if a node accepted the latest request for the output, whether or not it reached the host.
+   */
+  private boolean isNodeAnswering;
+
+  private long lastAnswerNanos = Long.MIN_VALUE;
+  private boolean isWaitReported;
+
   // The fields below are shared with the thread that delivers signals.
   private volatile boolean hasStarted;
+
+  /** Counts the frames from the program's host, as opposed to a relaying node. */
+  private final AtomicLong hostFrameCount = new AtomicLong();
+
+  /** True while no frames are read, because this process is writing output or has finished. */
+  private volatile boolean isReaderBusy;
 
   /** The signal that cancelled the job while it was pending, or 0. */
   private volatile int cancelSignal;
@@ -158,6 +177,7 @@ final class AttachedSession {
     try {
       while (true) {
         try {
+          isNodeAnswering = false;
           return receiveFrames();
         } catch (IOException e) {
           checkReconnectTimeout(e.getMessage());
@@ -172,6 +192,7 @@ final class AttachedSession {
         pause();
       }
     } finally {
+      isReaderBusy = true;
       scheduler.shutdownNow();
       inputSender.close();
       if (terminal != null) {
@@ -180,8 +201,16 @@ final class AttachedSession {
     }
   }
 
+  /** A started program outlives a network outage, so the session waits while any node answers. */
   private void checkReconnectTimeout(String reason) {
-    if (nanoTime.getAsLong() - lastFrameNanos > RECONNECT_TIMEOUT_NANOS) {
+    long now = nanoTime.getAsLong();
+    if (hasStarted && isNodeAnswering) {
+      lastAnswerNanos = now;
+      if (!isWaitReported && now - lastFrameNanos > RECONNECT_TIMEOUT_NANOS) {
+        isWaitReported = true;
+        printNote("lost contact with " + id + "; waiting for its host (Ctrl-C to give up)");
+      }
+    } else if (now - Math.max(lastFrameNanos, lastAnswerNanos) > RECONNECT_TIMEOUT_NANOS) {
       inputSender.reset();
       throw new Failure(
           Failure.OWN,
@@ -193,6 +222,38 @@ final class AttachedSession {
               + id
               + "' to reattach");
     }
+  }
+
+  /** Leaves raw mode until the next connection, so that Ctrl-C raises a signal. */
+  private void printNote(String text) {
+    if (terminal != null) {
+      terminal.restore();
+    }
+    caller.err().println("mosrun: " + text);
+    caller.err().flush();
+  }
+
+  /** Exits if the program's host stays silent after a terminating signal. */
+  private void exitUnlessHostAnswers(int signalNumber) {
+    long frameCount = hostFrameCount.get();
+    CompletableFuture.delayedExecutor(SIGNAL_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .execute(
+            () -> {
+              if (hostFrameCount.get() == frameCount && !isReaderBusy) {
+                abandon(signalNumber);
+              }
+            });
+  }
+
+  private void abandon(int signalNumber) {
+    String outcome = "the job was cancelled";
+    try (Client controlClient = copyClient()) {
+      controlClient.execute(Request.post("/jobs/" + id + "/cancel"));
+    } catch (Failure failure) {
+      outcome = "run 'mosq cancel " + id + "' to cancel the job";
+    }
+    printNote("cannot reach the host of " + id + " to deliver the signal; " + outcome);
+    caller.signals().exit(SIGNAL_STATUS_BASE + signalNumber);
   }
 
   private static void pause() {
@@ -250,6 +311,8 @@ final class AttachedSession {
     }
     try (DataInputStream frames =
         new DataInputStream(client.openResponseStream(Request.get(path), IDLE_TIMEOUT))) {
+      isNodeAnswering = true;
+      boolean isFromHost = false;
       while (true) {
         AttachFrame frame = AttachFrame.read(frames);
         if (frame == null) {
@@ -260,7 +323,14 @@ final class AttachedSession {
           acknowledgeOutput();
           return parseExit(new String(frame.bytes(), StandardCharsets.UTF_8));
         }
-        onFrame(frame);
+        isFromHost |= frame.kind() == AttachFrame.INPUT_AT;
+        hostFrameCount.addAndGet(isFromHost ? 1 : 0);
+        isReaderBusy = true;
+        try {
+          onFrame(frame);
+        } finally {
+          isReaderBusy = false;
+        }
         if (unackedBytes >= ACK_INTERVAL_BYTES) {
           unackedBytes = 0;
           acknowledgeOutput();
@@ -290,6 +360,7 @@ final class AttachedSession {
   private void onFrame(AttachFrame frame) throws IOException {
     switch (frame.kind()) {
       case AttachFrame.INPUT_AT -> {
+        isWaitReported = false;
         markStarted();
         if (isReattach && in != null) {
           inputSender.startAt(frame.number());
@@ -438,6 +509,11 @@ final class AttachedSession {
     if (signalNumber == Signals.PIPE || signalNumber == Signals.STDERR_CLOSED) {
       onOutputClosed(signalNumber);
       return;
+    }
+    if (signalNumber == Signals.INT
+        || signalNumber == Signals.TERM
+        || (signalNumber == Signals.HUP && !detached)) {
+      exitUnlessHostAnswers(signalNumber);
     }
     if (!hasStarted
         && Signals.isTerminating(signalNumber)

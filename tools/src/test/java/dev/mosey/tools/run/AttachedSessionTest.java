@@ -9,6 +9,7 @@ import dev.mosey.tools.FakeNode;
 import dev.mosey.tools.Main;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.caller.Signals;
+import dev.mosey.tools.caller.Tty;
 import dev.mosey.tools.client.CallerKeys;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.json.JsonText;
@@ -22,10 +23,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -206,6 +210,81 @@ class AttachedSessionTest {
           ATTACH_REQUEST + "-1&stderr=-1", frames(frame(AttachFrame.EXIT, 0, "{\"code\":7}")));
       assertThat(new CliRunner(directory).withNode(alpha).run("mosrun --attach last"))
           .isEqualTo(new CliResult(7, "", ""));
+    }
+  }
+
+  private Caller caller(OutputStream output, Signals signals) {
+    PrintStream stream = new PrintStream(output, false, StandardCharsets.UTF_8);
+    return new Caller(
+        Map.of("HOME", directory.toString()),
+        directory,
+        InputStream.nullInputStream(),
+        stream,
+        stream,
+        Caller.Terminal.NONE,
+        signals);
+  }
+
+  @Test
+  void waitsForUnreachableHostWhileNodeAnswers() throws IOException {
+    AtomicLong now = new AtomicLong();
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    Caller caller = caller(output, Signals.NONE);
+    try (FakeNode alpha = new FakeNode();
+        Client client = Client.of(caller, alpha.url(), CallerKeys.of(caller, null))) {
+      byte[] truncatedFrame = {0};
+      String request = ATTACH_REQUEST + "0&stderr=0";
+      alpha.beforeResponse(request, () -> now.addAndGet(TimeUnit.DAYS.toNanos(1)));
+      alpha.streamOn(request, frames(AttachFrame.of(AttachFrame.INPUT_AT, 0)));
+      alpha.streamOn(request, truncatedFrame);
+      alpha.streamOn(request, truncatedFrame);
+      alpha.streamOn(request, frames(frame(AttachFrame.EXIT, 0, "{\"code\":7}")));
+      AttachedSession session =
+          new AttachedSession(
+              client, "alpha.1", caller, AttachedSession.Options.piped(caller.in()), now::get);
+      assertThat(session.runUntilExit().code()).isEqualTo(7);
+      assertThat(output.toString(StandardCharsets.UTF_8)).containsOnlyOnce("waiting for its host");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void sigtermEndsClientWhoseHostIsUnreachable() throws Exception {
+    CompletableFuture<Integer> exitStatus = new CompletableFuture<>();
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    Caller caller =
+        caller(
+            output,
+            new Signals() {
+              @Override
+              public void listen(IntConsumer listener) {}
+
+              @Override
+              public void stop() {}
+
+              @Override
+              public void exit(int status) {
+                exitStatus.complete(status);
+              }
+
+              @Override
+              public Tty terminal() {
+                return Tty.NONE;
+              }
+            });
+    try (FakeNode alpha = new FakeNode();
+        Client client = Client.of(caller, alpha.url(), CallerKeys.of(caller, null))) {
+      alpha.on("GET /jobs/alpha.1", "{\"host\":\"beta\",\"state\":\"unknown\"}");
+      alpha.on("POST /jobs/alpha.1/cancel", "{}");
+      new AttachedSession(
+              client,
+              "alpha.1",
+              caller,
+              AttachedSession.Options.piped(caller.in()),
+              System::nanoTime)
+          .onSignal(Signals.TERM, client);
+      assertThat(exitStatus.get(30, TimeUnit.SECONDS)).isEqualTo(143);
+      assertThat(output.toString(StandardCharsets.UTF_8)).contains("the job was cancelled");
     }
   }
 }

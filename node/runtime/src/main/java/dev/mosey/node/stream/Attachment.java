@@ -11,6 +11,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 
 /**
  * The host's side of an attached program's streams. Output is retained until the client
@@ -18,7 +19,8 @@ import java.util.TreeMap;
  * out of credit and blocks. Duplicate input is dropped.
  *
  * <p>If the client stays disconnected beyond the timeout, the program gets SIGHUP. Its output is
- * then discarded, because an exit is reported only after all output has been consumed.
+ * then discarded, because an exit is reported only after all output has been consumed. A client
+ * normally runs on the job's home, so no timeout expires while the home is unreachable.
  */
 public final class Attachment {
   /**
@@ -98,6 +100,7 @@ public final class Attachment {
   private final Program program;
   private final Timeouts timeouts;
   private final Runnable unregister;
+  private final BooleanSupplier isHomeUnreachable;
 
   /** Unacknowledged output by sequence number. */
   private final TreeMap<Long, StreamHandoverState.Chunk> outputChunks = new TreeMap<>();
@@ -121,7 +124,9 @@ public final class Attachment {
   private boolean isExitSent;
   private long clientTimeoutMillis;
 
-  Attachment(Program program, Timeouts timeouts, Runnable unregister) {
+  Attachment(
+      Program program, Timeouts timeouts, Runnable unregister, BooleanSupplier isHomeUnreachable) {
+    this.isHomeUnreachable = isHomeUnreachable;
     this.program = program;
     this.timeouts = timeouts;
     this.unregister = unregister;
@@ -251,14 +256,7 @@ public final class Attachment {
           sentHangup = true;
         }
       }
-      long deadlineNanos = System.nanoTime() + timeouts.retentionMillis() * 1_000_000;
-      while (isOpen() && !(isExitSent && outputChunks.isEmpty())) {
-        long remainingMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
-        if (remainingMillis <= 0) {
-          break;
-        }
-        wait(remainingMillis);
-      }
+      awaitClient(timeouts.retentionMillis(), () -> isExitSent && outputChunks.isEmpty());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -288,13 +286,21 @@ public final class Attachment {
   }
 
   private boolean awaitClientTimeout(long millis) throws InterruptedException {
+    return awaitClient(millis, () -> clientCount > 0 || isDetached || exit != null);
+  }
+
+  /** Waits until the condition holds or the streams close. Returns true on timeout. */
+  private boolean awaitClient(long millis, BooleanSupplier isDone) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + millis * 1_000_000;
-    while (clientCount == 0 && !isDetached && exit == null && isOpen()) {
+    while (isOpen() && !isDone.getAsBoolean()) {
+      if (!isOutputDiscarded && isHomeUnreachable.getAsBoolean()) {
+        deadlineNanos = System.nanoTime() + Math.max(millis, RECONNECT_TIMEOUT_MILLIS) * 1_000_000;
+      }
       long remainingMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
       if (remainingMillis <= 0) {
         return true;
       }
-      wait(remainingMillis);
+      wait(Math.min(remainingMillis, timeouts.keepaliveMillis()));
     }
     return false;
   }

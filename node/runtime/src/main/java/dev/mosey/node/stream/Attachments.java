@@ -1,6 +1,7 @@
 package dev.mosey.node.stream;
 
 import dev.mosey.protocol.attach.AttachFrame;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -11,6 +12,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /** The registry of the attached programs that run on this node. */
@@ -21,6 +24,8 @@ public final class Attachments {
 
   /** The stream states from the previous daemon whose workloads have not been adopted yet. */
   private final Map<ProcessId, StreamHandoverState> inheritedStates = new HashMap<>();
+
+  private final Set<NodeName> unreachableNodes = ConcurrentHashMap.newKeySet();
 
   /** Creates an empty registry. */
   public Attachments(StreamSettings.Attached settings) {
@@ -48,6 +53,15 @@ public final class Attachments {
     return windowBytes;
   }
 
+  /** Records a node's reachability. The programs of an unreachable home wait for their clients. */
+  public void setReachable(NodeName node, boolean isReachable) {
+    if (isReachable) {
+      unreachableNodes.remove(node);
+    } else {
+      unreachableNodes.add(node);
+    }
+  }
+
   /** Registers a newly started program, and wakes the clients waiting for it. */
   public Attachment open(ProcessId id, Attachment.Program program) {
     return add(id, program, null);
@@ -56,7 +70,12 @@ public final class Attachments {
   private synchronized Attachment add(
       ProcessId id, Attachment.Program program, StreamHandoverState state) {
     Attachment[] holder = new Attachment[1];
-    holder[0] = new Attachment(program, timeouts, () -> unregister(id, holder));
+    holder[0] =
+        new Attachment(
+            program,
+            timeouts,
+            () -> unregister(id, holder),
+            () -> unreachableNodes.contains(id.home()));
     // Restore the state before publishing the attachment.
     if (state != null) {
       holder[0].restore(state);

@@ -16,6 +16,7 @@ import java.io.PipedInputStream;
 import java.io.PipedOutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -37,7 +38,7 @@ class AttachmentTest {
   /** Creates an attachment with a connected client and a very short reconnect timeout. */
   private Attachment withClient(long graceMillis) {
     Attachment.Timeouts timeouts = new Attachment.Timeouts(20, graceMillis, 60_000, 60_000);
-    Attachment attachment = new Attachment(new RecordingProgram(), timeouts, () -> {});
+    Attachment attachment = new Attachment(new RecordingProgram(), timeouts, () -> {}, () -> false);
     attachment.onClientConnected();
     return attachment.start();
   }
@@ -356,5 +357,26 @@ class AttachmentTest {
     attachment.handleFrame(AttachFrame.of(AttachFrame.STAY, 0));
     assertThat(nextCall()).isEqualTo("hang up");
     attachment.onExited(Exit.code(0));
+  }
+
+  @Test
+  void waitsForClientWhileHomeIsUnreachable() throws Exception {
+    CountDownLatch checks = new CountDownLatch(5);
+    Attachment attachment =
+        new Attachment(
+                new RecordingProgram(),
+                new Attachment.Timeouts(1, 1, 1, 1),
+                () -> {},
+                () -> {
+                  checks.countDown();
+                  return true;
+                })
+            .start();
+    assertThat(checks.await(20, TimeUnit.SECONDS)).isTrue();
+    attachment.onOutput(1, "kept".getBytes(UTF_8));
+    attachment.onExited(Exit.code(0));
+    assertThat(text(follow(attachment, 0, 0), AttachFrame.STDOUT)).isEqualTo("kept");
+    assertThat(calls).isEmpty();
+    attachment.close();
   }
 }

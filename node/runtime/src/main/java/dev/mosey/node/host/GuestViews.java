@@ -2,18 +2,25 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.host.checkpoint.ImageChangeRate;
+import dev.mosey.node.host.output.Outbox;
+import dev.mosey.node.host.output.Outboxes;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostMachine;
 import dev.mosey.policy.host.IncomingMigration;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.wire.Output;
+import dev.mosey.protocol.wire.Report.OutputEnds;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Builds the snapshots of a host's guests that the scheduler and the load monitor use. */
+/** Builds the snapshots of a host's guests for the scheduler, load monitor and gateway. */
 final class GuestViews {
   /** The baseline memory of a worker JVM, which is not part of any image. */
   private static final long WORKER_OVERHEAD_BYTES = 64L << 20;
@@ -99,6 +106,40 @@ final class GuestViews {
         /* cpuMillis= */ 0,
         /* rssBytes= */ 0,
         bytes);
+  }
+
+  static List<ProcessHost.GuestStatus> list(HostMachine machine, Set<NodeName> homes) {
+    return machine.allGuests().stream()
+        .filter(guest -> homes.contains(guest.id().home()))
+        .map(
+            guest ->
+                new ProcessHost.GuestStatus(
+                    guest, guest.bodyThere() && machine.isSuspendedForOwner(guest)))
+        .toList();
+  }
+
+  static Optional<ProcessHost.BufferedOutput> readOutput(
+      HostMachine machine, Outboxes outboxes, ProcessHost.ReadOutput query) {
+    return machine.allGuests().stream()
+        .filter(guest -> guest.id().equals(query.id()))
+        .max(Comparator.comparingInt(Guest::incarnation))
+        .map(guest -> readOutput(guest, outboxes, query));
+  }
+
+  private static ProcessHost.BufferedOutput readOutput(
+      Guest guest, Outboxes outboxes, ProcessHost.ReadOutput query) {
+    Outbox outbox = outboxes.find(guest.id(), guest.incarnation()).orElse(null);
+    if (outbox == null) {
+      long size = guest.ends() == null ? 0 : sizeOf(query.stream(), guest.ends());
+      return new ProcessHost.BufferedOutput(size, size, new byte[0]);
+    }
+    Output part = outbox.read(query.stream(), query.offset(), query.maxBytes());
+    return new ProcessHost.BufferedOutput(
+        part.offset(), sizeOf(query.stream(), outbox.endOffsets()), part.bytes());
+  }
+
+  private static long sizeOf(int stream, OutputEnds ends) {
+    return stream == 1 ? ends.stdout() : ends.stderr();
   }
 
   /** Returns the hashes of all blobs that guests and incoming migrations need. */

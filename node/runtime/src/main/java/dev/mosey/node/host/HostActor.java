@@ -6,6 +6,8 @@ import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.host.guest.GuestProcess;
 import dev.mosey.node.host.guest.OomKillDetector;
 import dev.mosey.node.host.guest.ProcessCommand;
+import dev.mosey.node.host.output.Outbox;
+import dev.mosey.node.host.output.Outboxes;
 import dev.mosey.node.host.output.OutputBufferPool;
 import dev.mosey.node.host.state.DeferredSpool;
 import dev.mosey.node.host.workload.HostHandoverState;
@@ -89,6 +91,7 @@ final class HostActor {
   private final Map<ProcessId, HostInput.OfferReceived> pendingOffers = new HashMap<>();
 
   private final List<ActorRef<ProcessHost.Guests>> watchers = new ArrayList<>();
+  private final Outboxes outboxes = new Outboxes();
   private final DeferredSpool deferredSpool;
   private final OutgoingMessages outgoing;
   private final HostHandover handover;
@@ -125,7 +128,8 @@ final class HostActor {
             dependencies.clock(),
             dependencies.settings(),
             new OomKillDetector(Path.of("/proc/vmstat")),
-            OutputBufferPool.ofHeap());
+            OutputBufferPool.ofHeap(),
+            outboxes);
     this.deferredSpool = new DeferredSpool(dependencies.stateStore());
     this.outgoing =
         new OutgoingMessages(
@@ -210,12 +214,7 @@ final class HostActor {
             }
             case NotifyWatchers ignored -> notifyWatchers();
             case OfferPrepared prepared -> onOfferPrepared(prepared);
-            case GuestActorStopped stopped -> {
-              guestActors.remove(stopped.key(), stopped.actor());
-              if (hasLeft(stopped.key())) {
-                reportSoon(stopped.key().id().home());
-              }
-            }
+            case GuestActorStopped stopped -> onGuestActorStopped(stopped);
             case ProcessHost.MoveOut move -> moveOut(move);
             case ProcessHost.ModeChanged changed -> {
               mode = changed.mode();
@@ -223,16 +222,16 @@ final class HostActor {
             }
             case ProcessHost.OwnerActivityChanged(var ownerActive) ->
                 handle(new HostInput.OwnerActivityChanged(ownerActive));
-            case ProcessHost.MemberChanged changed ->
-                handle(
-                    changed.reachable()
-                        ? new HostInput.ReportDue(changed.node())
-                        : new HostInput.NodeUnreachable(changed.node()));
+            case ProcessHost.MemberChanged changed -> onMemberChanged(changed);
             case ProcessHost.Watch watch -> {
               watchers.add(watch.watcher());
               watch.watcher().tell(workloadFactory.view(machine));
             }
             case ProcessHost.BlobsInUse query -> query.replyTo().tell(blobsInUse());
+            case ProcessHost.ListGuests(var homes, var replyTo) ->
+                replyTo.tell(GuestViews.list(machine, homes));
+            case ProcessHost.ReadOutput query ->
+                query.replyTo().tell(GuestViews.readOutput(machine, outboxes, query));
             case ProcessHost.Freeze(var id, var frozenBy) ->
                 handle(new HostInput.Freeze(id, frozenBy));
             case ProcessHost.ReserveCapacity(var request) ->
@@ -257,6 +256,21 @@ final class HostActor {
           }
           return Behaviors.same();
         });
+  }
+
+  private void onMemberChanged(ProcessHost.MemberChanged changed) {
+    dependencies.attachments().setReachable(changed.node(), changed.reachable());
+    handle(
+        changed.reachable()
+            ? new HostInput.ReportDue(changed.node())
+            : new HostInput.NodeUnreachable(changed.node()));
+  }
+
+  private void onGuestActorStopped(GuestActorStopped stopped) {
+    guestActors.remove(stopped.key(), stopped.actor());
+    if (hasLeft(stopped.key())) {
+      reportSoon(stopped.key().id().home());
+    }
   }
 
   private void onOfferPrepared(OfferPrepared prepared) {
@@ -467,6 +481,7 @@ final class HostActor {
     }
     workloadFactory.checkDiskSpace();
     handle(new HostInput.Tick());
+    outboxes.retain((id, incarnation) -> machine.guest(id, incarnation) != null);
     workloadFactory.retainExpected(
         id -> pendingOffers.containsKey(id) || machine.hasIncomingMigration(id));
     for (Guest guest : deferredSpool.takeDue(monotonicMillis())) {
@@ -477,13 +492,9 @@ final class HostActor {
 
   /** Spools a finished guest. This is rare, since a reachable home records the exit first. */
   private void spool(Guest guest) {
-    ActorRef<ProcessCommand> actor = guestActors.get(new Key(guest.id(), guest.incarnation()));
-    if (actor == null) {
-      dependencies.stateStore().spool(guest, List.of());
-    } else {
-      actor.tell(
-          new ProcessCommand.SpoolOutput(output -> dependencies.stateStore().spool(guest, output)));
-    }
+    List<Output> output =
+        outboxes.find(guest.id(), guest.incarnation()).map(Outbox::unackedOutput).orElse(List.of());
+    dependencies.stateStore().spool(guest, output);
   }
 
   private void moveOut(ProcessHost.MoveOut move) {

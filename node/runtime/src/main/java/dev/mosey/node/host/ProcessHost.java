@@ -17,6 +17,7 @@ import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.host.Capacity;
+import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.SafetyRules;
@@ -35,6 +36,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -141,6 +143,8 @@ public final class ProcessHost {
           MoveOut,
           Watch,
           BlobsInUse,
+          ListGuests,
+          ReadOutput,
           Freeze,
           ReserveCapacity,
           ForgetHome,
@@ -180,6 +184,35 @@ public final class ProcessHost {
 
   /** Requests the hashes of the blobs that this host needs, which a sweep must not delete. */
   public record BlobsInUse(ActorRef<Set<String>> replyTo) implements Command {}
+
+  /** Requests all guests of these homes, including finished ones that the home has not recorded. */
+  public record ListGuests(Set<NodeName> homes, ActorRef<List<GuestStatus>> replyTo)
+      implements Command {}
+
+  /** A guest, whose spec is null if it was refused or was spooled by an older version. */
+  public record GuestStatus(Guest guest, boolean isSuspendedForOwner) {}
+
+  /**
+   * Reads the output that this host retains of a task's latest attempt.
+   *
+   * @param stream 1 for stdout, 2 for stderr
+   * @param replyTo receives an empty value if the task is not on this host
+   */
+  public record ReadOutput(
+      ProcessId id,
+      int stream,
+      long offset,
+      int maxBytes,
+      ActorRef<Optional<BufferedOutput>> replyTo)
+      implements Command {}
+
+  /**
+   * A part of an output stream.
+   *
+   * @param offset where the bytes start; later than requested if only the home has the earlier ones
+   * @param size the length of the whole stream
+   */
+  public record BufferedOutput(long offset, long size, byte[] bytes) {}
 
   /** Checkpoints a task and returns it to the queue. Ignored if it cannot be checkpointed now. */
   public record Freeze(ProcessId id, FrozenBy frozenBy) implements Command {}

@@ -7,6 +7,7 @@ import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.host.guest.GuestProcess;
 import dev.mosey.node.host.guest.OomKillDetector;
 import dev.mosey.node.host.guest.ProcessCommand;
+import dev.mosey.node.host.output.Outboxes;
 import dev.mosey.node.host.output.OutputBufferPool;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.HostSettings;
@@ -169,7 +170,8 @@ public final class ProcessFixture implements AutoCloseable {
         dependencies.clock(),
         dependencies.settings(),
         new OomKillDetector(vmstatFile),
-        bufferPool);
+        bufferPool,
+        new Outboxes());
   }
 
   /** Adopts the first attempt from the state that a previous daemon handed over. */

@@ -2,6 +2,7 @@ package dev.mosey.node.host.guest;
 
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.host.output.Outbox;
+import dev.mosey.node.host.output.Outboxes;
 import dev.mosey.node.host.output.OutputBufferPool;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.HostSettings;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -76,6 +78,7 @@ public final class GuestProcess {
    * @param settings the host's limits
    * @param oomDetector detects kills by the kernel's OOM killer
    * @param bufferPool buffer memory for output while homes are unreachable
+   * @param outboxes lets the host read and spool the guests' output
    */
   public record Dependencies(
       Transport transport,
@@ -83,7 +86,8 @@ public final class GuestProcess {
       InstantSource clock,
       HostSettings settings,
       OomKillDetector oomDetector,
-      OutputBufferPool bufferPool) {}
+      OutputBufferPool bufferPool,
+      Outboxes outboxes) {}
 
   private final Dependencies dependencies;
   private final StartWorkload start;
@@ -143,6 +147,7 @@ public final class GuestProcess {
             ackedOffsets,
             dependencies.settings().outputWindowBytes(),
             dependencies.settings().outputResend().toMillis());
+    dependencies.outboxes().add(id, incarnation, outbox);
     this.outputSender =
         new OutputSender(dependencies, id.home(), start.spec(), outbox, timers, new ResendDue());
     this.pauseTracker = new PauseTracker(dependencies, start, startOffsets, outbox);
@@ -255,7 +260,8 @@ public final class GuestProcess {
                   dependencies,
                   start,
                   startOffsets(start),
-                  Outbox.startOffsets(output),
+                  Outbox.startOffsets(
+                      output, Objects.requireNonNullElse(guest.ends(), OutputEnds.NONE)),
                   timers,
                   event -> {});
           output.forEach(chunk -> process.outbox.add(chunk.stream(), chunk.bytes()));
@@ -290,7 +296,6 @@ public final class GuestProcess {
               case ProcessCommand.Checkpoint ignored -> Behaviors.same();
               case ProcessCommand.OutputAcked ignored -> Behaviors.same();
               case ProcessCommand.HandOver ignored -> Behaviors.unhandled();
-              case ProcessCommand.SpoolOutput ignored -> Behaviors.unhandled();
               case ProcessCommand.Forget ignored -> Behaviors.unhandled();
               case ProcessCommand.Internal ignored -> Behaviors.unhandled();
             });
@@ -394,10 +399,6 @@ public final class GuestProcess {
               }
               case PollWorkload ignored -> {
                 workload.poll();
-                yield Behaviors.same();
-              }
-              case ProcessCommand.SpoolOutput command -> {
-                command.callback().accept(outbox.unackedOutput());
                 yield Behaviors.same();
               }
               case ProcessCommand.HandOver handOver -> handOver(handOver);
@@ -640,10 +641,6 @@ public final class GuestProcess {
               }
               case ResendDue ignored -> {
                 outputSender.resend();
-                yield Behaviors.same();
-              }
-              case ProcessCommand.SpoolOutput command -> {
-                command.callback().accept(outbox.unackedOutput());
                 yield Behaviors.same();
               }
               case ProcessCommand.Forget ignored -> {

@@ -7,10 +7,8 @@ import dev.mosey.policy.host.Guest;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.SignalTarget;
-import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.OutputTaken;
 import dev.mosey.protocol.wire.Report.RefusalCode;
-import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -80,7 +78,4 @@ public sealed interface ProcessCommand {
   /** Requests the state for the next daemon. The actor ignores all later messages. */
   record HandOver(Guest guest, Consumer<HostHandoverState.GuestState> callback)
       implements ProcessCommand {}
-
-  /** Requests the unacknowledged output, so that it can be spooled to disk. */
-  record SpoolOutput(Consumer<List<Output>> callback) implements ProcessCommand {}
 }

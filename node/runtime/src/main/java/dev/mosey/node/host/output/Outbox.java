@@ -14,11 +14,14 @@ import java.util.List;
 /**
  * Buffers one attempt's output for its home. Output is split into chunks, sent within a window,
  * resent after a timeout, and retained until the home has synced it. Offsets count from the start
- * of the task, across attempts. The caller supplies the time. Not thread-safe.
+ * of the task, across attempts. The caller supplies the time. Thread-safe.
  *
  * <p>Small writes are coalesced while a chunk is in flight.
  */
 public final class Outbox {
+  /** This much acknowledged output per stream stays readable on the host. */
+  static final int RECENT_BYTES = 64 << 10;
+
   private final ProcessId id;
   private final int incarnation;
   private final int windowBytes;
@@ -43,6 +46,7 @@ public final class Outbox {
 
   private static final class Stream {
     final Deque<Chunk> chunks = new ArrayDeque<>();
+    final RecentOutput recent = new RecentOutput(RECENT_BYTES);
     long ackedOffset;
     long sentOffset;
     long endOffset;
@@ -74,11 +78,12 @@ public final class Outbox {
    * @param stream 1 for stdout, 2 for stderr
    * @return the number of bytes discarded because the home has closed the stream
    */
-  public int add(int stream, byte[] bytes) {
+  public synchronized int add(int stream, byte[] bytes) {
     Stream state = streams[stream - 1];
     long startOffset = state.endOffset;
     state.endOffset += bytes.length;
     if (state.isClosed) {
+      state.recent.append(bytes, bytes.length);
       state.ackedOffset = state.endOffset;
       state.sentOffset = state.endOffset;
       return bytes.length;
@@ -108,7 +113,7 @@ public final class Outbox {
    * @param isClosed true if the home accepts no more output
    * @return the number of bytes freed
    */
-  public int acknowledge(int stream, long upTo, boolean isClosed, long nowMillis) {
+  public synchronized int acknowledge(int stream, long upTo, boolean isClosed, long nowMillis) {
     Stream state = streams[stream - 1];
     long previousOffset = state.ackedOffset;
     long newOffset = isClosed ? state.endOffset : Math.min(upTo, state.endOffset);
@@ -118,11 +123,13 @@ public final class Outbox {
     }
     state.ackedOffset = newOffset;
     while (!state.chunks.isEmpty() && state.chunks.peekFirst().end() <= newOffset) {
-      state.chunks.removeFirst();
+      byte[] bytes = state.chunks.removeFirst().bytes();
+      state.recent.append(bytes, bytes.length);
     }
     Chunk first = state.chunks.peekFirst();
     if (first != null && first.offset() < newOffset) {
       int ackedBytes = (int) (newOffset - first.offset());
+      state.recent.append(first.bytes(), ackedBytes);
       state.chunks.removeFirst();
       state.chunks.addFirst(
           new Chunk(
@@ -136,7 +143,7 @@ public final class Outbox {
   }
 
   /** Returns the messages to send now. Call after every change and at {@link #resendAtMillis}. */
-  public List<Output> pollMessages(long nowMillis) {
+  public synchronized List<Output> pollMessages(long nowMillis) {
     List<Output> messages = new ArrayList<>(0);
     for (int number = 1; number <= streams.length; number++) {
       Stream stream = streams[number - 1];
@@ -179,7 +186,7 @@ public final class Outbox {
   }
 
   /** Returns all unacknowledged output, sorted by stream and offset. */
-  public List<Output> unackedOutput() {
+  public synchronized List<Output> unackedOutput() {
     List<Output> messages = new ArrayList<>();
     for (int number = 1; number <= streams.length; number++) {
       for (Chunk chunk : streams[number - 1].chunks) {
@@ -189,13 +196,40 @@ public final class Outbox {
     return messages;
   }
 
-  public OutputEnds ackedOffsets() {
+  /** Reads a stream from an offset, or from the oldest retained byte if that is later. */
+  public synchronized Output read(int stream, long offset, int maxBytes) {
+    Stream state = streams[stream - 1];
+    byte[] recent = state.recent.toArray();
+    List<Chunk> chunks = new ArrayList<>(state.chunks);
+    chunks.addFirst(new Chunk(state.ackedOffset - recent.length, recent));
+    long start = Math.clamp(offset, chunks.getFirst().offset(), state.endOffset);
+    byte[] bytes = new byte[(int) Math.min(maxBytes, state.endOffset - start)];
+    for (Chunk chunk : chunks) {
+      long from = Math.max(start, chunk.offset());
+      long to = Math.min(start + bytes.length, chunk.end());
+      if (from < to) {
+        System.arraycopy(
+            chunk.bytes(),
+            (int) (from - chunk.offset()),
+            bytes,
+            (int) (from - start),
+            (int) (to - from));
+      }
+    }
+    return message(stream, new Chunk(start, bytes));
+  }
+
+  public synchronized OutputEnds ackedOffsets() {
     return new OutputEnds(streams[0].ackedOffset, streams[1].ackedOffset);
   }
 
-  /** Returns the first offset of each stream in a result of {@link #unackedOutput}. */
-  public static OutputEnds startOffsets(List<Output> chunks) {
-    long[] offsets = {0, 0};
+  /**
+   * Returns the first offset of each stream in a result of {@link #unackedOutput}.
+   *
+   * @param ends the offsets of streams that have no chunk
+   */
+  public static OutputEnds startOffsets(List<Output> chunks, OutputEnds ends) {
+    long[] offsets = {ends.stdout(), ends.stderr()};
     for (int i = chunks.size() - 1; i >= 0; i--) {
       offsets[chunks.get(i).stream() - 1] = chunks.get(i).offset();
     }
@@ -206,7 +240,7 @@ public final class Outbox {
    * Returns the time of the next resend on the caller's clock, or {@link Long#MAX_VALUE} if nothing
    * is in flight.
    */
-  public long resendAtMillis() {
+  public synchronized long resendAtMillis() {
     long due = Long.MAX_VALUE;
     for (Stream stream : streams) {
       if (stream.sentOffset > stream.ackedOffset) {
@@ -216,11 +250,11 @@ public final class Outbox {
     return due;
   }
 
-  public boolean isAckOverdue() {
+  public synchronized boolean isAckOverdue() {
     return streams[0].isRetrying || streams[1].isRetrying;
   }
 
-  public int unackedBytes() {
+  public synchronized int unackedBytes() {
     return (int)
         (streams[0].endOffset
             - streams[0].ackedOffset
@@ -229,21 +263,21 @@ public final class Outbox {
   }
 
   /** Returns true if the home has acknowledged all output. */
-  public boolean isEmpty() {
+  public synchronized boolean isEmpty() {
     return isAckedUpTo(endOffsets());
   }
 
-  public boolean isAckedUpTo(OutputEnds offsets) {
+  public synchronized boolean isAckedUpTo(OutputEnds offsets) {
     return streams[0].ackedOffset >= offsets.stdout() && streams[1].ackedOffset >= offsets.stderr();
   }
 
   /** Returns true if both streams have been written up to the given offsets. */
-  public boolean isWrittenUpTo(OutputEnds offsets) {
+  public synchronized boolean isWrittenUpTo(OutputEnds offsets) {
     return streams[0].endOffset >= offsets.stdout() && streams[1].endOffset >= offsets.stderr();
   }
 
   /** Returns the number of bytes written to each stream since the start of the task. */
-  public OutputEnds endOffsets() {
+  public synchronized OutputEnds endOffsets() {
     return new OutputEnds(streams[0].endOffset, streams[1].endOffset);
   }
 }

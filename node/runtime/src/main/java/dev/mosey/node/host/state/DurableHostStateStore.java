@@ -16,6 +16,7 @@ import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.Report.OutputEnds;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -62,6 +64,8 @@ public final class DurableHostStateStore implements HostStateStore {
    * @param outputTaken true if the home has acknowledged all output
    * @param cutOff true if the lease expired while the host was awake
    * @param cause the code for {@code why}; absent in records of older versions
+   * @param spec identifies the job and its user while the home is unreachable; absent in records of
+   *     older versions
    */
   private record StoredGuest(
       ProcessId id,
@@ -78,7 +82,8 @@ public final class DurableHostStateStore implements HostStateStore {
       String progress,
       boolean cutOff,
       FrozenBy frozen,
-      Cause cause) {}
+      Cause cause,
+      JobSpec spec) {}
 
   /**
    * Loads the stored job record IDs.
@@ -166,12 +171,35 @@ public final class DurableHostStateStore implements HostStateStore {
 
   @Override
   public List<Output> output(ProcessId id, int incarnation) {
-    return allEntries().stream()
-        .filter(entry -> entry.kind() == Spool.Kind.OUTPUT)
-        .filter(entry -> entry.processId().equals(id) && entry.incarnation() == incarnation)
-        .map(DurableHostStateStore::decodeOutput)
-        .sorted(Comparator.comparingInt(Output::stream).thenComparingLong(Output::offset))
-        .toList();
+    List<Output> chunks =
+        allEntries().stream()
+            .filter(entry -> entry.kind() == Spool.Kind.OUTPUT)
+            .filter(entry -> entry.processId().equals(id) && entry.incarnation() == incarnation)
+            .map(DurableHostStateStore::decodeOutput)
+            .sorted(Comparator.comparingInt(Output::stream).thenComparingLong(Output::offset))
+            .toList();
+    return withoutOverlaps(chunks);
+  }
+
+  /** A guest is spooled again, with all unacknowledged output, whenever its state changes. */
+  private static List<Output> withoutOverlaps(List<Output> chunks) {
+    List<Output> result = new ArrayList<>();
+    long[] ends = {0, 0};
+    for (Output chunk : chunks) {
+      int length = chunk.bytes().length;
+      int repeated = Math.clamp(ends[chunk.stream() - 1] - chunk.offset(), 0, length);
+      if (repeated < length) {
+        result.add(
+            new Output(
+                chunk.id(),
+                chunk.incarnation(),
+                chunk.stream(),
+                chunk.offset() + repeated,
+                Arrays.copyOfRange(chunk.bytes(), repeated, length)));
+        ends[chunk.stream() - 1] = chunk.offset() + length;
+      }
+    }
+    return result;
   }
 
   private static Output decodeOutput(Spool.Entry entry) {
@@ -221,7 +249,8 @@ public final class DurableHostStateStore implements HostStateStore {
               guest.progress(),
               guest.cutOff(),
               guest.frozen(),
-              Reason.causeOf(guest.why())));
+              Reason.causeOf(guest.why()),
+              guest.spec()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -243,7 +272,7 @@ public final class DurableHostStateStore implements HostStateStore {
     return new Guest(
         record.id(),
         record.incarnation(),
-        /* spec= */ null,
+        record.spec(),
         phase,
         /* bodyThere= */ false,
         Lease.NONE,

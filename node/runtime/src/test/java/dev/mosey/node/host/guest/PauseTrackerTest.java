@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.host.ProcessFixture;
 import dev.mosey.node.host.output.Outbox;
+import dev.mosey.node.host.output.Outboxes;
 import dev.mosey.node.host.output.OutputBufferPool;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.host.workload.WorkloadEvent;
@@ -36,7 +37,8 @@ class PauseTrackerTest {
             () -> Instant.ofEpochMilli(wallMillis),
             HostSettings.defaults(),
             new OomKillDetector(Path.of("/proc/vmstat")),
-            new OutputBufferPool(0));
+            new OutputBufferPool(0),
+            new Outboxes());
     StartWorkload start = new StartWorkload(ProcessFixture.ID, 1, null, null, null, 0, Map.of());
     Outbox outbox = new Outbox(ProcessFixture.ID, 1, OutputEnds.NONE, 1_000, 100);
     return new PauseTracker(dependencies, start, OutputEnds.NONE, outbox);

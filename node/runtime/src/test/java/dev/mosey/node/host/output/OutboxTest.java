@@ -130,4 +130,21 @@ class OutboxTest {
     }
     assertThat(Arrays.copyOf(receivedBytes, receivedLength[0])).isEqualTo(written.toByteArray());
   }
+
+  @Test
+  void readsRecentAcknowledgedOutputAndAllUnacknowledgedOutput() {
+    byte[] bytes = new byte[400_000];
+    new Random(1).nextBytes(bytes);
+    outbox.add(1, bytes);
+    for (int acked = 7_001; acked < 350_000; acked += 7_001) {
+      outbox.acknowledge(1, acked, false, 0);
+      int start = Math.max(0, acked - Outbox.RECENT_BYTES);
+      assertThat(outbox.read(1, 0, bytes.length).offset()).isEqualTo(start);
+      assertThat(outbox.read(1, 0, bytes.length).bytes())
+          .isEqualTo(Arrays.copyOfRange(bytes, start, bytes.length));
+      assertThat(outbox.read(1, acked - 5, 10).bytes())
+          .isEqualTo(Arrays.copyOfRange(bytes, acked - 5, acked + 5));
+    }
+    assertThat(outbox.read(1, 500_000, 10).bytes()).isEmpty();
+  }
 }

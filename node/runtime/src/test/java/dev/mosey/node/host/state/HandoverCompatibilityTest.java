@@ -1,5 +1,6 @@
 package dev.mosey.node.host.state;
 
+import static dev.mosey.node.store.StoreFixtures.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -8,6 +9,10 @@ import dev.mosey.node.host.HostSpecs;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.keeper.KeeperHandoverState;
 import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.DiskSpaceMonitor;
+import dev.mosey.node.store.disk.StoreSettings;
+import dev.mosey.node.store.rocks.RocksStore;
+import dev.mosey.node.store.table.Spool;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.lease.Lease;
 import dev.mosey.policy.reason.ExitReasons;
@@ -141,5 +146,26 @@ class HandoverCompatibilityTest {
         .isEqualTo(departedGuest);
     assertThat(store.decode(readGolden("spooled-end-1", store.encode(finishedGuest))))
         .isEqualTo(finishedGuest);
+  }
+
+  @Test
+  void guestThatIsSpooledTwiceKeepsItsSpecAndEachByteOnce() {
+    try (RocksStore rocks =
+        RocksStore.open(
+            directory.resolve("rocks"), settings().books(), DiskSpaceMonitor.unlimited(), false)) {
+      DurableHostStateStore store =
+          new DurableHostStateStore(
+              new Spool(rocks, new StoreSettings.SpoolLimits(1 << 20)),
+              new AtomicFile(directory.resolve("books")),
+              (JsonMapper) Json.MAPPER);
+      Guest guest = guest(HostSpecs.shell(MoveMode.NEVER, "x"), Guest.Phase.LEFT, Lease.NONE, null);
+      store.spool(guest, List.of(new Output(ID, 3, 1, 60, new byte[] {1, 2})));
+      store.spool(guest, List.of(new Output(ID, 3, 1, 60, new byte[] {1, 2, 3})));
+      store.flush();
+      assertThat(store.output(ID, 3))
+          .extracting(Output::bytes)
+          .containsExactly(new byte[] {1, 2}, new byte[] {3});
+      assertThat(store.spooledGuests().getFirst().spec()).isEqualTo(guest.spec());
+    }
   }
 }

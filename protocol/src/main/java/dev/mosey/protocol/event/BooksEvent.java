@@ -12,6 +12,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Witnesses;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import java.util.List;
 
@@ -160,9 +161,17 @@ public sealed interface BooksEvent {
   /**
    * Tasks were assigned to a host, all with the same attempt number. This is the commit point of a
    * start.
+   *
+   * @param witnesses the attempts' witnesses, or null if the host may not extend their leases
    */
-  record Placed(long job, List<Run> tasks, HostId host, int incarnation, long at)
-      implements BooksEvent {}
+  record Placed(
+      long job, List<Run> tasks, HostId host, int incarnation, long at, Witnesses witnesses)
+      implements BooksEvent {
+    /** Creates a placement whose leases the host may not extend. */
+    public Placed(long job, List<Run> tasks, HostId host, int incarnation, long at) {
+      this(job, tasks, host, incarnation, at, /* witnesses= */ null);
+    }
+  }
 
   /**
    * A task was reassigned from its host to a target. This is the commit point of a migration.

@@ -14,6 +14,8 @@ public enum Cause {
 
   /** The user cancelled the task. */
   CANCELLED,
+  /** The user cancelled the task on its host while the home was unreachable. */
+  CANCELLED_ON_HOST,
   /** The task ran longer than its time limit. */
   TIME_LIMIT,
   /** The task used no CPU time and wrote no output for longer than its idle limit. */
@@ -71,6 +73,8 @@ public enum Cause {
   FROZEN,
   /** The task is suspended while the owner of its host uses the machine. */
   OWNER_ACTIVE,
+  /** The task is suspended until its home is reachable again. */
+  HOME_UNREACHABLE,
   /** The job was restored from a backup, so its latest state is unknown. */
   FROM_BACKUP,
 
@@ -124,6 +128,8 @@ public enum Cause {
   WRONG_KEY,
   /** Connections to a node's port fail although the node is up. */
   PORT_BLOCKED,
+  /** The node has no address that the other nodes can reach. */
+  ADDRESS_UNUSABLE,
   /** A different node with the same name is a member. */
   NAME_TAKEN,
   /** A node with the same name and the same job records is running. */

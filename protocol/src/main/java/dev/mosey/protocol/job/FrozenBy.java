@@ -17,6 +17,9 @@ public enum FrozenBy {
   /** The task was preempted for the host's owner, and resumes when capacity is available. */
   @JsonProperty("owner")
   OWNER,
+  /** The host was about to sleep or shut down. The task resumes when capacity is available. */
+  @JsonProperty("sleep")
+  SLEEP,
   /** A value from a newer version, treated as {@link #LOAD}. */
   @JsonEnumDefaultValue
   @JsonProperty("unknown")

@@ -52,6 +52,7 @@ import java.util.stream.Stream;
  * @param number the numeric id that the home assigned, or null if it is derived from the job id
  * @param singleton true to wait for the user's earlier jobs with the same name; null means false
  * @param placeholders the placeholder settings, or null if at most the command has placeholders
+ * @param onExpiry the action when the home stops renewing a lease; null means {@code KILL}
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record JobSpec(
@@ -92,7 +93,8 @@ public record JobSpec(
     DirectoryOrigin origin,
     Integer number,
     Boolean singleton,
-    Placeholders placeholders) {
+    Placeholders placeholders,
+    ExpiryAction onExpiry) {
 
   /** Absent lists and maps become empty ones, so that readers need no null checks. */
   public JobSpec {
@@ -178,7 +180,8 @@ public record JobSpec(
         /* origin= */ null,
         /* number= */ null,
         /* singleton= */ null,
-        /* placeholders= */ null);
+        /* placeholders= */ null,
+        /* onExpiry= */ null);
   }
 
   /** Creates a job without Slurm settings or memory growth on retries. */
@@ -341,6 +344,7 @@ public record JobSpec(
             .beginMillis(beginMillis)
             .origin(origin)
             .number(number)
+            .onExpiry(onExpiry)
             .resources(
                 other.resources.with(Resources.NODE_CORES, resources.get(Resources.NODE_CORES)))
             .build());
@@ -430,5 +434,10 @@ public record JobSpec(
   /** True if a task runs again after its host is lost. */
   public boolean restartsWhenLost() {
     return nodeLoss == NodeLoss.RESTART;
+  }
+
+  /** True if a task is suspended instead of killed when its lease expires. */
+  public boolean survivesLeaseExpiry() {
+    return onExpiry == ExpiryAction.SUSPEND || onExpiry == ExpiryAction.EXTEND;
   }
 }

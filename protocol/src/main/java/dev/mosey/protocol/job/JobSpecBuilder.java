@@ -28,6 +28,7 @@ public final class JobSpecBuilder {
   private Integer number;
   private Boolean singleton;
   private Placeholders placeholders;
+  private ExpiryAction onExpiry;
 
   JobSpecBuilder(JobSpec original) {
     this.original = original;
@@ -53,6 +54,7 @@ public final class JobSpecBuilder {
     this.number = original.number();
     this.singleton = original.singleton();
     this.placeholders = original.placeholders();
+    this.onExpiry = original.onExpiry();
   }
 
   /** Sets the name. */
@@ -187,6 +189,12 @@ public final class JobSpecBuilder {
     return this;
   }
 
+  /** Sets the action when a lease is not renewed. */
+  public JobSpecBuilder onExpiry(ExpiryAction value) {
+    onExpiry = value;
+    return this;
+  }
+
   /** Returns the changed copy. */
   public JobSpec build() {
     return new JobSpec(
@@ -227,6 +235,7 @@ public final class JobSpecBuilder {
         origin,
         number,
         singleton,
-        placeholders);
+        placeholders,
+        onExpiry);
   }
 }

@@ -10,6 +10,7 @@ import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.SignalTarget;
+import dev.mosey.protocol.job.Witnesses;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -91,8 +92,18 @@ public record Orders(
      *
      * @param leaseMillis the lease duration from the send time of the answered report; 0 if no
      *     lease is needed
+     * @param witnesses permits the host to extend the lease through these nodes; null if it may not
+     * @param unlessExpired true if the renewal must not resume a suspended attempt, because job
+     *     records that are now lost may have superseded it
      */
-    record Renew(ProcessId id, int incarnation, long leaseMillis) implements Order {}
+    record Renew(
+        ProcessId id, int incarnation, long leaseMillis, Witnesses witnesses, boolean unlessExpired)
+        implements Order {
+      /** Creates a renewal that the host cannot extend. */
+      public Renew(ProcessId id, int incarnation, long leaseMillis) {
+        this(id, incarnation, leaseMillis, /* witnesses= */ null, /* unlessExpired= */ false);
+      }
+    }
 
     /**
      * Terminates the attempt, whose exit is then reported normally. An attempt that has not started

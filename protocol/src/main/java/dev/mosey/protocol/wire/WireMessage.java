@@ -31,6 +31,8 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
   @JsonSubTypes.Type(value = Hello.class, name = "hello/1"),
   @JsonSubTypes.Type(value = Call.class, name = "call/1"),
   @JsonSubTypes.Type(value = CallAnswer.class, name = "call-answer/1"),
+  @JsonSubTypes.Type(value = WitnessRequest.class, name = "witness-request/1"),
+  @JsonSubTypes.Type(value = WitnessReply.class, name = "witness-reply/1"),
   @JsonSubTypes.Type(value = Part.class, name = "part/1")
 })
 public sealed interface WireMessage
@@ -49,7 +51,9 @@ public sealed interface WireMessage
         Hello,
         Call,
         CallAnswer,
-        Part {
+        Part,
+        WitnessRequest,
+        WitnessReply {
   /** Returns a message's logical name and version, such as {@code report/1}. */
   static String nameOf(WireMessage message) {
     for (JsonSubTypes.Type type : WireMessage.class.getAnnotation(JsonSubTypes.class).value()) {

@@ -104,7 +104,7 @@ public final class BooksView {
               int allowedTasks = userQuota.allowedTasks(job);
               if (allowedTasks == 0) {
                 blockedJobsByUser.merge(job.spec().user(), 1, Integer::sum);
-              } else if (links.backupRecoveryDeadline(books, job) <= now.bootMillis()) {
+              } else if (!links.awaitsBackupRecovery(books, job, now)) {
                 heads.addAll(heads(job, Math.min(allowedTasks, job.startableCount()), now));
               }
               return heads.size() < max;
@@ -341,7 +341,8 @@ public final class BooksView {
         now.bootMillis() - lastReportMillis > books.limits().reportTimeoutMillis();
     boolean isRecentlyPlaced =
         now.epochMillis() - task.hostSinceMillis() <= books.limits().reportTimeoutMillis();
-    if (isUnreachable && !isRecentlyPlaced) {
+    boolean isRemote = !task.host().node().equals(books.home());
+    if ((isUnreachable || isRemote && !hasReported) && !isRecentlyPlaced) {
       return State.UNKNOWN;
     }
     Report.Guest guest = guest(job, task.position());
@@ -618,6 +619,12 @@ public final class BooksView {
       long untilMillis = now.epochMillis() + recoveryDeadline - now.bootMillis();
       return PendingReasons.retryDelay(PendingReasons.MAY_STILL_RUN.text(), untilMillis);
     }
+    if (links.awaitsBackupRecovery(books, job, now)) {
+      return links.unconfirmedHosts(books, job).stream()
+          .findFirst()
+          .map(PendingReasons::mayStillRunOn)
+          .orElse(new Reason(Cause.RETRY_DELAY, PendingReasons.MAY_STILL_RUN.text()));
+    }
     if (job.delayedTasks().contains(position)) {
       return PendingReasons.retryDelay(task.why(), task.notBeforeMillis());
     }
@@ -679,10 +686,8 @@ public final class BooksView {
     if (!isLeased(job.taskState(position))) {
       return 0;
     }
-    long leaseMillis = HomeLinks.leaseMillis(job.spec(), books.limits());
     long expiresAtMillis =
-        links.leaseExpiryMillis(
-            new TaskKey(job.number(), position), job.taskState(position), leaseMillis);
+        new LeaseExpiry(books, links, now).earliestLossMillis(new TaskKey(job.number(), position));
     return Math.max(0, expiresAtMillis - now.bootMillis()) + RESTART_DELAY_MILLIS;
   }
 
@@ -694,6 +699,15 @@ public final class BooksView {
     return isLeased(job.taskState(position))
         ? HomeLinks.leaseMillis(job.spec(), books.limits()) + RESTART_DELAY_MILLIS
         : 0;
+  }
+
+  /**
+   * True if the task would wait for a lost host to return, because no node can confirm the loss.
+   */
+  public boolean waitsForLostHost(Job job, int position, ClockReading now) {
+    return isLeased(job.taskState(position))
+        && new LeaseExpiry(books, links, now)
+            .lacksConfirmation(new TaskKey(job.number(), position));
   }
 
   private boolean isLeased(TaskState task) {

@@ -71,12 +71,24 @@ final class CommandBatch {
       command = new BooksCommand.HostReport(report);
       effects.addAll(new HostObservations(books, links, now).record(report));
       reportingNodes.add(report.host().node());
+      applyHostCancellations(report);
+    }
+    if (command instanceof BooksCommand.Tick && books.openedBy() != null) {
+      effects.addAll(new WitnessQueries(books, links, now).tick());
     }
     Decision decision = new HomeCommands(books, links, now).decide(command);
     replies.add(decision.reply());
     decision.events().forEach(this::apply);
     if (!(decision.reply() instanceof BooksReply.Refused)) {
       updateTransientState(command);
+    }
+  }
+
+  /** Cancels the tasks that users cancelled on the host, even if they have moved on since. */
+  private void applyHostCancellations(Report report) {
+    ReportReconciler reconciler = new ReportReconciler(books, links, now);
+    for (Report.Guest guest : report.guests()) {
+      reconciler.cancellationOf(guest).forEach(this::apply);
     }
   }
 

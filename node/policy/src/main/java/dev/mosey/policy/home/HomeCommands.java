@@ -13,6 +13,7 @@ import dev.mosey.policy.home.message.TaskFilter;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
+import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
@@ -25,6 +26,7 @@ import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -427,8 +429,19 @@ final class HomeCommands {
     Exit exit =
         isMissingEverywhere
             ? Exit.code(127).withReason(ExitReasons.commandNotFound(command))
-            : Exit.code(126).withReason(ExitReasons.notExecutable(command));
+            : Exit.code(126).withReason(ExitReasons.notExecutable(command, execErrors(refusals)));
     return Decision.withoutReply(finishPendingTasks(job, job.waiting(), Outcome.FAILED, exit, now));
+  }
+
+  private static Map<NodeName, Reason> execErrors(Map<NodeName, HomeLinks.Refusal> refusals) {
+    Map<NodeName, Reason> errors = new HashMap<>();
+    refusals.forEach(
+        (node, refusal) -> {
+          if (refusal.code() == RefusalCode.NOT_EXECUTABLE) {
+            errors.put(node, NodeReasons.refused(refusal.code(), refusal.reason()));
+          }
+        });
+    return errors;
   }
 
   private Decision onImageStored(BooksCommand.ImageStored stored) {

@@ -8,13 +8,17 @@ import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.GrantedLeases;
+import dev.mosey.policy.lease.HomeConnectivity;
 import dev.mosey.policy.lease.LeaseRules;
+import dev.mosey.policy.lease.PeerTable;
 import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.policy.lease.WitnessEvidence;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.ExpiryAction;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
@@ -83,6 +87,10 @@ public final class HomeLinks {
   private final HostCircuitBreaker circuitBreaker;
   private Map<String, UserLoad> remoteUserLoads = Map.of();
   private long joinedMillis = Long.MIN_VALUE;
+  private final Map<NodeName, Long> reachableSinceMillis = new HashMap<>();
+  private PeerTable peers = PeerTable.EMPTY;
+  private HomeConnectivity connectivity = new HomeConnectivity();
+  private WitnessEvidence evidence = new WitnessEvidence();
 
   /**
    * Records that a host lacks something that a job needs.
@@ -167,6 +175,10 @@ public final class HomeLinks {
     copy.pendingOrders.addAll(pendingOrders);
     copy.remoteUserLoads = remoteUserLoads;
     copy.joinedMillis = joinedMillis;
+    copy.peers = peers;
+    copy.reachableSinceMillis.putAll(reachableSinceMillis);
+    copy.connectivity = connectivity.copy();
+    copy.evidence = evidence.copy();
     return copy;
   }
 
@@ -181,6 +193,51 @@ public final class HomeLinks {
    */
   public void setJoinedMillis(long bootMillis) {
     joinedMillis = bootMillis;
+  }
+
+  /** Sets the other nodes, after a change of membership. */
+  public void setPeers(PeerTable newPeers, ClockReading now) {
+    for (PeerTable.Peer peer : newPeers.peers().values()) {
+      if (peer.isReachable()) {
+        reachableSinceMillis.putIfAbsent(peer.name(), now.bootMillis());
+      } else {
+        reachableSinceMillis.remove(peer.name());
+      }
+    }
+    reachableSinceMillis.keySet().retainAll(newPeers.peers().keySet());
+    peers = newPeers;
+  }
+
+  /**
+   * True if the node has just become reachable. Its capacity offers can overtake its first report.
+   */
+  boolean isFirstReportDue(NodeName node, BooksLimits limits, ClockReading now) {
+    Long sinceMillis = reachableSinceMillis.get(node);
+    HostLink link = hosts.get(node);
+    return sinceMillis != null
+        && now.bootMillis() - sinceMillis < limits.reportTimeoutMillis()
+        && (link == null || !link.hasReported() || link.receivedMillis() < sinceMillis);
+  }
+
+  PeerTable peers() {
+    return peers;
+  }
+
+  /** Returns the record of this home's own absences. */
+  public HomeConnectivity connectivity() {
+    return connectivity;
+  }
+
+  /** Returns the replies of witnesses. */
+  public WitnessEvidence evidence() {
+    return evidence;
+  }
+
+  /** True if the host may have been permitted to extend the current attempt's lease. */
+  boolean mayBeExtended(TaskKey task, TaskState taskState) {
+    GrantedLeases.Grant grant = leases.latestGrant(task, taskState.incarnation());
+    return taskState.witnesses() != null
+        && (grant == null || grant.placedMillis() == Long.MIN_VALUE || grant.isExtensible());
   }
 
   /** True once every host has had enough time to send its first report. */
@@ -347,7 +404,7 @@ public final class HomeLinks {
             && taskState.host().equals(link.host())
             && link.isMissing(books.processOf(task), taskState.incarnation());
     long leaseMillis = isMissingOnHost ? leaseMillis(books, task) : 0;
-    if (leaseMillis == 0) {
+    if (leaseMillis == 0 || mayBeExtended(task, taskState)) {
       return false;
     }
     GrantedLeases.Grant grant = leases.latestGrant(task, taskState.incarnation());
@@ -384,6 +441,31 @@ public final class HomeLinks {
     return books.backupRecovery().contains(job.number())
         ? openedMillis + leaseRules.homeWaitMillis(leaseMillis(job.spec(), books.limits()))
         : Long.MIN_VALUE;
+  }
+
+  /** True while an attempt that a restored backup does not record may still be running. */
+  boolean awaitsBackupRecovery(Books books, Job job, ClockReading now) {
+    return backupRecoveryDeadline(books, job) > now.bootMillis()
+        || isRestoredAndExtensible(books, job)
+            && (!isStartupGraceOver(now) || !unconfirmedHosts(books, job).isEmpty());
+  }
+
+  /** Returns the nodes that may still be extending a lease of a restored job. */
+  List<NodeName> unconfirmedHosts(Books books, Job job) {
+    if (!isRestoredAndExtensible(books, job)) {
+      return List.of();
+    }
+    long waitMillis = leaseRules.homeWaitMillis(job.spec().leaseMillis());
+    return peers.peers().values().stream()
+        .filter(peer -> peer.support() != PeerTable.Support.NO)
+        .map(PeerTable.Peer::name)
+        .filter(node -> !evidence.hasStoppedExtending(node, waitMillis))
+        .toList();
+  }
+
+  private static boolean isRestoredAndExtensible(Books books, Job job) {
+    return books.backupRecovery().contains(job.number())
+        && job.spec().onExpiry() == ExpiryAction.EXTEND;
   }
 
   /** Returns a job's lease duration in milliseconds. */

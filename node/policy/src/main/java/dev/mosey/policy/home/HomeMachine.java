@@ -9,6 +9,8 @@ import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.wire.Report;
+import dev.mosey.protocol.wire.WitnessReply;
+import dev.mosey.protocol.wire.WitnessRequest;
 import java.util.List;
 
 /**
@@ -83,6 +85,20 @@ public final class HomeMachine {
     }
     links.recordHeartbeat(report.host(), now);
     return new OrdersWriter(books, links, now).renew(report);
+  }
+
+  /** Records a witness's reply for the next tick. May be called while a batch is being written. */
+  public void onWitnessReply(WitnessReply reply, ClockReading now) {
+    WitnessRequest request = reply.request();
+    // An earlier session's send time may be from another boot.
+    if (request.from().equals(books.openedBy())
+        && request.sentMillis() >= links.openedMillis()
+        && request.sentMillis() <= now.bootMillis()) {
+      links.evidence().record(reply, now.bootMillis(), links.openedMillis());
+      if (links.peers().isRemote(reply.witness())) {
+        links.connectivity().recordContact(request.sentMillis());
+      }
+    }
   }
 
   /**

@@ -5,7 +5,9 @@ import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.home.message.Decision;
+import dev.mosey.policy.lease.AbsenceRule;
 import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.GrantedLeases;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.event.BooksEvent.Proof;
 import dev.mosey.protocol.id.NodeName;
@@ -52,11 +54,15 @@ final class LeaseExpiry {
           continue;
         }
         long leaseMillis = HomeLinks.leaseMillis(books.job(task.job()).spec(), books.limits());
-        if (now.bootMillis() >= links.leaseExpiryMillis(task, taskState, leaseMillis)) {
+        boolean isLost =
+            hasReported
+                ? now.bootMillis() >= links.leaseExpiryMillis(task, taskState, leaseMillis)
+                : now.bootMillis() >= earliestLossMillis(task) && isLossConfirmed(task);
+        if (isLost) {
           Reason reason =
               hasReported
                   ? InterruptionReasons.missingOnHost(node)
-                  : InterruptionReasons.leaseExpired(node, leaseMillis);
+                  : expiryReason(node, leaseMillis);
           reconciler.onAttemptLost(
               task,
               taskState,
@@ -67,6 +73,78 @@ final class LeaseExpiry {
       }
     }
     return Decision.withoutReply(reconciler.events());
+  }
+
+  private Reason expiryReason(NodeName host, long leaseMillis) {
+    return links.peers().isRemote(host) && links.connectivity().isIsolated()
+        ? InterruptionReasons.homeCutOff(books.home(), host)
+        : InterruptionReasons.leaseExpired(host, leaseMillis);
+  }
+
+  /** Returns when a placed task's lease and any grace period after the home's absence are over. */
+  long earliestLossMillis(TaskKey task) {
+    HostLink link = links.host(books.taskState(task).host().node());
+    long reportedMillis =
+        link != null && link.hasReported() ? link.receivedMillis() : Long.MIN_VALUE;
+    long millis = Math.max(expiryMillis(task), links.connectivity().wakeGraceEnd(reportedMillis));
+    return needsContact(task)
+        ? Math.max(millis, links.connectivity().reconnectGraceEnd(reportedMillis))
+        : millis;
+  }
+
+  private long expiryMillis(TaskKey task) {
+    long leaseMillis = HomeLinks.leaseMillis(books.job(task.job()).spec(), books.limits());
+    return links.leaseExpiryMillis(task, books.taskState(task), leaseMillis);
+  }
+
+  private boolean isLossConfirmed(TaskKey task) {
+    TaskState taskState = books.taskState(task);
+    long expiryMillis = expiryMillis(task);
+    if (needsContact(task) && links.connectivity().contactMillis() < expiryMillis) {
+      return false;
+    }
+    long waitMillis = links.leaseRules().homeWaitMillis(links.leaseMillis(books, task));
+    return !links.mayBeExtended(task, taskState)
+        || !links.rules().enforces(AbsenceRule.HOME_CONSULTS_WITNESSES)
+        || links
+            .evidence()
+            .confirmsExpiry(
+                taskState.host().node(), taskState.witnesses(), expiryMillis, waitMillis);
+  }
+
+  /**
+   * True if the host may be keeping work that the home would discard by mistaking its own isolation
+   * for the host's failure. A home that can write to a shared database is not isolated.
+   */
+  private boolean needsContact(TaskKey task) {
+    TaskState taskState = books.taskState(task);
+    GrantedLeases.Grant grant = links.leases().latestGrant(task, taskState.incarnation());
+    boolean mayHaveStarted = grant == null || grant.untilMillis() > grant.placedMillis();
+    return books.job(task.job()).spec().survivesLeaseExpiry()
+        && mayHaveStarted
+        && !taskState.cancelled()
+        && links.peers().isRemote(taskState.host().node())
+        && !links.leaseRules().requiresLocalLeases()
+        && links.rules().enforces(AbsenceRule.HOME_NEEDS_CONTACT);
+  }
+
+  /** True if, as things stand, no other node would confirm the loss of a placed task's host. */
+  boolean lacksConfirmation(TaskKey task) {
+    TaskState taskState = books.taskState(task);
+    if (needsContact(task) && !links.peers().hasOtherRemotePeer(taskState.host().node())) {
+      return true;
+    }
+    if (!links.mayBeExtended(task, taskState)) {
+      return false;
+    }
+    long reachableCount =
+        taskState.witnesses().nodes().stream()
+            .map(links.peers().peers()::get)
+            .filter(peer -> peer != null && peer.isReachable())
+            .count();
+    boolean isOverdue =
+        now.bootMillis() - books.limits().reportTimeoutMillis() > earliestLossMillis(task);
+    return reachableCount < taskState.witnesses().homeQuorum() || isOverdue;
   }
 
   /** True if the placement is known only from a backup and the host does not report the task. */

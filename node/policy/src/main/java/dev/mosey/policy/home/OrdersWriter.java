@@ -1,6 +1,7 @@
 package dev.mosey.policy.home;
 
 import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.MemoryRequests;
 import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
@@ -14,6 +15,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Witnesses;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report;
@@ -78,8 +80,7 @@ final class OrdersWriter {
       if (leaseMillis > 0
           && mayRun(taskState, guest)
           && isRenewalDue(task, taskState, leaseMillis, now.bootMillis())) {
-        orders.add(new Order.Renew(guest.id(), guest.incarnation(), leaseMillis));
-        recordGrant(task, taskState, leaseMillis, now.bootMillis());
+        orders.add(grantRenewal(task, guest, leaseMillis, now.bootMillis()));
       }
     }
     return toEffects(report.host(), report.seq(), orders, Map.of());
@@ -231,10 +232,33 @@ final class OrdersWriter {
       return;
     }
     long leaseMillis = links.leaseMillis(books, task);
-    if (!hasStarted || isRenewalDue(task, taskState, leaseMillis, link.receivedMillis())) {
-      orders.add(new Order.Renew(guest.id(), guest.incarnation(), leaseMillis));
-      recordGrant(task, taskState, leaseMillis, link.receivedMillis());
+    boolean lacksWitnesses = taskState.witnesses() != null && !links.mayBeExtended(task, taskState);
+    if (!hasStarted
+        || lacksWitnesses
+        || isRenewalDue(task, taskState, leaseMillis, link.receivedMillis())) {
+      orders.add(grantRenewal(task, guest, leaseMillis, link.receivedMillis()));
     }
+  }
+
+  /**
+   * Records and returns a renewal. Start orders name no witnesses, so a placement that the host
+   * never acknowledges simply expires.
+   */
+  private Order grantRenewal(
+      TaskKey task, Report.Guest guest, long leaseMillis, long receivedMillis) {
+    TaskState taskState = books.taskState(task);
+    recordGrant(task, taskState, leaseMillis, receivedMillis);
+    Witnesses witnesses = leaseMillis > 0 ? taskState.witnesses() : null;
+    if (witnesses != null) {
+      links.leases().permitExtension(task);
+    }
+    Job job = books.job(task.job());
+    boolean mayBeSuperseded =
+        job.spec().survivesLeaseExpiry()
+            && books.backupRecovery().contains(task.job(), guest.incarnation())
+            && links.awaitsBackupRecovery(books, job, now);
+    return new Order.Renew(
+        guest.id(), guest.incarnation(), leaseMillis, witnesses, mayBeSuperseded);
   }
 
   private boolean isStopDeferred(Report.Guest guest) {

@@ -61,12 +61,18 @@ final class PendingDeliveries {
     if (!isDeferred(task, ended.incarnation())) {
       deferredExits.put(task, ended);
       effects.add(
-          new HomeEffect.Deliver(books.processOf(task), ended.incarnation(), spec, ended.files()));
+          new HomeEffect.Deliver(
+              books.processOf(task),
+              ended.incarnation(),
+              spec,
+              ended.files(),
+              ended.outcome(),
+              ended.exit()));
     }
     return true;
   }
 
-  private boolean isDeferred(TaskKey task, int incarnation) {
+  boolean isDeferred(TaskKey task, int incarnation) {
     Ended exitEvent = deferredExits.get(task);
     return exitEvent != null && exitEvent.incarnation() == incarnation;
   }

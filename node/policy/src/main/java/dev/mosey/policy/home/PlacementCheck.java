@@ -17,6 +17,9 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.ExpiryAction;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Witnesses;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.UserLoad;
@@ -51,8 +54,7 @@ final class PlacementCheck {
     List<Assignment> accepted = new ArrayList<>();
     for (Assignment assignment : place.assignments()) {
       Job job = books.job(assignment.job());
-      boolean isRecoveryOver =
-          job != null && links.backupRecoveryDeadline(books, job) <= now.bootMillis();
+      boolean isRecoveryOver = job != null && !links.awaitsBackupRecovery(books, job, now);
       if (isRecoveryOver && mayStart(job) && isHostEligible(job, assignment)) {
         List<Run> ranges = claimStartableTasks(job, assignment);
         if (!ranges.isEmpty()) {
@@ -128,11 +130,19 @@ final class PlacementCheck {
   }
 
   /**
-   * True if a task whose lease has expired should wait for its previous host to report a
-   * checkpoint. This applies if the host recently reported the task as running, or if it is the new
-   * target and has not reported since the job records were opened.
+   * True if a task whose lease has expired should wait for its previous host to report an exit or a
+   * checkpoint. This applies while its results are delivered, if the host recently reported the
+   * task as running, or if the host is back but has yet to report.
    */
   private boolean isAwaitingReport(Job job, TaskState task, HostId target) {
+    if (links
+        .deliveries()
+        .isDeferred(new TaskKey(job.number(), task.position()), task.incarnation())) {
+      return true;
+    }
+    if (links.isFirstReportDue(task.host().node(), books.limits(), now)) {
+      return true;
+    }
     HostLink link = links.host(task.host().node());
     if (link == null || !link.hasReported()) {
       long timeoutMillis =
@@ -169,6 +179,18 @@ final class PlacementCheck {
                     tasks.ranges(),
                     assignment.host(),
                     incarnation,
-                    now.epochMillis())));
+                    now.epochMillis(),
+                    witnessesFor(job.spec(), assignment.host().node()))));
+  }
+
+  /**
+   * Job records in a shared database may be taken over by an older node, which ignores witnesses.
+   */
+  private Witnesses witnessesFor(JobSpec spec, NodeName host) {
+    boolean isExtensible =
+        spec.onExpiry() == ExpiryAction.EXTEND
+            && spec.leaseMillis() > 0
+            && !links.leaseRules().requiresLocalLeases();
+    return isExtensible ? links.peers().witnessesFor(host) : null;
   }
 }

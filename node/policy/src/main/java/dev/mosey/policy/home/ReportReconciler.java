@@ -5,6 +5,7 @@ import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.MemoryRequests;
 import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.GrantedLeases;
@@ -86,6 +87,40 @@ final class ReportReconciler {
       }
     }
     return Decision.withoutReply(events);
+  }
+
+  /**
+   * Returns the events that record a cancellation made on the host, to be applied before {@link
+   * #decide}.
+   */
+  List<BooksEvent> cancellationOf(Report.Guest guest) {
+    boolean isCancelled =
+        guest.state() instanceof GuestState.Ended ended
+            && ended.exit().cause() == Cause.CANCELLED_ON_HOST;
+    TaskKey task = isCancelled ? books.taskOf(guest.id()) : null;
+    TaskState taskState = task == null ? null : books.taskState(task);
+    if (taskState == null
+        || taskState.cancelled()
+        || !continuesAttempt(taskState, guest.incarnation())) {
+      return List.of();
+    }
+    List<Run> tasks = List.of(Run.of(task.position()));
+    String user = books.job(task.job()).spec().user();
+    return new HomeCommands(books, links, now)
+        .decide(new BooksCommand.Cancel(task.job(), tasks, user))
+        .events();
+  }
+
+  /**
+   * True if the task is still doing this attempt's work, as opposed to a run that a user requested
+   * later.
+   */
+  private static boolean continuesAttempt(TaskState taskState, int incarnation) {
+    return taskState.isPlaced() && taskState.incarnation() == incarnation
+        || taskState.arrivedByMigration() && taskState.incarnation() == incarnation + 1
+        || taskState.attempts().stream()
+            .anyMatch(
+                attempt -> attempt.incarnation() == incarnation && attempt.interruption() != null);
   }
 
   /**
@@ -195,11 +230,21 @@ final class ReportReconciler {
     }
     if (left.image() == null && !books.job(task.job()).spec().restartsWhenLost()) {
       finishTask(
-          task, taskState, Outcome.LOST, endedWithoutStatus(left.ends(), left.reason()), host);
+          task,
+          taskState,
+          Outcome.LOST,
+          endedWithoutStatus(left.ends(), reasonOf(left, taskState)),
+          host);
       return;
     }
     Image resumeImage = left.image() != null ? left.image() : taskState.resumeFrom();
     requeueAfterLeaving(task, taskState, resumeImage, left);
+  }
+
+  private Reason reasonOf(GuestState.Left left, TaskState taskState) {
+    return left.cutOff() && left.cause() == Cause.LEASE_EXPIRED
+        ? InterruptionReasons.leaseNotRenewed(books.home(), taskState.host().node())
+        : left.reason();
   }
 
   private void requeueAfterLeaving(
@@ -208,11 +253,14 @@ final class ReportReconciler {
     // Back off exponentially, so that the task does not oscillate around the hosts' freeze
     // thresholds.
     boolean isFrozenByHost =
-        frozenBy != null && frozenBy != FrozenBy.HAND && !taskState.hasFreezeRequest();
+        frozenBy != null
+            && frozenBy != FrozenBy.HAND
+            && frozenBy != FrozenBy.SLEEP
+            && !taskState.hasFreezeRequest();
     long backoffMillis =
         isFrozenByHost ? books.limits().retry().delayMillis(taskState.freezes()) : 0;
     emit(
-        new Requeue(task, taskState, Proof.HOST_WORD, left.reason())
+        new Requeue(task, taskState, Proof.HOST_WORD, reasonOf(left, taskState))
             .resumingFrom(resumeImage)
             .delayedBy(backoffMillis)
             .frozenBy(frozenBy));
@@ -456,11 +504,18 @@ final class ReportReconciler {
             taskState.incarnation(),
             host,
             ended.ends(),
-            // After a migration, use the start time on the first host.
             taskState.movesCount() > 0
-                ? now.epochMillis() - links.runMillis(task, taskState, now)
+                ? firstStartMillis(task, taskState, ended)
                 : localStartMillis(ended),
             now.epochMillis(),
             hasResultFiles ? ended.files().blob() : null));
+  }
+
+  /** Returns a migrated task's start time, so that its run time excludes any wait for the home. */
+  private long firstStartMillis(TaskKey task, TaskState taskState, GuestState.Ended ended) {
+    long earlierHostsMillis = taskState.hostSinceMillis() - taskState.sinceMillis();
+    return Math.max(
+        now.epochMillis() - links.runMillis(task, taskState, now),
+        localStartMillis(ended) - earlierHostsMillis);
   }
 }

@@ -1,11 +1,13 @@
 package dev.mosey.policy.host;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mosey.policy.lease.Lease;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
@@ -94,6 +96,21 @@ public record Guest(
    */
   Image lastImage() {
     return image != null || !imageReady ? image : startImage;
+  }
+
+  /** True if the keeper has suspended the workload because its lease has expired. */
+  public boolean isSuspendedForHome(long bootMillis) {
+    return bodyThere
+        && !phase.isTerminal()
+        && spec.survivesLeaseExpiry()
+        && !lease.isValidAt(bootMillis);
+  }
+
+  /** True if a user has cancelled the task here, without its home. */
+  @JsonIgnore
+  public boolean isCancelledOnHost() {
+    return Reason.causeOf(leaving) == Cause.CANCELLED_ON_HOST
+        || Reason.causeOf(why) == Cause.CANCELLED_ON_HOST;
   }
 
   /** The lifecycle phase of a guest on its host. */

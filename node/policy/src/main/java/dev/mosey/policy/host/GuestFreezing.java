@@ -20,6 +20,17 @@ final class GuestFreezing {
    * Freezes a guest on the host's initiative, if it is running, unlocked and supports checkpoints.
    */
   void freezeByHost(Guest guest, FrozenBy frozenBy) {
+    if (frozenBy == FrozenBy.SLEEP) {
+      // The guest cannot keep running here, so its lock and any migration are overridden.
+      if (guest != null
+          && guest.spec() != null
+          && !guest.phase().isTerminal()
+          && !transition.table.isHandingOver
+          && (guest.phase().awaitsStart() || guest.spec().move().saves())) {
+        freeze(guest, frozenBy);
+      }
+      return;
+    }
     boolean canFreeze =
         guest != null
             && guest.phase() == Guest.Phase.RUNNING
@@ -68,6 +79,9 @@ final class GuestFreezing {
   }
 
   private void freeze(Guest guest, FrozenBy frozenBy) {
+    if (transition.isSuspendedForHome(guest)) {
+      return;
+    }
     switch (guest.phase()) {
       case QUEUED, PREPARING ->
           transition.refuse(

@@ -164,6 +164,9 @@ final class GuestMigrations {
     if (!guest.spec().move().moves()) {
       return "migration is off for this job (--move never)";
     }
+    if (transition.isSuspendedForHome(guest)) {
+      return InterruptionReasons.homeUnreachable(guest.id().home()).text();
+    }
     return target.equals(table.self.node()) ? "the task is already on that node" : null;
   }
 
@@ -174,6 +177,9 @@ final class GuestMigrations {
     }
     GuestBuilder builder = GuestBuilder.of(guest);
     builder.move = guest.move().withTarget(reply.target(), Long.MAX_VALUE);
+    if (transition.isSuspendedForHome(guest)) {
+      return; // The next tick abandons the migration.
+    }
     if (reply.declined() != null) {
       transition.reportMigrationResult(guest, builder.move, reply.declined());
       transition.markRunning(guest);

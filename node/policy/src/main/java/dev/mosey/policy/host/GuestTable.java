@@ -1,6 +1,7 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.policy.lease.WitnessLog;
 import dev.mosey.policy.place.BackfillReservation;
 import dev.mosey.policy.place.BackfillReservation.RunningTask;
 import dev.mosey.protocol.id.BooksId;
@@ -63,6 +64,9 @@ final class GuestTable {
   /** When unanswered migration messages were last resent, in boot-time milliseconds. */
   long lastResendMillis;
 
+  /** Null until the first input, which supplies the start time. */
+  WitnessLog witnessLog;
+
   private final TreeMap<ProcessId, NavigableMap<Integer, Guest>> guests = new TreeMap<>();
   private final TreeMap<ProcessId, IncomingMigration> incomingMigrations = new TreeMap<>();
   private final TreeMap<NodeName, HomeConnection> connections = new TreeMap<>();
@@ -103,6 +107,7 @@ final class GuestTable {
     GuestTable copy = new GuestTable(self, settings, rules, prefetchQueue.copy());
     copy.capacity = capacity;
     copy.mode = mode;
+    copy.witnessLog = witnessLog == null ? null : witnessLog.copy();
     copy.isOwnerActive = isOwnerActive;
     copy.reservation = reservation;
     copy.oldestGuestSession = oldestGuestSession;
@@ -124,6 +129,9 @@ final class GuestTable {
   /** Records the time of an input. A long gap since the previous input counts as a stall. */
   void recordInput(long bootMillis) {
     boolean isFirstInput = awakeSinceMillis == Long.MAX_VALUE;
+    if (isFirstInput) {
+      witnessLog = new WitnessLog(bootMillis);
+    }
     if (isFirstInput
         || bootMillis - lastInputMillis > STALL_INTERVALS * settings.reportIntervalMillis()) {
       awakeSinceMillis = bootMillis;
@@ -292,6 +300,12 @@ final class GuestTable {
 
   Map<NodeName, HomeConnection> connections() {
     return connections;
+  }
+
+  /** True if an administrator has declared that the home will not return. */
+  boolean isForgotten(NodeName home) {
+    BooksId booksId = connection(home).booksId();
+    return booksId != null && booksId.isForgotten();
   }
 
   void restoreConnection(BooksId booksId) {

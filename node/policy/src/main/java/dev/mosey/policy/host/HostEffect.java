@@ -21,7 +21,8 @@ public sealed interface HostEffect {
   record ReportSoon(NodeName home) implements HostEffect {}
 
   /**
-   * Starts the workload under a keeper, which kills it at the deadline even if this daemon fails.
+   * Starts the workload under a keeper, which enforces the deadline even if this daemon fails. The
+   * keeper suspends a workload whose job {@link JobSpec#survivesLeaseExpiry}, and kills others.
    *
    * @param image the locally stored image to resume from, or null to start from the beginning
    * @param entry the task's line of {@code --each-line}, or null
@@ -80,7 +81,10 @@ public sealed interface HostEffect {
   /** Kills the workload immediately. Its remaining output is not needed. */
   record KillWorkload(ProcessId id, int incarnation, Reason reason) implements HostEffect {}
 
-  /** Sets the boot-time deadline at which the keeper kills the workload. */
+  /**
+   * Sets the lease's boot-time deadline, which resumes a workload that was suspended at the last
+   * one.
+   */
   record SetLease(ProcessId id, int incarnation, long deadlineBootMillis) implements HostEffect {}
 
   /** Sends a signal to the workload. {@code step} is the only job step to signal, or null. */

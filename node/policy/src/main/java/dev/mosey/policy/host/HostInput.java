@@ -15,6 +15,8 @@ import dev.mosey.protocol.wire.Report.OutputEnds;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import dev.mosey.protocol.wire.RoomWish;
 import dev.mosey.protocol.wire.TakeImage;
+import dev.mosey.protocol.wire.WitnessReply;
+import dev.mosey.protocol.wire.WitnessRequest;
 import java.util.Locale;
 
 /** An input to a {@link HostMachine}. Workloads are identified by task and attempt number. */
@@ -43,6 +45,17 @@ public sealed interface HostInput {
 
   /** A migration source has withdrawn its offer. */
   record OfferWithdrawnReceived(OfferWithdrawn withdrawal) implements HostInput {}
+
+  /** Another node uses this one as a witness. */
+  record WitnessRequestReceived(WitnessRequest request) implements HostInput {}
+
+  /** A witness has acknowledged this host's request to extend leases. */
+  record WitnessReplyReceived(WitnessReply reply) implements HostInput {}
+
+  /**
+   * Cancels a task whose home is unreachable. The home records the cancellation when it returns.
+   */
+  record Cancel(ProcessId id, String user) implements HostInput {}
 
   /** The workload has started. */
   record WorkloadStarted(ProcessId id, int incarnation, long epochMillis) implements HostInput {}

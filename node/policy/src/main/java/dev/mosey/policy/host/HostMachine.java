@@ -2,6 +2,7 @@ package dev.mosey.policy.host;
 
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.policy.lease.WitnessLog;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -96,6 +97,11 @@ public final class HostMachine {
     HostTransition transition = new HostTransition(table, now);
     switch (input) {
       case HostInput.OrdersReceived(var orders) -> new OrdersHandler(transition).handle(orders);
+      case HostInput.WitnessRequestReceived(var request) ->
+          new LeaseExtension(transition).onRequest(request);
+      case HostInput.WitnessReplyReceived(var reply) ->
+          new LeaseExtension(transition).onReply(reply);
+      case HostInput.Cancel request -> GuestCancellation.cancel(transition, request);
       case HostInput.HomeForgotten(var home) -> new OrdersHandler(transition).forgetHome(home);
       case HostInput.OfferReceived received -> new GuestMigrations(transition).onOffer(received);
       case HostInput.TakeImageReceived received ->
@@ -275,5 +281,15 @@ public final class HostMachine {
    */
   public Map<Long, Long> reportSendTimes(NodeName home) {
     return Collections.unmodifiableMap(table.connection(home).reportSendTimes());
+  }
+
+  /** True if {@link HostInput.Cancel} would leave the task cancelled. */
+  public boolean canCancel(ProcessId id) {
+    return GuestCancellation.canCancel(table.latestAttempt(id));
+  }
+
+  /** Returns the record of lease extensions, which the caller must not change. */
+  public WitnessLog witnessLog() {
+    return table.witnessLog;
   }
 }

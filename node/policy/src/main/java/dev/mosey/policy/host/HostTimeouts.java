@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.lease.AbsenceRule;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
@@ -40,6 +41,7 @@ final class HostTimeouts {
   }
 
   void tick() {
+    new LeaseExtension(transition).tick();
     table.allGuests().forEach(this::checkGuest);
     if (transition.now.bootMillis() - table.lastResendMillis
         >= table.settings.reportIntervalMillis()) {
@@ -86,8 +88,7 @@ final class HostTimeouts {
       }
       case STARTING, RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, FROZEN, STOPPING -> {
         if (!isLeaseValid) {
-          transition.abandonMigration(guest, InterruptionReasons.LEASE_NOT_RENEWED.text());
-          transition.evict(guest, InterruptionReasons.LEASE_NOT_RENEWED);
+          onLeaseExpired(guest);
         } else {
           checkActiveGuest(guest);
         }
@@ -95,6 +96,36 @@ final class HostTimeouts {
       case LEFT -> abandonStuckWorkload(guest);
       case DRAINING, ENDED, REFUSED -> {}
     }
+  }
+
+  /** Keeps a guest that the keeper has suspended, and evicts any other. */
+  private void onLeaseExpired(Guest guest) {
+    transition.abandonMigration(guest, InterruptionReasons.LEASE_NOT_RENEWED.text());
+    if (!shouldAwaitHome(guest)) {
+      transition.evict(guest, InterruptionReasons.LEASE_NOT_RENEWED);
+    } else if (guest.phase() == Guest.Phase.OFFERING) {
+      transition.markRunning(guest);
+    } else if (guest.phase() == Guest.Phase.PACKED || guest.phase() == Guest.Phase.PARKED) {
+      transition.resume(guest);
+    } else if (guest.move() != null) {
+      GuestBuilder builder = GuestBuilder.of(guest);
+      builder.move = null;
+      transition.put(builder);
+    }
+  }
+
+  private boolean shouldAwaitHome(Guest guest) {
+    boolean hasUnsavedWork =
+        switch (guest.phase()) {
+          case STARTING, RUNNING, OFFERING, PAUSING, FROZEN -> guest.leaving() == null;
+          // An image frees the slot and the memory, and survives a reboot.
+          case PACKED, PARKED -> guest.image() == null;
+          case QUEUED, PREPARING, ASKING, STOPPING, DRAINING, ENDED, LEFT, REFUSED -> false;
+        };
+    return hasUnsavedWork
+        && transition.isSuspendedForHome(guest)
+        && !table.isForgotten(guest.id().home())
+        && table.rules.enforces(AbsenceRule.HOST_KEEPS_SUSPENDED_GUESTS);
   }
 
   /**
@@ -113,7 +144,7 @@ final class HostTimeouts {
   private void checkActiveGuest(Guest guest) {
     if (guest.phase() == Guest.Phase.RUNNING
         && supportsCheckpoints(guest.spec())
-        && (isLeaseExpiring(guest, transition)
+        && (isLeaseExpiring(guest, transition) && isSavedBeforeExpiry(guest.spec())
             || !table.isSuspendedForOwner(guest) && isCheckpointDue(guest))) {
       GuestBuilder builder = GuestBuilder.of(guest);
       builder.phase = Guest.Phase.PAUSING;
@@ -145,6 +176,11 @@ final class HostTimeouts {
     return intervalMillis > 0
         && guest.spec().move() == MoveMode.CHECKPOINT
         && transition.now.bootMillis() - guest.savedAtMillis() >= intervalMillis;
+  }
+
+  /** A task that uses the home's files or a client's streams needs them for a checkpoint. */
+  private static boolean isSavedBeforeExpiry(JobSpec spec) {
+    return !spec.survivesLeaseExpiry() || spec.exports() == null && spec.attached() == null;
   }
 
   static boolean supportsCheckpoints(JobSpec spec) {

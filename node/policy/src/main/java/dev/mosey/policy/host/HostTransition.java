@@ -1,10 +1,13 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.Lease;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.OfferWithdrawn;
@@ -24,6 +27,8 @@ import java.util.Set;
  * provides the state changes that all handlers share.
  */
 final class HostTransition {
+  private static final int SIGKILL = 9;
+
   final GuestTable table;
   final ClockReading now;
   private final List<HostEffect> effects = new ArrayList<>();
@@ -59,6 +64,10 @@ final class HostTransition {
     homesToReport.add(home);
   }
 
+  boolean isSuspendedForHome(Guest guest) {
+    return guest.isSuspendedForHome(now.bootMillis());
+  }
+
   /** Stores the guest and schedules a report to its home. */
   Guest put(GuestBuilder builder) {
     Guest guest = builder.build();
@@ -73,14 +82,28 @@ final class HostTransition {
     builder.phase = phase;
     builder.reason = reason;
     builder.move = null;
+    if (Reason.causeOf(builder.evictionReason) == Cause.CANCELLED_ON_HOST) {
+      applyCancellation(builder);
+    }
     long deadline = builder.lease.deadlineMillis();
     boolean isLeaseExpired =
         builder.lease.isBounded() && !builder.lease.isValidAt(now.bootMillis());
     builder.wasPartitioned =
         phase == Guest.Phase.LEFT && isLeaseExpired && table.awakeSinceMillis < deadline;
     Guest guest = put(builder);
-    if (phase != Guest.Phase.REFUSED) {
+    if (guest.phase() != Guest.Phase.REFUSED) {
       effects.add(new HostEffect.SpoolPut(guest));
+    }
+  }
+
+  /** A cancellation on this host takes precedence over however the attempt actually stopped. */
+  private static void applyCancellation(GuestBuilder builder) {
+    builder.reason = builder.evictionReason;
+    if (builder.exit != null) {
+      builder.exit = builder.exit.withReason(builder.reason);
+    } else {
+      builder.phase = Guest.Phase.LEFT;
+      builder.image = null;
     }
   }
 
@@ -98,7 +121,12 @@ final class HostTransition {
     if (guest.bodyThere()) {
       effects.add(new HostEffect.KillWorkload(guest.id(), guest.incarnation(), reason));
     }
-    finishAttempt(GuestBuilder.of(guest), Guest.Phase.LEFT, reason);
+    GuestBuilder builder = GuestBuilder.of(guest);
+    if (isSuspendedForHome(guest)) {
+      // The timeout for the kill counts from the deadline, which may be days ago.
+      builder.lease = new Lease(now.bootMillis());
+    }
+    finishAttempt(builder, Guest.Phase.LEFT, reason);
   }
 
   /**
@@ -178,11 +206,13 @@ final class HostTransition {
   }
 
   /**
-   * Resumes a paused workload, or evicts the guest if its workload is gone or its lease has
-   * expired.
+   * Resumes a paused workload, or evicts the guest if its workload is gone or is being killed by
+   * the keeper. A workload that is suspended for its home runs only after the next renewal.
    */
   void resume(Guest guest) {
-    if (!guest.bodyThere() || !guest.lease().isValidAt(now.bootMillis())) {
+    boolean isBeingKilled =
+        !guest.lease().isValidAt(now.bootMillis()) && !isSuspendedForHome(guest);
+    if (!guest.bodyThere() || isBeingKilled) {
       evict(
           guest,
           guest.bodyThere()
@@ -249,6 +279,14 @@ final class HostTransition {
     if (isBeingEvicted || isStoppingForMigration) {
       // The workload is being killed. No new attempt may start until it has exited.
       return new GuestState.Running(guest.startedAtMillis(), /* checkpoint= */ null);
+    }
+    if (guest.phase() == Guest.Phase.LEFT && guest.isCancelledOnHost()) {
+      // An older home would requeue a task that has merely left.
+      return new GuestState.Ended(
+          Exit.signal(SIGKILL).withReason(guest.why()),
+          guest.ends(),
+          /* startedAtMillis= */ 0,
+          /* endedAtMillis= */ 0);
     }
     if (guest.phase() == Guest.Phase.RUNNING && table.isSuspendedForOwner(guest)) {
       return new GuestState.Running(

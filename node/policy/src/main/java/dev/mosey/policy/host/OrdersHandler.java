@@ -91,7 +91,7 @@ final class OrdersHandler {
           startIfImmediate(start);
         }
       }
-      case Order.Renew renew -> renewLease(guest, Lease.granted(sentAt, renew.leaseMillis()));
+      case Order.Renew renew -> onRenew(renew, guest, sentAt);
       case Order.Stop stop -> onStop(stop, guest);
       case Order.Moved moved -> onMoved(guest);
       case Order.MoveAborted aborted -> onMoveAborted(guest, aborted);
@@ -126,7 +126,10 @@ final class OrdersHandler {
   /** Pauses, checkpoints and resumes the guest, using the same path as for an expiring lease. */
   private void onCheckpoint(Order.Save save, Guest guest) {
     boolean canCheckpoint =
-        guest != null && guest.phase() == Guest.Phase.RUNNING && guest.spec().move().saves();
+        guest != null
+            && guest.phase() == Guest.Phase.RUNNING
+            && guest.spec().move().saves()
+            && !transition.isSuspendedForHome(guest);
     if (canCheckpoint && table.markRequestSeen(save.request(), guest.id())) {
       GuestBuilder builder = GuestBuilder.of(guest);
       builder.phase = Guest.Phase.PAUSING;
@@ -170,6 +173,11 @@ final class OrdersHandler {
     } else if (table.unsuitableReason(spec) != null) {
       // The home used the capacity of an earlier session of this node.
       transition.refuse(builder, RefusalCode.FULL, table.unsuitableReason(spec));
+      return;
+    } else if (!ignoresLoad(start, spec)
+        && !builder.spec.resources().consumable().fits(table.capacity.resources())) {
+      // An update has enlarged the job since the scheduler chose this node.
+      transition.refuse(builder, RefusalCode.FULL, table.self.node() + " is too small for the job");
       return;
     } else if (!ignoresLoad(start, spec)
         && (!table.hasCapacity(spec) || !table.prefetchQueue.isEmpty())) {
@@ -224,8 +232,15 @@ final class OrdersHandler {
     }
   }
 
-  private void renewLease(Guest guest, Lease lease) {
-    if (guest == null || guest.phase().isTerminal()) {
+  private void onRenew(Order.Renew renew, Guest guest, long sentAt) {
+    if (guest != null && !(renew.unlessExpired() && transition.isSuspendedForHome(guest))) {
+      long deadlineMillis = Lease.granted(sentAt, renew.leaseMillis()).deadlineMillis();
+      renewLease(guest, new Lease(deadlineMillis, renew.witnesses()));
+    }
+  }
+
+  void renewLease(Guest guest, Lease lease) {
+    if (guest.phase().isTerminal()) {
       return;
     }
     Lease extendedLease = guest.lease().max(lease);
@@ -258,7 +273,7 @@ final class OrdersHandler {
           transition.refuse(GuestBuilder.of(guest), RefusalCode.STOPPED, stop.why());
       case STARTING, RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, FROZEN -> {
         transition.abortMigration(guest, stop.why());
-        if (guest.bodyThere()) {
+        if (guest.bodyThere() && !transition.isSuspendedForHome(guest)) {
           GuestBuilder builder = GuestBuilder.of(guest);
           builder.phase = Guest.Phase.STOPPING;
           builder.move = null;

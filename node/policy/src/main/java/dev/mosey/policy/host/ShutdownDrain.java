@@ -96,6 +96,12 @@ final class ShutdownDrain {
   }
 
   private void evict(Guest guest, Reason reason) {
+    if (transition.isSuspendedForHome(guest)) {
+      // Without a lease, the workload may not run to save itself or to handle SIGTERM.
+      transition.abandonMigration(guest, reason.text());
+      transition.evict(guest, reason);
+      return;
+    }
     switch (guest.phase()) {
       case QUEUED, PREPARING ->
           transition.refuse(GuestBuilder.of(guest), RefusalCode.BLOCKED, reason.text());

@@ -191,6 +191,7 @@ final class WorkloadEventHandler {
    */
   private static boolean wasEvicted(Guest guest, Exit exit) {
     return guest.leaving() != null
+        && !guest.isCancelledOnHost()
         && (guest.leaving().cause() == exit.cause()
             || exit.cause() == Cause.NOT_SAVED
             || exit.cause() == null && exit.signal() != null);

@@ -20,8 +20,9 @@ public final class GrantedLeases<K> {
    *     Long#MIN_VALUE} if that was before the job records were opened
    * @param untilMillis when the lease is certain to have expired; {@link Long#MIN_VALUE} if none
    *     was granted
+   * @param isExtensible true once the host has been sent the attempt's witnesses
    */
-  public record Grant(int incarnation, long placedMillis, long untilMillis) {}
+  public record Grant(int incarnation, long placedMillis, long untilMillis, boolean isExtensible) {}
 
   /** Creates an empty table. */
   public GrantedLeases() {
@@ -42,7 +43,7 @@ public final class GrantedLeases<K> {
    * it before the first grant.
    */
   public void recordPlacement(K task, int incarnation, long bootMillis) {
-    grants.put(task, new Grant(incarnation, bootMillis, Long.MIN_VALUE));
+    grants.put(task, new Grant(incarnation, bootMillis, Long.MIN_VALUE, /* isExtensible= */ false));
   }
 
   /**
@@ -58,7 +59,22 @@ public final class GrantedLeases<K> {
     long placedMillis = previous == null ? Long.MIN_VALUE : previous.placedMillis;
     long latestExpiryMillis =
         previous == null ? expiryMillis : Math.max(expiryMillis, previous.untilMillis);
-    grants.put(task, new Grant(incarnation, placedMillis, latestExpiryMillis));
+    grants.put(
+        task,
+        new Grant(
+            incarnation,
+            placedMillis,
+            latestExpiryMillis,
+            previous != null && previous.isExtensible));
+  }
+
+  /** Records that the lease just granted permits the host to extend it. */
+  public void permitExtension(K task) {
+    Grant grant = grants.get(task);
+    grants.put(
+        task,
+        new Grant(
+            grant.incarnation, grant.placedMillis, grant.untilMillis, /* isExtensible= */ true));
   }
 
   /**

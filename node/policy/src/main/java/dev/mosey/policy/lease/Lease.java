@@ -1,17 +1,25 @@
 package dev.mosey.policy.lease;
 
+import dev.mosey.protocol.job.Witnesses;
+
 /**
  * A host's time-limited permission to run a guest.
  *
  * @param deadlineMillis the first instant at which the lease is expired, on the host's boot-time
  *     clock
+ * @param witnesses the nodes through which the host may extend the lease, or null if it may not
  */
-public record Lease(long deadlineMillis) {
+public record Lease(long deadlineMillis, Witnesses witnesses) {
   /** No lease has been granted, so the guest must wait. */
   public static final Lease NONE = new Lease(Long.MIN_VALUE);
 
   /** Never expires. Used for tasks on their home's own node, which fail together with the home. */
   public static final Lease UNBOUNDED = new Lease(Long.MAX_VALUE);
+
+  /** Creates a lease that only the home can renew. */
+  public Lease(long deadlineMillis) {
+    this(deadlineMillis, /* witnesses= */ null);
+  }
 
   /**
    * Returns the lease that an order grants.
@@ -32,9 +40,11 @@ public record Lease(long deadlineMillis) {
     return bootMillis < deadlineMillis;
   }
 
-  /** Returns the lease that expires later. A granted lease is never shortened. */
+  /** Merges two leases of one attempt. A granted lease is never shortened. */
   public Lease max(Lease other) {
-    return other.deadlineMillis > deadlineMillis ? other : this;
+    return new Lease(
+        Math.max(deadlineMillis, other.deadlineMillis),
+        witnesses == null ? other.witnesses : witnesses);
   }
 
   /** True if the lease has an expiry time. */

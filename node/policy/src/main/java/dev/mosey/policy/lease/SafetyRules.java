@@ -13,32 +13,50 @@ package dev.mosey.policy.lease;
  *     it assumes that there were none
  * @param validatesRenewals during a journal write, the home renews only placements that the write
  *     leaves unchanged; if false, it renews every reported task
+ * @param disabledRule the one absence rule that is not enforced, or null
  */
 public record SafetyRules(
     boolean enforcesLeases,
     boolean sourceAwaitsCommit,
     boolean homeWaitsAfterRestart,
-    boolean validatesRenewals) {
+    boolean validatesRenewals,
+    AbsenceRule disabledRule) {
   /** Enables all rules. */
-  public static final SafetyRules SAFE = new SafetyRules(true, true, true, true);
+  public static final SafetyRules SAFE =
+      new SafetyRules(true, true, true, true, /* disabledRule= */ null);
 
   /** Returns a copy with {@code enforcesLeases} disabled. */
   public SafetyRules withoutLeases() {
-    return new SafetyRules(false, sourceAwaitsCommit, homeWaitsAfterRestart, validatesRenewals);
+    return new SafetyRules(
+        false, sourceAwaitsCommit, homeWaitsAfterRestart, validatesRenewals, disabledRule);
   }
 
   /** Returns a copy with {@code sourceAwaitsCommit} disabled. */
   public SafetyRules withoutCommitWait() {
-    return new SafetyRules(enforcesLeases, false, homeWaitsAfterRestart, validatesRenewals);
+    return new SafetyRules(
+        enforcesLeases, false, homeWaitsAfterRestart, validatesRenewals, disabledRule);
   }
 
   /** Returns a copy with {@code homeWaitsAfterRestart} disabled. */
   public SafetyRules withoutRestartWait() {
-    return new SafetyRules(enforcesLeases, sourceAwaitsCommit, false, validatesRenewals);
+    return new SafetyRules(
+        enforcesLeases, sourceAwaitsCommit, false, validatesRenewals, disabledRule);
   }
 
   /** Returns a copy with {@code validatesRenewals} disabled. */
   public SafetyRules withoutRenewalValidation() {
-    return new SafetyRules(enforcesLeases, sourceAwaitsCommit, homeWaitsAfterRestart, false);
+    return new SafetyRules(
+        enforcesLeases, sourceAwaitsCommit, homeWaitsAfterRestart, false, disabledRule);
+  }
+
+  /** Returns a copy that enforces all absence rules except this one. */
+  public SafetyRules without(AbsenceRule rule) {
+    return new SafetyRules(
+        enforcesLeases, sourceAwaitsCommit, homeWaitsAfterRestart, validatesRenewals, rule);
+  }
+
+  /** True unless the rule is disabled. */
+  public boolean enforces(AbsenceRule rule) {
+    return rule != disabledRule;
   }
 }

@@ -10,8 +10,12 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
 import java.math.BigDecimal;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** Reasons why a task ended. */
@@ -27,6 +31,8 @@ public final class ExitReasons {
 
   public static final Reason CLIENT_GONE_AFTER_BACKUP =
       new Reason(Cause.FROM_BACKUP, "restored from a backup; its mosrun client is gone");
+
+  private static final int HOST_ERRORS_MAX = 3;
 
   private ExitReasons() {}
 
@@ -140,9 +146,22 @@ public final class ExitReasons {
             : command + ": not found on any host");
   }
 
-  /** No host could execute the command, although at least one has it. */
-  public static Reason notExecutable(String command) {
-    return new Reason(Cause.NOT_EXECUTABLE, command + ": not executable on any host");
+  /**
+   * No host could execute the command, although at least one has it.
+   *
+   * @param refusals the errors of the hosts that have the command. Each distinct one is shown once.
+   */
+  public static Reason notExecutable(String command, Map<NodeName, Reason> refusals) {
+    StringBuilder text = new StringBuilder(command + ": not executable on any host");
+    Set<String> shown = new HashSet<>();
+    new TreeMap<>(refusals)
+        .forEach(
+            (host, refusal) -> {
+              if (shown.size() < HOST_ERRORS_MAX && shown.add(refusal.text())) {
+                text.append("; ").append(host).append(": ").append(refusal.text());
+              }
+            });
+    return new Reason(Cause.NOT_EXECUTABLE, text.toString());
   }
 
   /**

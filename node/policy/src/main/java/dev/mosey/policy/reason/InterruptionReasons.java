@@ -48,6 +48,30 @@ public final class InterruptionReasons {
         Cause.LEASE_EXPIRED, "lease expired: no heartbeat from " + host + " for " + seconds + " s");
   }
 
+  /** The lease expired while the home itself had no contact with any other machine. */
+  public static Reason homeCutOff(NodeName home, NodeName host) {
+    return new Reason(
+        Cause.LEASE_EXPIRED,
+        "lease expired: " + home + " was cut off from " + host + " and all other machines");
+  }
+
+  /** The host was running normally when the lease expired. */
+  public static Reason leaseNotRenewed(NodeName home, NodeName host) {
+    return new Reason(
+        Cause.LEASE_EXPIRED, "lease expired: its home " + home + " was unreachable from " + host);
+  }
+
+  /** The task is suspended in place because its lease has expired. */
+  public static Reason homeUnreachable(NodeName home) {
+    return new Reason(Cause.HOME_UNREACHABLE, "suspended until its home " + home + " is reachable");
+  }
+
+  /** A user cancelled the task without its home. */
+  public static Reason cancelledOnHost(String user, NodeName home) {
+    return new Reason(
+        Cause.CANCELLED_ON_HOST, "cancelled by " + user + " while " + home + " was unreachable");
+  }
+
   /** A new daemon on the host does not have the task. */
   public static Reason hostRestarted(NodeName host) {
     return new Reason(Cause.HOST_RESTARTED, host + " was restarted");
@@ -104,6 +128,7 @@ public final class InterruptionReasons {
           case HAND -> "";
           case MEMORY -> ": " + host + " was short of memory";
           case OWNER -> ": " + host + " was needed by its own cluster or by a preferred partner";
+          case SLEEP -> ": " + host + " was about to sleep or shut down";
           case LOAD, UNKNOWN -> ": " + host + " was overloaded";
         };
     return new Reason(Cause.FROZEN, "frozen" + detail);

@@ -120,4 +120,15 @@ public final class PendingReasons {
                     .map(refusal -> refusal.getKey() + " (" + refusal.getValue().text() + ")")
                     .collect(Collectors.joining(", ", "cannot run on ", "")));
   }
+
+  /** A restored job waits until this node has confirmed that it runs no earlier attempt. */
+  public static Reason mayStillRunOn(NodeName node) {
+    return new Reason(
+        Cause.RETRY_DELAY,
+        "restored from a backup and may still be running on "
+            + node
+            + "; if that node is down, run 'mosctl forget "
+            + node
+            + "'");
+  }
 }

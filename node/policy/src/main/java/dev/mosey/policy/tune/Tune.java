@@ -85,6 +85,12 @@ public enum Tune {
       "lease.restart", "s", 10, 2, 86_400, "lease duration for tasks with --move restart"),
   /** Longer than the other leases, because expiry loses all of the task's work. */
   LEASE_NEVER("lease.never", "s", 600, 2, 604_800, "lease duration for tasks with --move never"),
+  LEASE_EXPIRY(
+      "lease.expiry",
+      "name",
+      List.of("auto", "extend", "suspend", "kill"),
+      "what happens to new jobs without --lease while their home is unreachable; auto = extend for"
+          + " --move never with the default lease duration, otherwise suspend"),
   COST_SETUP(
       "cost.setup",
       "s",

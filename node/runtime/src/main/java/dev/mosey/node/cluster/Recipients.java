@@ -18,6 +18,8 @@ import dev.mosey.protocol.wire.Part;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.TakeImage;
 import dev.mosey.protocol.wire.WireMessage;
+import dev.mosey.protocol.wire.WitnessReply;
+import dev.mosey.protocol.wire.WitnessRequest;
 import java.util.function.Consumer;
 
 /**
@@ -48,6 +50,8 @@ public record Recipients(
       case OfferWithdrawn withdrawal -> host;
       case TakeImage image -> host;
       case ImageTaken ack -> host;
+      case WitnessRequest request -> host;
+      case WitnessReply reply -> reply.request().extendsLeases() ? host : home;
       case Invitation invitation -> scheduler;
       case Enquiry enquiry -> scheduler;
       case Gossip gossip -> loadMonitor;

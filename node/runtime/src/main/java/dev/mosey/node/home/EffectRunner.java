@@ -63,6 +63,8 @@ final class EffectRunner {
     dependencies.effectHook().accept(effect);
     switch (effect) {
       case HomeEffect.SendOrders send -> sendOrders(send);
+      case HomeEffect.AskWitness(var witness, var request) ->
+          dependencies.transport().send(witness, request);
       case HomeEffect.FetchImage fetch ->
           fetch(new ImageFetch(fetch.process(), fetch.incarnation(), fetch.image()));
       case HomeEffect.Deliver delivery -> output.deliver(delivery, commandSink);

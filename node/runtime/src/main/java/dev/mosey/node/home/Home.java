@@ -1,5 +1,6 @@
 package dev.mosey.node.home;
 
+import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.home.journal.PersistentHomeState;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
@@ -158,6 +159,9 @@ public final class Home {
    * before that.
    */
   public record Joined(boolean hasJoined) implements Command {}
+
+  /** Reports the current membership, from which the home chooses witnesses. */
+  public record MembershipChanged(MembershipView view) implements Command {}
 
   /** The periodic timer for lease expiry and other timeouts. */
   record Tick() implements Command {}

@@ -17,6 +17,7 @@ import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.home.message.HomeEffect.QueueChanged;
+import dev.mosey.policy.lease.PeerTable;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.wire.Envelope;
@@ -24,6 +25,7 @@ import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.UserLoad;
 import dev.mosey.protocol.wire.WireMessage;
+import dev.mosey.protocol.wire.WitnessReply;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -96,6 +98,7 @@ final class HomeActor {
   private Map<String, Double> shares = Map.of();
   private Map<String, UserLoad> remoteUserLoads = Map.of();
   private long joinedMillis = Long.MIN_VALUE;
+  private PeerTable peers = PeerTable.EMPTY;
   private boolean isQueueStale;
   private long usagePublishedMillis;
   private Home.Queue queue = new Home.Queue(List.of(), 0, Set.of(), Map.of(), Map.of());
@@ -170,6 +173,10 @@ final class HomeActor {
         joinedMillis = message.hasJoined() ? dependencies.bootClock().millis() : Long.MAX_VALUE;
         updateClusterState();
       }
+      case Home.MembershipChanged(var view) -> {
+        peers = PeerTables.update(peers, view);
+        updateClusterState();
+      }
       case Home.SubscribeToQueue subscription -> {
         queueObservers.add(subscription.observer());
         subscription.observer().accept(queue);
@@ -228,6 +235,7 @@ final class HomeActor {
     if (state != null && state.machine() != null) {
       state.machine().links().setRemoteUserLoads(remoteUserLoads);
       state.machine().links().setJoinedMillis(joinedMillis);
+      state.machine().links().setPeers(peers, dependencies.now());
     }
   }
 
@@ -237,6 +245,11 @@ final class HomeActor {
         if (report.host().equals(envelope.from())) {
           renewLeases(report);
           output.onReport(report);
+        }
+      }
+      case WitnessReply reply -> {
+        if (lifecycle.isOpen() && state != null) {
+          state.machine().onWitnessReply(reply, dependencies.now());
         }
       }
       case Output chunk -> {

@@ -290,9 +290,15 @@ public final class HomeView {
    * @param resumes true if the restart uses a checkpoint
    * @param recoverySeconds the maximum time until the restart; 0 on the home, where the task waits
    *     for the node to return
+   * @param waitsForHost true if no other node can confirm the loss, so that recovery is not
+   *     automatic
    */
   public record HostLossImpact(
-      boolean atHome, boolean restarts, boolean resumes, double recoverySeconds) {}
+      boolean atHome,
+      boolean restarts,
+      boolean resumes,
+      double recoverySeconds,
+      boolean waitsForHost) {}
 
   /** Returns the effect of losing the task's host, or empty if the task is not placed. */
   public Optional<HostLossImpact> hostLossImpact(long jobNumber, int taskIndex) {
@@ -307,7 +313,8 @@ public final class HomeView {
             task.host().node().equals(books.home()),
             job.spec().restartsWhenLost(),
             task.resumeFrom() != null,
-            view.recoveryMillis(job, position, now) / MILLIS_PER_SECOND));
+            view.recoveryMillis(job, position, now) / MILLIS_PER_SECOND,
+            view.waitsForLostHost(job, position, now)));
   }
 
   /**

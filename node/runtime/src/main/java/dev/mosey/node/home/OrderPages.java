@@ -2,6 +2,7 @@ package dev.mosey.node.home;
 
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Witnesses;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
@@ -81,7 +82,7 @@ final class OrderPages {
       case Order.PleaseMove move -> ORDER_BYTES + textBytes(move.reason());
       case Order.Signal signal -> ORDER_BYTES + textBytes(signal.request());
       case Order.SignalSteps signal -> ORDER_BYTES + textBytes(signal.request());
-      case Order.Renew renew -> ORDER_BYTES;
+      case Order.Renew renew -> ORDER_BYTES + witnessBytes(renew.witnesses());
       case Order.Moved moved -> ORDER_BYTES;
       case Order.Drop drop -> ORDER_BYTES;
       case Order.Freeze freeze -> ORDER_BYTES;
@@ -123,6 +124,12 @@ final class OrderPages {
     }
     int referenceCount = spec.on().size() + spec.not().size() + spec.after().size();
     return bytes + referenceCount * ORDER_BYTES;
+  }
+
+  private static int witnessBytes(Witnesses witnesses) {
+    return witnesses == null
+        ? 0
+        : 3 * VALUE_OVERHEAD_BYTES + textBytes(witnesses.nodes().toString());
   }
 
   private static int blobBytes(Blob blob) {

@@ -12,13 +12,7 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.FrozenBy;
-import dev.mosey.protocol.wire.ImageTaken;
-import dev.mosey.protocol.wire.Offer;
-import dev.mosey.protocol.wire.OfferAnswer;
-import dev.mosey.protocol.wire.OfferWithdrawn;
-import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Report;
-import dev.mosey.protocol.wire.TakeImage;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -93,25 +87,10 @@ final class Actions {
   }
 
   static void deliver(ExploredState next, InFlightMessage envelope) {
-    switch (envelope.message()) {
-      case Report report ->
-          next.mutableHome().handle(next, List.of(new BooksCommand.HostReport(report)));
-      case Orders message ->
-          next.mutableHost(envelope.to()).handle(new HostInput.OrdersReceived(message), next);
-      case Offer message ->
-          next.mutableHost(envelope.to())
-              .handle(new HostInput.OfferReceived(envelope.from(), message, null), next);
-      case OfferAnswer message ->
-          next.mutableHost(envelope.to()).handle(new HostInput.OfferAnswerReceived(message), next);
-      case TakeImage message ->
-          next.mutableHost(envelope.to())
-              .handle(new HostInput.TakeImageReceived(envelope.from(), message), next);
-      case ImageTaken message ->
-          next.mutableHost(envelope.to()).handle(new HostInput.ImageTakenReceived(message), next);
-      case OfferWithdrawn message ->
-          next.mutableHost(envelope.to())
-              .handle(new HostInput.OfferWithdrawnReceived(message), next);
-      case Object other -> throw new IllegalStateException("unexpected message: " + other);
+    if (envelope.isForHome()) {
+      next.mutableHome().receive(envelope, next);
+    } else {
+      next.mutableHost(envelope.to()).handle(envelope.toHostInput(), next);
     }
   }
 
@@ -131,6 +110,15 @@ final class Actions {
       add(actorLabel(name), "checks its timers", next -> tickHost(next, name));
     }
     for (Guest guest : host.hostMachine.allGuests()) {
+      if (state.cancelsLeft > 0 && state.profile.onExpiry != null && guest.bodyThere()) {
+        add(
+            actorLabel(name),
+            "cancels " + guest.id() + " without its home",
+            next -> {
+              next.cancelsLeft--;
+              next.mutableHost(name).handle(new HostInput.Cancel(guest.id(), "u"), next);
+            });
+      }
       if (state.migrationsLeft > 0 && guest.phase() == Guest.Phase.RUNNING) {
         NodeName target = state.otherHost(host).name;
         actions.add(
@@ -149,7 +137,7 @@ final class Actions {
             actorLabel(name),
             "has killed " + workload.id() + "/" + workload.incarnation(),
             next -> completeKill(next, name, workload));
-      } else if (state.exitsLeft > 0 && !workload.isPaused()) {
+      } else if (state.exitsLeft > 0 && workload.isExecuting()) {
         actions.add(exitAction(name, workload, 0));
         if (state.failuresLeft > 0) {
           actions.add(exitAction(name, workload, 1));
@@ -245,7 +233,8 @@ final class Actions {
       TaskState task = job.taskState(0);
       hasPlacedTask |= task != null && task.isPlaced();
       if (!job.waiting().isEmpty() && state.placementsLeft > 0) {
-        for (HostNode host : state.hosts()) {
+        for (HostNode host :
+            state.profile.placesOnFirstHost ? List.of(state.hostA) : state.hosts()) {
           HostId id = host.id();
           add(
               actorLabel(state.home.name),
@@ -361,7 +350,17 @@ final class Actions {
     }
   }
 
+  /** Cuts the home off while its task runs. The home returns in the {@link FairSchedule}. */
+  private void addAbsence() {
+    if (state.profile.homeLeaves
+        && state.absence == ExploredState.Absence.NOT_YET
+        && state.hostA.workloads.stream().anyMatch(ModelWorkload::isExecuting)) {
+      add(actorLabel(state.home.name), "is cut off", ExploredState::cutOffHome);
+    }
+  }
+
   private void addFaults() {
+    addAbsence();
     addDiskFaults();
     state.hosts().forEach(this::addHandoverActions);
     if (state.homeCrashesLeft > 0) {

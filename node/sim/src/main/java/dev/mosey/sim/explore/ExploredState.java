@@ -8,11 +8,13 @@ import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostMachine;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.PeerTable;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.ExpiryAction;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.NodeLoss;
@@ -68,7 +70,15 @@ final class ExploredState implements ModelEnvironment {
         BooksLimits.DEFAULTS.users());
   }
 
+  /** The progress of the home's one absence. */
+  enum Absence {
+    NOT_YET,
+    ONGOING,
+    OVER
+  }
+
   final Profile profile;
+  Absence absence = Absence.NOT_YET;
   HomeNode home;
   HostNode hostA;
   HostNode hostB;
@@ -122,7 +132,8 @@ final class ExploredState implements ModelEnvironment {
     HostNode host =
         new HostNode(
             id.node(), new HostMachine(id, settings(), profile.rules, List.of(), List.of()));
-    host.hostMachine.handle(HostNode.capacityInput(profile.slots), nowAt(id.node()));
+    // The daemon started long ago, so it can serve as a witness at once.
+    host.hostMachine.handle(HostNode.capacityInput(profile.slots), new ClockReading(0, 0));
     return host;
   }
 
@@ -145,14 +156,36 @@ final class ExploredState implements ModelEnvironment {
   }
 
   private JobSpec spec(int jobNumber) {
-    boolean isLive = jobNumber == 1 && !profile.slowKills;
+    boolean isExtended = jobNumber == 1 && profile.onExpiry == ExpiryAction.EXTEND;
+    boolean isLive = jobNumber == 1 && !profile.slowKills && !isExtended;
     return PlainJob.of(
-        "p" + jobNumber,
-        Resources.of(1, 0),
-        isLive ? 1_000 : 0,
-        isLive ? 0 : profile.leaseSteps * HOST_STEP_MILLIS,
-        isLive ? MoveMode.LIVE : MoveMode.RESTART,
-        NodeLoss.RESTART);
+            "p" + jobNumber,
+            Resources.of(1, 0),
+            isLive ? 1_000 : 0,
+            isLive ? 0 : profile.leaseSteps * HOST_STEP_MILLIS,
+            isLive ? MoveMode.LIVE : isExtended ? MoveMode.NEVER : MoveMode.RESTART,
+            NodeLoss.RESTART)
+        .toBuilder()
+        .onExpiry(isExtended || profile.onExpiry == null ? profile.onExpiry : ExpiryAction.SUSPEND)
+        .build();
+  }
+
+  /** Profiles whose tasks are killed on expiry need no witnesses, and are smaller without them. */
+  @Override
+  public PeerTable peersOf(NodeName name) {
+    return profile.onExpiry == null
+        ? PeerTable.EMPTY
+        : ModelEnvironment.separateMachines(name, List.of(hostA.name, hostB.name));
+  }
+
+  void cutOffHome() {
+    absence = Absence.ONGOING;
+    inFlight =
+        inFlight.stream().filter(envelope -> !isCut(envelope.from(), envelope.to())).toList();
+  }
+
+  private boolean isCut(NodeName from, NodeName to) {
+    return absence == Absence.ONGOING && from.equals(home.name) != to.equals(home.name);
   }
 
   @Override
@@ -182,6 +215,7 @@ final class ExploredState implements ModelEnvironment {
     copy.hostB = hostB;
     copy.inFlight = inFlight;
     copy.time = time;
+    copy.absence = absence;
     copy.placementsLeft = placementsLeft;
     copy.migrationsLeft = migrationsLeft;
     copy.homeCrashesLeft = homeCrashesLeft;
@@ -259,6 +293,9 @@ final class ExploredState implements ModelEnvironment {
    */
   @Override
   public void send(NodeName from, NodeName to, WireMessage message) {
+    if (isCut(from, to)) {
+      return;
+    }
     List<InFlightMessage> messages = new ArrayList<>(inFlight);
     InFlightMessage newMessage = new InFlightMessage(from, to, message);
     messages.remove(newMessage);

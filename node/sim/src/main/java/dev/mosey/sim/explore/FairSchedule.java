@@ -24,6 +24,9 @@ final class FairSchedule {
 
   private FairSchedule(ExploredState startState) {
     state = startState.copy();
+    if (state.absence == ExploredState.Absence.ONGOING) {
+      state.absence = ExploredState.Absence.OVER;
+    }
     state.inFlight = List.copyOf(state.inFlight);
   }
 
@@ -115,7 +118,7 @@ final class FairSchedule {
           state
               .host(task.host().node())
               .findWorkload(state.processId(job.number()), task.incarnation());
-      if (workload == null || workload.isPaused() || workload.isDying()) {
+      if (workload == null || !workload.isExecuting()) {
         return false;
       }
     }
@@ -155,7 +158,7 @@ final class FairSchedule {
     for (HostNode sharedHost : state.hosts()) {
       HostNode host = state.mutableHost(sharedHost.name);
       for (ModelWorkload workload : List.copyOf(host.workloads)) {
-        if (!workload.isDying()) {
+        if (!workload.isDying() && !workload.isSuspended()) {
           host.exitWorkload(workload, 0, state.nowAt(host.name));
         }
       }

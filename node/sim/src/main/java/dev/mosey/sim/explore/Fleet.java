@@ -12,18 +12,12 @@ import dev.mosey.policy.host.HostMachine;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.LeaseRules;
+import dev.mosey.policy.lease.PeerTable;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.FrozenBy;
-import dev.mosey.protocol.wire.ImageTaken;
-import dev.mosey.protocol.wire.Offer;
-import dev.mosey.protocol.wire.OfferAnswer;
-import dev.mosey.protocol.wire.OfferWithdrawn;
-import dev.mosey.protocol.wire.Orders;
-import dev.mosey.protocol.wire.Report;
-import dev.mosey.protocol.wire.TakeImage;
 import dev.mosey.protocol.wire.WireMessage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -49,6 +43,9 @@ public final class Fleet implements ModelEnvironment {
 
   private static final long COMPLETION_TIMEOUT_MILLIS = 600_000;
   private static final int TRACE_LINES_MAX = 60;
+
+  /** Larger clusters run without witnesses, because their peer tables need quadratic memory. */
+  private static final int PEER_TABLE_NODES_MAX = 500;
 
   /** The maximum time that a kill takes. Homes wait slightly longer, as in production. */
   private static final long KILL_MILLIS = 200;
@@ -100,6 +97,10 @@ public final class Fleet implements ModelEnvironment {
     for (int i = 0; i < config.nodes(); i++) {
       addNode(i);
     }
+    for (FleetNode node : homes()) {
+      node.home = new HomeNode(node.name);
+      node.home.restart(this, node.host.id());
+    }
   }
 
   public static Result run(FleetConfig config, long seed) {
@@ -132,10 +133,6 @@ public final class Fleet implements ModelEnvironment {
     nodes.add(node);
     nodesByName.put(name, node);
     hostMachine.handle(HostNode.capacityInput(config.slots()), nowAt(name));
-    if (i < config.homes()) {
-      node.home = new HomeNode(name);
-      node.home.restart(this, id);
-    }
   }
 
   private void simulate() {
@@ -277,7 +274,9 @@ public final class Fleet implements ModelEnvironment {
         }
         continue;
       }
-      deadline = Math.min(deadline, workload.deadline());
+      if (!workload.isSuspended()) {
+        deadline = Math.min(deadline, workload.deadline());
+      }
       if (node.scheduledExits.add(workloadId)) {
         long millis = 200 + (long) (-Math.log(1 - random.nextDouble()) * 12_000);
         scheduleAfter(millis, () -> exitWorkload(node, workloadId));
@@ -321,7 +320,7 @@ public final class Fleet implements ModelEnvironment {
     if (workload == null || workload.isDying()) {
       return;
     }
-    if (workload.isPaused()) {
+    if (!workload.isExecuting()) {
       scheduleAfter(1_000, () -> exitWorkload(node, workloadId));
       return;
     }
@@ -409,22 +408,11 @@ public final class Fleet implements ModelEnvironment {
       return;
     }
     recordTrace(envelope.to().value(), envelope);
-    switch (envelope.message()) {
-      case Report report -> {
-        if (node.home != null) {
-          deliverToHome(node, new BooksCommand.HostReport(report));
-        }
-      }
-      case Orders message -> deliverToHost(node, new HostInput.OrdersReceived(message));
-      case Offer message ->
-          deliverToHost(node, new HostInput.OfferReceived(envelope.from(), message, null));
-      case OfferAnswer message -> deliverToHost(node, new HostInput.OfferAnswerReceived(message));
-      case TakeImage message ->
-          deliverToHost(node, new HostInput.TakeImageReceived(envelope.from(), message));
-      case ImageTaken message -> deliverToHost(node, new HostInput.ImageTakenReceived(message));
-      case OfferWithdrawn message ->
-          deliverToHost(node, new HostInput.OfferWithdrawnReceived(message));
-      case Object other -> throw new IllegalStateException("unexpected message: " + other);
+    if (!envelope.isForHome()) {
+      deliverToHost(node, envelope.toHostInput());
+    } else if (node.home != null) {
+      node.home.receive(envelope, this);
+      invariants.checkHome(node);
     }
   }
 
@@ -452,6 +440,13 @@ public final class Fleet implements ModelEnvironment {
   @Override
   public HomeNode home(NodeName name) {
     return nodesByName.get(name).home;
+  }
+
+  @Override
+  public PeerTable peersOf(NodeName home) {
+    return config.nodes() > PEER_TABLE_NODES_MAX
+        ? PeerTable.EMPTY
+        : ModelEnvironment.separateMachines(home, nodesByName.keySet());
   }
 
   @Override

@@ -6,6 +6,7 @@ import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.ExpiryAction;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
@@ -17,20 +18,29 @@ import java.util.SplittableRandom;
 
 /** Generates random user and balancer requests for a {@link Fleet}. */
 final class FleetUsers {
+  private static final List<ExpiryAction> EXPIRY_ACTIONS = List.of(ExpiryAction.values());
+
   private FleetUsers() {}
 
   /**
-   * Half of the jobs migrate live and have a short lease. The others restart and have a longer one.
+   * A third of the jobs cannot migrate and have an extensible lease. Of the others, half migrate
+   * live and have a short lease, and half restart and have a longer one.
    */
   static JobSpec randomSpec(SplittableRandom random) {
     boolean isLive = random.nextBoolean();
+    ExpiryAction onExpiry = EXPIRY_ACTIONS.get(random.nextInt(EXPIRY_ACTIONS.size()));
     return PlainJob.of(
-        "p",
-        Resources.of(1, 0),
-        isLive ? 3_000 : 0,
-        isLive ? 5_000 : 20_000,
-        isLive ? MoveMode.LIVE : MoveMode.RESTART,
-        random.nextInt(5) == 0 ? NodeLoss.FAIL : NodeLoss.RESTART);
+            "p",
+            Resources.of(1, 0),
+            isLive ? 3_000 : 0,
+            isLive ? 5_000 : 20_000,
+            onExpiry == ExpiryAction.EXTEND
+                ? MoveMode.NEVER
+                : isLive ? MoveMode.LIVE : MoveMode.RESTART,
+            random.nextInt(5) == 0 ? NodeLoss.FAIL : NodeLoss.RESTART)
+        .toBuilder()
+        .onExpiry(onExpiry)
+        .build();
   }
 
   /** Issues one random request to migrate, freeze, thaw or cancel a task. */

@@ -16,6 +16,8 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.wire.Orders;
+import dev.mosey.protocol.wire.Report;
+import dev.mosey.protocol.wire.WitnessReply;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -91,6 +93,14 @@ final class HomeNode {
     }
   }
 
+  void receive(InFlightMessage envelope, ModelEnvironment environment) {
+    if (envelope.message() instanceof WitnessReply reply) {
+      machine.onWitnessReply(reply, environment.nowAt(name));
+    } else {
+      handle(environment, List.of(new BooksCommand.HostReport((Report) envelope.message())));
+    }
+  }
+
   /** During a pending write the home only renews leases. Other commands must be retried. */
   private void renewLeases(BooksCommand command, ModelEnvironment environment) {
     if (command instanceof BooksCommand.HostReport(var report)) {
@@ -114,8 +124,10 @@ final class HomeNode {
             commands.add(new BooksCommand.ImageDamaged(processId, image.blob(), "damaged"));
           }
         }
+        case HomeEffect.AskWitness(var witness, var request) ->
+            environment.send(name, witness, request);
         case HomeEffect.CheckInputs ignored -> {}
-        case HomeEffect.Deliver(var processId, var incarnation, var spec, var files) ->
+        case HomeEffect.Deliver(var processId, var incarnation, _, _, _, _) ->
             commands.add(
                 new BooksCommand.Delivered(
                     processId, incarnation, /* failure= */ null, /* filesDelivered= */ true));
@@ -235,6 +247,7 @@ final class HomeNode {
     pendingWrite = null;
     LeaseRules lease = new LeaseRules(0.01, environment.killMillis());
     machine = new HomeMachine(replayedBooks, lease, environment.rules(), environment.nowAt(name));
+    machine.links().setPeers(environment.peersOf(name), environment.nowAt(name));
     handle(environment, List.of(new BooksCommand.Open(daemonId, "store", fromBackup, fromBackup)));
   }
 

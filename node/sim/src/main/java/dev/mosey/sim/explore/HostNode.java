@@ -85,8 +85,8 @@ final class HostNode {
   }
 
   /**
-   * Kills the workloads whose leases have expired. A slow kill completes on the next call. The exit
-   * events are queued for the daemon.
+   * Kills or suspends the workloads whose leases have expired. A slow kill completes on the next
+   * call. The exit events are queued for the daemon.
    */
   void expireLeases(ModelEnvironment environment) {
     ClockReading now = environment.nowAt(name);
@@ -95,6 +95,8 @@ final class HostNode {
       boolean isExpired = workload.deadline() <= now.bootMillis();
       if (isExpired && workload.isDying()) {
         completeKill(workload, now);
+      } else if (isExpired && workload.survivesExpiry()) {
+        replace(workload, workload.withDeadline(workload.deadline(), now.bootMillis()));
       } else if (isExpired) {
         HostInput exitEvent = kill(workload, 9, environment, now);
         if (exitEvent != null) {
@@ -213,15 +215,7 @@ final class HostNode {
       case HostEffect.StartWorkload e -> {
         // The keeper does not start a workload whose lease has expired.
         if (e.deadlineBootMillis() > now.bootMillis()) {
-          boolean restartsOnMigration = e.spec().move() != MoveMode.LIVE;
-          workloads.add(
-              new ModelWorkload(
-                  e.id(),
-                  e.incarnation(),
-                  e.deadlineBootMillis(),
-                  restartsOnMigration,
-                  /* isPaused= */ false,
-                  /* isDying= */ false));
+          workloads.add(ModelWorkload.startedBy(e));
           return new HostInput.WorkloadStarted(e.id(), e.incarnation(), now.epochMillis());
         }
       }
@@ -247,7 +241,7 @@ final class HostNode {
       case HostEffect.SetLease e -> {
         ModelWorkload workload = findWorkload(e.id(), e.incarnation());
         if (workload != null) {
-          replace(workload, workload.withDeadline(e.deadlineBootMillis()));
+          replace(workload, workload.withDeadline(e.deadlineBootMillis(), now.bootMillis()));
         }
       }
       case HostEffect.FetchImage e -> {

@@ -28,6 +28,9 @@ final class Invariants {
         }
         checkGuests(job, host);
       }
+      if (state.absence != ExploredState.Absence.NOT_YET) {
+        checkNoWorkLost(job, state.hostA);
+      }
       if (runningCount > 1) {
         throw new InvariantViolation(
             "two attempts of " + state.processId(job.number()) + " are running");
@@ -35,6 +38,19 @@ final class Invariants {
     }
     if (state.home.books().jobs().size() != state.profile.tasks) {
       throw new InvariantViolation("an acknowledged job was lost");
+    }
+  }
+
+  /** Checks that the home's absence interrupts a task only after a checkpoint. */
+  private static void checkNoWorkLost(Job job, HostNode host) {
+    TaskState task = job.taskState(0);
+    if (task != null && task.lapsed()) {
+      throw new InvariantViolation("work was lost: the absent home gave up on a healthy host");
+    }
+    for (Guest guest : host.hostMachine.allGuests()) {
+      if (guest.phase() == Guest.Phase.LEFT && guest.image() == null) {
+        throw new InvariantViolation("work was lost: the host killed a task of an absent home");
+      }
     }
   }
 

@@ -7,11 +7,13 @@ import dev.mosey.protocol.wire.Offer;
 import dev.mosey.protocol.wire.OfferAnswer;
 import dev.mosey.protocol.wire.OfferWithdrawn;
 import dev.mosey.protocol.wire.TakeImage;
+import dev.mosey.protocol.wire.WitnessReply;
+import dev.mosey.protocol.wire.WitnessRequest;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/** Adds host-to-host migration messages to a {@link StateFingerprint}. */
+/** Adds migration and witness messages to a {@link StateFingerprint}. */
 record MessageFingerprint(
     LongConsumer numberSink,
     BiConsumer<ProcessId, Integer> incarnationSink,
@@ -36,6 +38,15 @@ record MessageFingerprint(
       }
       case OfferWithdrawn withdrawal ->
           addMigration(15, withdrawal.id(), withdrawal.incarnation(), withdrawal.move());
+      case WitnessRequest request -> {
+        numberSink.accept(request.from().session());
+        numberSink.accept(request.host().hashCode());
+        numberSink.accept(request.sentMillis());
+      }
+      case WitnessReply reply -> {
+        add(reply.request());
+        numberSink.accept(reply.sinceExtensionMillis());
+      }
       case Object other -> throw new IllegalStateException("unexpected message: " + other);
     }
   }

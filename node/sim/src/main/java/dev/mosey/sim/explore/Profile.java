@@ -1,6 +1,7 @@
 package dev.mosey.sim.explore;
 
 import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.protocol.job.ExpiryAction;
 import java.util.function.Consumer;
 
 /**
@@ -65,6 +66,17 @@ public final class Profile implements Cloneable {
    * migrates by restarting, so that its attempts must never overlap.
    */
   boolean slowKills;
+
+  /**
+   * The jobs' action on lease expiry; null kills. With {@code EXTEND}, the first cannot migrate.
+   */
+  ExpiryAction onExpiry;
+
+  /** If true, tasks are placed only on the first host, which leaves out symmetric states. */
+  boolean placesOnFirstHost;
+
+  /** If true, the home may be cut off once, which must cost the task no work. */
+  boolean homeLeaves;
 
   /** The number of time steps. Leases still valid after the last step never expire. */
   int timeSteps;

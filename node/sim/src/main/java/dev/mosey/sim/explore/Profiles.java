@@ -1,5 +1,6 @@
 package dev.mosey.sim.explore;
 
+import dev.mosey.protocol.job.ExpiryAction;
 import java.util.List;
 
 /** The profiles that the build explores, and larger ones for a long run. */
@@ -284,6 +285,55 @@ public final class Profiles {
   /** Like {@link #ALL_ONE_NODE}, with slow kills. */
   public static final Profile ALL_SLOW_KILLS_ONE_NODE =
       ALL_ONE_NODE.with("all-slowly-one-node", profile -> profile.slowKills = true);
+
+  /** A host extends a lease through a witness, while the home asks that witness about the host. */
+  public static final Profile WITNESS =
+      Profile.of(
+          "witness",
+          profile -> {
+            profile.onExpiry = ExpiryAction.EXTEND;
+            profile.placesOnFirstHost = true;
+            profile.leaseSteps = 2;
+            profile.placements = 1;
+            profile.timeSteps = 2;
+            profile.statesMax = 400_000;
+          });
+
+  /** The home is cut off at any moment, and its task is suspended until it returns. */
+  public static final Profile ABSENT_HOME =
+      WITNESS.with(
+          "absent-home",
+          profile -> {
+            profile.onExpiry = ExpiryAction.SUSPEND;
+            profile.homeLeaves = true;
+            profile.leaseSteps = 1;
+            profile.timeSteps = 1;
+            profile.exits = 1;
+            profile.livenessInterval = 5;
+          });
+
+  /** The home stays away for several leases and restarts meanwhile. */
+  public static final Profile LONG_ABSENCE =
+      WITNESS.with(
+          "long-absence",
+          profile -> {
+            profile.homeLeaves = true;
+            profile.homeCrashes = 1;
+            profile.exits = 1;
+            profile.timeSteps = 6;
+          });
+
+  /** Like {@link #ALL}, with tasks that are suspended on expiry. */
+  public static final Profile ALL_SUSPENDED =
+      ALL.with("all-suspended", profile -> profile.onExpiry = ExpiryAction.SUSPEND);
+
+  /** Like {@link #ALL}, with an extensible lease. */
+  public static final Profile ALL_EXTENDED =
+      ALL.with("all-extended", profile -> profile.onExpiry = ExpiryAction.EXTEND);
+
+  /** An extensible lease without a witness. */
+  public static final Profile ALL_TWO_MACHINES =
+      ALL_EXTENDED.with("all-two-machines", profile -> profile.homeIsHost = true);
 
   /** Profiles that take hours to explore. */
   public static final List<Profile> LARGE =

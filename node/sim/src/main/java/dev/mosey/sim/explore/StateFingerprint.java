@@ -11,15 +11,18 @@ import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.IncomingMigration;
 import dev.mosey.policy.lease.GrantedLeases.Grant;
+import dev.mosey.policy.lease.WitnessLog;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.Witnesses;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Report;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Hashes only those parts of a state that affect its future, so that states that differ only in
@@ -61,6 +64,9 @@ final class StateFingerprint {
     add(state.corruptionsLeft);
     add(state.freezesLeft);
     add(state.stallsLeft);
+    if (state.profile.onExpiry != null) {
+      addWitnessState();
+    }
     addHome();
     state.hosts().forEach(this::addHost);
     addMessages();
@@ -119,6 +125,23 @@ final class StateFingerprint {
 
   private static long remainingMillis(long deadline, long now) {
     return deadline == Long.MAX_VALUE ? -1 : Math.max(0, deadline - now);
+  }
+
+  /** Times need not be relative here, because the current time is part of the hash. */
+  private void addWitnessState() {
+    addEnum(state.absence);
+    NodeName home = state.home.name;
+    HomeLinks links = state.home.machine.links();
+    add(links.connectivity().contactMillis());
+    for (HostNode host : state.hosts()) {
+      NodeName other = state.otherHost(host).name;
+      long now = state.nowAt(host.name).bootMillis();
+      WitnessLog log = host.hostMachine.witnessLog();
+      add(Objects.hashCode(links.evidence().period(host.name, other)));
+      add(log.lastExtensionMillis(home, other));
+      add(log.acknowledgedMillis(home, new Witnesses(List.of(other)), now));
+      add(log.isRequestDue(home, other, now) ? 1 : 0);
+    }
   }
 
   private void addHome() {
@@ -185,6 +208,7 @@ final class StateFingerprint {
     add(links.hostsMissingImage(taskKey).hashCode());
     add(Math.min(3, links.fetchFailures(taskKey)));
     Grant grant = links.leases().latestGrant(taskKey, task.incarnation());
+    add(grant != null && grant.isExtensible() ? 1 : 0);
     add(
         grant == null
             ? -7
@@ -251,6 +275,7 @@ final class StateFingerprint {
     addEnum(guest.phase());
     add((guest.bodyThere() ? 1 : 0) + (guest.imageReady() ? 2 : 0));
     add(remainingMillis(guest.lease().deadlineMillis(), now));
+    add((guest.lease().witnesses() == null ? 0 : 1) + (guest.isCancelledOnHost() ? 2 : 0));
     addImage(guest.startImage());
     addImage(guest.image());
     add(guest.lastMove());

@@ -2,6 +2,7 @@ package dev.mosey.sim.explore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.lease.AbsenceRule;
 import dev.mosey.policy.lease.SafetyRules;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -9,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -33,7 +35,11 @@ class ExplorerTest {
           Profiles.PREFETCH,
           Profiles.STALL_CRASH,
           Profiles.SLOW_KILLS,
-          Profiles.SLOW_KILLS_CRASH);
+          Profiles.SLOW_KILLS_CRASH,
+          Profiles.LONG_ABSENCE,
+          Profiles.ALL_SUSPENDED,
+          Profiles.ALL_EXTENDED,
+          Profiles.ALL_TWO_MACHINES);
 
   private static Explorer.Result assertInvariantsHold(Profile profile) {
     long startNanos = System.nanoTime();
@@ -66,6 +72,28 @@ class ExplorerTest {
   @Test
   void invariantsHoldWhenLeasesRenewDuringDiskStall() {
     assertThat(assertInvariantsHold(Profiles.STALL).isComplete()).isTrue();
+  }
+
+  @Test
+  void invariantsHoldWhenWitnessExtendsLease() {
+    assertThat(assertInvariantsHold(Profiles.WITNESS).isComplete()).isTrue();
+  }
+
+  @Test
+  void absentHomeLosesNoWork() {
+    assertThat(assertInvariantsHold(Profiles.ABSENT_HOME).isComplete()).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void findsViolationWhenAbsenceRuleIsDisabled(AbsenceRule rule) {
+    boolean preventsSecondCopy =
+        rule == AbsenceRule.HOME_CONSULTS_WITNESSES
+            || rule == AbsenceRule.EXTENDS_ONLY_VALID_LEASES;
+    Profile profile = preventsSecondCopy ? Profiles.WITNESS : Profiles.ABSENT_HOME;
+    assertThat(Explorer.explore(profile.withRules(SafetyRules.SAFE.without(rule))).violation())
+        .contains(
+            preventsSecondCopy ? "runs on a#1, but the job records say WAITING" : "work was lost");
   }
 
   static List<Profile> wideProfiles() {

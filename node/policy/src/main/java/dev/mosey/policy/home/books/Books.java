@@ -235,7 +235,7 @@ public final class Books {
       for (int position = range.from(); position <= range.to(); position++) {
         TaskState previous = job.taskState(position);
         TaskState base = previous == null ? TaskState.waiting(position, 0, e.at()) : previous;
-        replaceTask(job, base.placed(e.host(), e.incarnation(), e.at()));
+        replaceTask(job, base.placed(e.host(), e.incarnation(), e.at(), e.witnesses()));
       }
     }
   }
@@ -297,7 +297,7 @@ public final class Books {
         TaskState previous = job.taskState(position);
         TaskState base =
             previous == null ? TaskState.waiting(position, e.incarnation(), e.at()) : previous;
-        job.put(base.ended(exit, e.host(), e.at()));
+        job.put(base.beforeExit(e).ended(exit, e.host(), e.at()));
       }
     }
     index.recheckDependents(new JobId(home, job.number()));

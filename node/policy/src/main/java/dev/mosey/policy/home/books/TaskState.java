@@ -13,6 +13,7 @@ import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.Witnesses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -54,6 +55,7 @@ import java.util.function.UnaryOperator;
  * @param again whether the task restarts after the requested termination
  * @param attempts the earlier attempts, oldest first, at most {@link #ATTEMPT_HISTORY_MAX}
  * @param cause the code for {@code why}
+ * @param witnesses the latest attempt's witnesses, or null if its host may not extend the lease
  */
 public record TaskState(
     int position,
@@ -83,7 +85,8 @@ public record TaskState(
     int freezes,
     boolean again,
     List<Attempt> attempts,
-    Cause cause) {
+    Cause cause,
+    Witnesses witnesses) {
   /** The number of migrations retained per task. Older ones are only in the move ledger. */
   public static final int MOVE_HISTORY_MAX = 32;
 
@@ -223,8 +226,9 @@ public record TaskState(
     return phase == Phase.PLACED;
   }
 
-  TaskState placed(HostId newHost, int newIncarnation, long atMillis) {
+  TaskState placed(HostId newHost, int newIncarnation, long atMillis, Witnesses newWitnesses) {
     Builder builder = new Builder(this);
+    builder.witnesses = newWitnesses;
     builder.phase = Phase.PLACED;
     builder.incarnation = newIncarnation;
     builder.host = newHost;
@@ -263,6 +267,7 @@ public record TaskState(
     builder.phase = Phase.PLACED;
     builder.incarnation = newIncarnation;
     builder.host = moveRecord.to();
+    builder.witnesses = null;
     builder.image = resumeImage;
     builder.moveNumber = moveNumber;
     builder.movesCount++;
@@ -451,6 +456,26 @@ public record TaskState(
     return builder.build();
   }
 
+  /**
+   * Returns the state to which an exit applies. If the attempt was presumed lost but its host has
+   * now reported the exit, the task never restarted, so the requeue is removed from its history.
+   */
+  public TaskState beforeExit(BooksEvent.Ended e) {
+    if (!lapsed
+        || e.host() == null
+        || attempts.isEmpty()
+        || attempts.getLast().incarnation() != e.incarnation()) {
+      return this;
+    }
+    Builder builder = new Builder(this);
+    builder.restarts = Math.max(0, restarts - 1);
+    builder.sinceMillis = attempts.getLast().startedAtMillis();
+    builder.attempts = attempts.subList(0, attempts.size() - 1);
+    builder.reason = null;
+    builder.cause = null;
+    return builder.build();
+  }
+
   TaskState ended(RecordedExit exit, HostId lastHost, long atMillis) {
     Builder builder = new Builder(this);
     builder.phase = Phase.ENDED;
@@ -558,6 +583,7 @@ public record TaskState(
     private RecordedExit exit;
     private String reason;
     private Cause cause;
+    private Witnesses witnesses;
     private List<NodeLoss> losses = List.of();
     private String holdReason;
     private Image previousCheckpoint;
@@ -592,6 +618,7 @@ public record TaskState(
       exit = state.ending;
       reason = state.why;
       cause = state.cause;
+      witnesses = state.witnesses;
       losses = state.losses;
       holdReason = state.held;
       previousCheckpoint = state.earlier;
@@ -654,7 +681,8 @@ public record TaskState(
           freezes,
           restartRequested,
           attempts,
-          cause);
+          cause,
+          witnesses);
     }
   }
 }

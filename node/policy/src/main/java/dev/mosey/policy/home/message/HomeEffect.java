@@ -1,12 +1,15 @@
 package dev.mosey.policy.home.message;
 
+import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Orders;
+import dev.mosey.protocol.wire.WitnessRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,6 +21,9 @@ public sealed interface HomeEffect {
    * entry} of each {@code Start} order.
    */
   record SendOrders(NodeName host, Orders orders) implements HomeEffect {}
+
+  /** Asks a witness about a host. The reply goes to {@code HomeMachine.onWitnessReply}. */
+  record AskWitness(NodeName witness, WitnessRequest request) implements HomeEffect {}
 
   /**
    * Fetches an image from {@code image.at()} into this home's store and syncs it. The result is
@@ -50,7 +56,8 @@ public sealed interface HomeEffect {
    *
    * @param files the archive of result files, or null
    */
-  record Deliver(ProcessId process, int incarnation, JobSpec spec, Blob files)
+  record Deliver(
+      ProcessId process, int incarnation, JobSpec spec, Blob files, Outcome outcome, Exit exit)
       implements HomeEffect {}
 
   /**

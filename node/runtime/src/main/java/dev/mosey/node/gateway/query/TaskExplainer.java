@@ -78,7 +78,8 @@ public final class TaskExplainer {
         pendingReason.map(reason -> reasonCode(reason.cause())).orElse(job.state()),
         selectNodes(nodeFilter, nodes),
         job.moves(),
-        loss.filter(hostLoss -> !hostLoss.atHome() && hostLoss.restarts())
+        loss.filter(
+                hostLoss -> !hostLoss.atHome() && hostLoss.restarts() && !hostLoss.waitsForHost())
             .map(HomeView.HostLossImpact::recoverySeconds)
             .orElse(null),
         statistics,
@@ -321,6 +322,15 @@ public final class TaskExplainer {
       return String.format(
           "if %1$s fails, the task %2$s when %1$s is back (a task on its home node has no lease)",
           job.home(), outcome);
+    }
+    if (loss.waitsForHost()) {
+      String format =
+          "unknown".equals(job.state())
+              ? "no other machine confirms that %1$s is down, so the task may still be there; if"
+                  + " %1$s is down, run 'mosctl forget %1$s', and the task %2$s"
+              : "if %1$s fails, the task %2$s when %1$s is back or after 'mosctl forget %1$s' (no"
+                  + " other machine can confirm the failure)";
+      return String.format(format, job.host(), outcome);
     }
     String condition = "unknown".equals(job.state()) ? "remains unreachable" : "fails";
     return String.format(

@@ -16,6 +16,7 @@ import static dev.mosey.node.gateway.spec.SpecFields.validateSlurm;
 
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.spec.ResourceFields;
+import dev.mosey.policy.lease.ExpiryPolicy;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.SubmitRequest;
@@ -23,6 +24,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Attached;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.ExpiryAction;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
@@ -126,7 +128,8 @@ public record SubmitRules(
         /* origin= */ null,
         /* number= */ null,
         Boolean.TRUE.equals(request.singleton()) ? true : null,
-        /* placeholders= */ null);
+        /* placeholders= */ null,
+        expiryAction(request, moveMode));
   }
 
   private static Double validateRetryMemory(SubmitRequest request) {
@@ -152,6 +155,13 @@ public record SubmitRules(
 
   SubmitRules withTunes(Tunes newTunes) {
     return new SubmitRules(leaseShort, leaseLong, graceDefault, defaultMoveMode, newTunes);
+  }
+
+  /** Returns null, which kills the task, for a job that requests its own lease. */
+  private ExpiryAction expiryAction(SubmitRequest request, MoveMode moveMode) {
+    return request.leaseSeconds() != null
+        ? null
+        : ExpiryPolicy.defaultAction(moveMode, defaultLease(moveMode).toMillis(), tunes);
   }
 
   private Duration defaultLease(MoveMode moveMode) {

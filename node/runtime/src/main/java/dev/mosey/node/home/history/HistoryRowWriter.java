@@ -71,7 +71,8 @@ public final class HistoryRowWriter {
     for (Run range : endedEvent.tasks()) {
       newlyFinished += range.size();
       for (int position = range.from(); position <= range.to(); position++) {
-        TaskState task = job.taskState(position);
+        TaskState recorded = job.taskState(position);
+        TaskState task = recorded == null ? null : recorded.beforeExit(endedEvent);
         Report.Guest guest = usageSource == null ? null : usageSource.guest(job, position);
         JobView view = views.finishedTask(job, position, task, endedEvent, guest);
         ProcessId id = new ProcessId(books.home(), job.number(), job.indexOf(position));

@@ -36,24 +36,26 @@ class TaskExplainerTest {
 
   @Test
   void taskOnHomeRestartsWhenHomeReturns() {
-    assertThat(explainRunning("alpha", new HomeView.HostLossImpact(true, true, false, 0)))
+    assertThat(explainRunning("alpha", new HomeView.HostLossImpact(true, true, false, 0, false)))
         .returns(
             "alpha.1 is running on alpha; if alpha fails, the task restarts when alpha is back"
                 + " (a task on its home node has no lease)",
             WhyView::summary)
         .returns(null, WhyView::recoverySeconds);
-    assertThat(explainRunning("alpha", new HomeView.HostLossImpact(true, true, true, 0)).summary())
+    assertThat(
+            explainRunning("alpha", new HomeView.HostLossImpact(true, true, true, 0, false))
+                .summary())
         .contains("the task resumes from its checkpoint when alpha is back");
   }
 
   @Test
   void reportsRecoveryTimeOfGuest() {
-    assertThat(explainRunning("beta", new HomeView.HostLossImpact(false, true, false, 10.4)))
+    assertThat(explainRunning("beta", new HomeView.HostLossImpact(false, true, false, 10.4, false)))
         .returns(
             "alpha.1 is running on beta; if its host fails, the task restarts within 10 s",
             WhyView::summary)
         .returns(10.4, WhyView::recoverySeconds);
-    assertThat(explainRunning("beta", new HomeView.HostLossImpact(false, false, false, 10)))
+    assertThat(explainRunning("beta", new HomeView.HostLossImpact(false, false, false, 10, false)))
         .returns(
             "alpha.1 is running on beta; if its host fails, the task is marked as lost within 10 s",
             WhyView::summary)
@@ -65,7 +67,7 @@ class TaskExplainerTest {
     String json = "{\"id\":\"alpha.5\",\"host\":\"beta\",\"state\":\"unknown\"}";
     JobView job = Json.parse(json.getBytes(StandardCharsets.UTF_8), JobView.class);
     Optional<HomeView.HostLossImpact> loss =
-        Optional.of(new HomeView.HostLossImpact(false, true, false, 10));
+        Optional.of(new HomeView.HostLossImpact(false, true, false, 10, false));
     assertThat(
             TaskExplainer.explain(job, Optional.empty(), loss, List.of(), Optional.empty())
                 .summary())
@@ -114,7 +116,7 @@ class TaskExplainerTest {
   @Test
   void reportsPredictedAndActualMigrationGain() {
     WhyView explanation =
-        explainRunning("gamma", new HomeView.HostLossImpact(false, true, true, 10));
+        explainRunning("gamma", new HomeView.HostLossImpact(false, true, true, 10, false));
     WhyView withMigrations =
         new WhyView(
             explanation.id(),
@@ -149,7 +151,7 @@ class TaskExplainerTest {
   @Test
   void ignoresLedgerEntryWithDifferentTimestamp() {
     WhyView explanation =
-        explainRunning("gamma", new HomeView.HostLossImpact(false, true, true, 10));
+        explainRunning("gamma", new HomeView.HostLossImpact(false, true, true, 10, false));
     WhyView withMigrations =
         new WhyView(
             explanation.id(),

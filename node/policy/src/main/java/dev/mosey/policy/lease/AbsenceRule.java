@@ -1,0 +1,18 @@
+package dev.mosey.policy.lease;
+
+/**
+ * The {@link SafetyRules} that let a task survive the absence of its home without running twice.
+ */
+public enum AbsenceRule {
+  /** The home declares an extensible attempt lost only if its witnesses confirm the expiry. */
+  HOME_CONSULTS_WITNESSES,
+
+  /** A host extends only a lease that is still valid. Only the home can revive an expired one. */
+  EXTENDS_ONLY_VALID_LEASES,
+
+  /** The home declares an attempt lost only if another machine has answered since the expiry. */
+  HOME_NEEDS_CONTACT,
+
+  /** A host keeps a suspended guest until its home returns. */
+  HOST_KEEPS_SUSPENDED_GUESTS
+}

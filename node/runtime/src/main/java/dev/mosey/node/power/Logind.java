@@ -13,7 +13,8 @@ interface Logind {
   Duration delayMax() throws IOException;
 
   /**
-   * Takes the delay locks for sleep and shutdown, replacing earlier ones without a gap.
+   * Takes the delay locks for sleep and shutdown, unless they are held. They outlive a restart of
+   * logind.
    *
    * @throws java.nio.file.AccessDeniedException if this user may not take them
    */

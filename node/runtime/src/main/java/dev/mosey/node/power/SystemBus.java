@@ -10,6 +10,7 @@ import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 
@@ -41,15 +42,23 @@ final class SystemBus implements AutoCloseable {
   private final SymbolLookup library;
   private final long bus;
 
-  SystemBus() throws IOException {
+  /** Connects to the bus that listens on the socket. */
+  SystemBus(Path socket) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       library = SymbolLookup.libraryLookup("libsystemd.so.0", Arena.global());
       MemorySegment result = arena.allocate(ValueLayout.JAVA_LONG);
-      check("connect to the system bus", invoke("sd_bus_open_system", result));
+      check("create a bus connection", invoke("sd_bus_new", result));
       bus = result.get(ValueLayout.JAVA_LONG, 0);
     } catch (IllegalArgumentException e) {
       throw new IOException("cannot load libsystemd.so.0", e);
     }
+    invoke("sd_bus_set_address", bus, "unix:path=" + socket);
+    invoke("sd_bus_set_bus_client", bus, 1);
+    int started = invoke("sd_bus_start", bus);
+    if (started < 0) {
+      close();
+    }
+    check("connect to " + socket, started);
   }
 
   /** Makes the signals that satisfy a D-Bus match rule end {@link #awaitMessage}. */
@@ -106,13 +115,20 @@ final class SystemBus implements AutoCloseable {
     }
   }
 
-  /** Waits for a message unless one is queued, and discards all queued messages. */
-  void awaitMessage(Duration timeout) throws IOException {
+  /**
+   * Waits for a message unless one is queued, and discards all queued messages. Returns false if
+   * there were none.
+   */
+  boolean awaitMessage(Duration timeout) throws IOException {
+    // The result is 0 both after a timeout and if a message is already queued.
     int result = invoke("sd_bus_wait", bus, timeout.toMillis() * 1_000);
-    while (result > 0 || result == -EINTR) {
-      result = invoke("sd_bus_process", bus, 0);
+    check("wait for the system bus", result == -EINTR ? 0 : result);
+    boolean hadMessage = false;
+    while ((result = invoke("sd_bus_process", bus, 0)) > 0) {
+      hadMessage = true;
     }
     check("read from the system bus", result);
+    return hadMessage;
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.util.Map;
 
 /** Talks to this machine's logind, and reconnects after an error. */
 final class SystemLogind implements Logind {
+  private static final Path SOCKET = Path.of("/run/dbus/system_bus_socket");
   private static final String SERVICE = "org.freedesktop.login1";
   private static final SystemBus.Target MANAGER =
       new SystemBus.Target(SERVICE, "/org/freedesktop/login1", SERVICE + ".Manager");
@@ -26,10 +27,10 @@ final class SystemLogind implements Logind {
 
   private SystemBus bus() throws IOException {
     if (bus == null) {
-      if (!Files.exists(Path.of("/run/dbus/system_bus_socket"))) {
-        throw new NoSuchFileException("the system bus");
+      if (!Files.exists(SOCKET)) {
+        throw new NoSuchFileException(SOCKET.toString());
       }
-      bus = new SystemBus();
+      bus = new SystemBus(SOCKET);
       bus.subscribe("type='signal',sender='" + SERVICE + "',member='PrepareForSleep'");
       bus.subscribe("type='signal',sender='" + SERVICE + "',member='PrepareForShutdown'");
       bus.subscribe("type='signal',member='NameOwnerChanged',arg0='" + SERVICE + "'");
@@ -63,19 +64,12 @@ final class SystemLogind implements Logind {
   public void lock() throws IOException {
     // For a combined lock, older versions of logind require a more privileged polkit action.
     for (PowerEvent event : PowerEvent.values()) {
-      Runnable releasePrevious =
-          locks.put(
-              event,
-              bus()
-                  .call(
-                      MANAGER,
-                      "Inhibit",
-                      event.word(),
-                      LOCK_OWNER,
-                      "Saving running tasks",
-                      "delay"));
-      if (releasePrevious != null) {
-        releasePrevious.run();
+      if (!locks.containsKey(event)) {
+        locks.put(
+            event,
+            bus()
+                .call(
+                    MANAGER, "Inhibit", event.word(), LOCK_OWNER, "Saving running tasks", "delay"));
       }
     }
   }

@@ -71,7 +71,7 @@ final class PowerEvacuation {
       if (step == Step.WAIT || isTooSoon || nowMillis >= deadlineMillis) {
         isWaiting = true;
       } else if (step == Step.FREEZE) {
-        host.accept(new ProcessHost.Freeze(id, FrozenBy.OWNER));
+        host.accept(new ProcessHost.Freeze(id, FrozenBy.SLEEP));
         recordAttempt(id, stage, nowMillis);
         isWaiting = true;
       } else if (step == Step.MIGRATE && migrate.test(id, request.event().word())) {

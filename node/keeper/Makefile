@@ -10,6 +10,12 @@ LIVE = $(filter-out live/guard.c,$(wildcard live/*.c))
 # Live migration manipulates CPU registers and supports only x86-64.
 PROGRAMS = mosd-keeper mosd-session mosd-view mosd-step mosd-pmix $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard)
 
+# Keeps the dynamically linked programs loadable on glibc 2.17, where libdl and libpthread must precede libc.
+HAS_GLIBC := $(shell getconf GNU_LIBC_VERSION 2>/dev/null)
+ifneq ($(and $(HAS_GLIBC),$(filter x86_64-% aarch64-%,$(shell $(CC) -dumpmachine))),)
+OLD_GLIBC := old-glibc.c $(shell sed -n 's/^REDIRECT.\([a-z0-9_]*\),.*/-Wl,--wrap=\1/p' old-glibc.c) -Wl,--no-as-needed -l:libdl.so.2 -l:libpthread.so.0
+endif
+
 all: $(addprefix $(OUT)/,$(PROGRAMS))
 
 $(OUT)/mosd-keeper: $(SOURCES) $(wildcard src/*.h) Makefile
@@ -18,9 +24,9 @@ $(OUT)/mosd-keeper: $(SOURCES) $(wildcard src/*.h) Makefile
 
 # Always linked dynamically, because it loads the machine's PAM library.
 SESSION = session/mosd-session.c src/workload.c src/identity.c src/frames.c
-$(OUT)/mosd-session: $(SESSION) $(wildcard src/*.h) Makefile
+$(OUT)/mosd-session: $(SESSION) old-glibc.c $(wildcard src/*.h) Makefile
 	@mkdir -p $(OUT)
-	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(SESSION) -ldl
+	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(SESSION) $(OLD_GLIBC) -ldl
 
 $(OUT)/mosd-view: $(wildcard view/*) Makefile
 	@mkdir -p $(OUT)
@@ -33,9 +39,9 @@ $(OUT)/mosd-step: $(STEP) step/step.h src/keeper.h Makefile
 
 # Always linked dynamically, because it loads the machine's PMIx library.
 PMIX = step/mosd-pmix.c step/util.c
-$(OUT)/mosd-pmix: $(PMIX) step/step.h Makefile
+$(OUT)/mosd-pmix: $(PMIX) old-glibc.c step/step.h Makefile
 	@mkdir -p $(OUT)
-	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(PMIX) -ldl -pthread
+	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(PMIX) $(OLD_GLIBC) -ldl -pthread
 
 $(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h Makefile
 	@mkdir -p $(OUT)
@@ -48,7 +54,7 @@ $(OUT)/mosd-guard: live/guard.c Makefile
 
 # The same programs for the tests, with AddressSanitizer and UndefinedBehaviorSanitizer. Any finding aborts the program.
 sanitized:
-	$(MAKE) STATIC= SANITIZE="-O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -static-libasan -static-libubsan sanitizer-options.c"
+	$(MAKE) STATIC= OLD_GLIBC= SANITIZE="-O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -static-libasan -static-libubsan sanitizer-options.c"
 
 .PHONY: all clean sanitized
 clean:

@@ -15,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -65,10 +64,16 @@ static int reject_prompts(int count, const struct pam_message **messages, struct
   return PAM_CONV_ERR;
 }
 
-/* Returns false if libpam is not installed. */
+static bool starts_with(const char *text, const char *prefix) { return strncmp(text, prefix, strlen(prefix)) == 0; }
+
+/* Returns false if libpam is not installed. A broken libpam must not turn the account checks off. */
 static bool load_pam(void) {
   void *library = dlopen("libpam.so.0", RTLD_NOW | RTLD_GLOBAL);
-  if (!library) return false;
+  if (!library) {
+    const char *error = dlerror();
+    if (starts_with(error, "libpam.so.0: ") && strstr(error, strerror(ENOENT))) return false;
+    refuse("cannot load libpam", error);
+  }
   struct {
     const char *name;
     void *target;
@@ -102,22 +107,37 @@ static void open_session(const char *user) {
   check("cannot open a PAM session", pam.open_session(pam.handle, PAM_SILENT));
 }
 
-/* PAM's variables override the job's, which describe the session from which the job was submitted. */
+static bool starts_with_any(const char *text, const char *const *prefixes) {
+  while (*prefixes && !starts_with(text, *prefixes)) prefixes++;
+  return *prefixes;
+}
+
+/* Returns the entry that has the same name as the variable NAME=VALUE, or else the terminating NULL entry. */
+static char **find_variable(char **environment, const char *variable) {
+  while (*environment && strncmp(*environment, variable, strcspn(variable, "=") + 1) != 0) environment++;
+  return environment;
+}
+
+/* The job's variables take priority over PAM's, which pam_env fills with the machine's defaults. */
 static void merge_pam_environment(struct spawn *spawn) {
+  /* The job's values of these describe the session from which it was submitted. */
+  static const char *const session[] = {"XDG_SESSION_", "XDG_RUNTIME_DIR=", "XDG_SEAT=", "XDG_VTNR=", "DBUS_SESSION_BUS_ADDRESS=", "KRB5CCNAME=", NULL};
+  /* Adding one of these would override another: LC_ALL overrides LANG, and a second GPU filter hides the assigned GPU. */
+  static const char *const locale[] = {"LANG=", "LANGUAGE=", "LC_", NULL};
+  static const char *const gpu[] = {"CUDA_VISIBLE_DEVICES=", "ROCR_VISIBLE_DEVICES=", "HIP_VISIBLE_DEVICES=", "GPU_DEVICE_ORDINAL=", NULL};
   char **pam_environment = pam.getenvlist(pam.handle);
   size_t count = 0, added = 0;
   while (spawn->environment[count]) count++;
   while (pam_environment && pam_environment[added]) added++;
   char **merged = calloc(count + added + 1, sizeof *merged);
-  if (!merged || !added) return;
-  size_t size = 0;
-  for (size_t i = 0; i < count; i++) {
-    size_t name_size = strcspn(spawn->environment[i], "=") + 1;
-    bool replaced = false;
-    for (size_t j = 0; j < added; j++) replaced |= strncmp(spawn->environment[i], pam_environment[j], name_size) == 0;
-    if (!replaced) merged[size++] = spawn->environment[i];
+  if (!merged) refuse("cannot open a PAM session", strerror(errno));
+  memcpy(merged, spawn->environment, count * sizeof *merged);
+  bool has_gpu = *find_variable(merged, "MOSEY_GPU=");
+  for (size_t i = 0; i < added; i++) {
+    char *variable = pam_environment[i], **entry = find_variable(merged, variable);
+    if (starts_with_any(variable, locale) || (has_gpu && starts_with_any(variable, gpu))) continue;
+    if (!*entry || starts_with_any(variable, session)) *entry = variable;
   }
-  memcpy(merged + size, pam_environment, added * sizeof *pam_environment);
   spawn->environment = merged;
 }
 
@@ -162,11 +182,11 @@ static void start_holder(const int passed[ARGUMENT_COUNT]) {
 }
 
 static uint8_t *read_request(int fd, size_t *size) {
-  struct stat file;
-  if (fstat(fd, &file) < 0) return NULL;
-  uint8_t *bytes = malloc((size_t)file.st_size + 1);
-  *size = (size_t)file.st_size;
-  return bytes && read(fd, bytes, *size) == file.st_size ? bytes : NULL;
+  off_t end = lseek(fd, 0, SEEK_END);
+  if (end < 0) return NULL;
+  *size = (size_t)end;
+  uint8_t *bytes = malloc(*size + 1);
+  return bytes && pread(fd, bytes, *size, 0) == end ? bytes : NULL;
 }
 
 int main(int count, char **arguments) {
@@ -193,6 +213,10 @@ int main(int count, char **arguments) {
     open_session(user);
     merge_pam_environment(&spawn);
     start_holder(passed);
+  } else {
+    /* The warden treats an exit without any report as a failed start. */
+    struct session_report no_holder = {0};
+    if (write(report_fd, &no_holder, sizeof no_holder) < 0) return 126;
   }
   /* The program inherits only its streams, which workload_exec duplicates into place. */
   for (int fd = 0; fd < 1024; fd++) {

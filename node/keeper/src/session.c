@@ -38,8 +38,12 @@ static int request_file(const struct frame *frame) {
   return -1;
 }
 
-/* Reads reports until the pipe closes, which happens when the program has started or has failed to start. */
-static void read_reports(int report, pid_t *holder, struct failure *failure) {
+/*
+ * Reads reports until the pipe closes, which happens when the program has started or has failed to start. Returns false
+ * if mosd-session exited without a report, as after an error of the dynamic loader or a crash in a PAM module.
+ */
+static bool read_reports(int report, pid_t *holder, struct failure *failure) {
+  bool has_report = false;
   struct session_report message;
   int64_t deadline = monotonic_ms() + OPEN_TIMEOUT_MS;
   while (true) {
@@ -47,22 +51,34 @@ static void read_reports(int report, pid_t *holder, struct failure *failure) {
     int64_t remaining = deadline - monotonic_ms();
     if (remaining <= 0 || (poll(&polled, 1, (int)remaining) < 0 && errno != EINTR)) {
       *failure = (struct failure){STAGE_USER, ETIMEDOUT, "timed out opening a PAM session for the user"};
-      return;
+      return true;
     }
     if (!polled.revents) continue;
-    if (read(report, &message, sizeof message) != sizeof message) return;
+    if (read(report, &message, sizeof message) != sizeof message) return has_report;
+    has_report = true;
     if (message.holder) *holder = message.holder;
     if (message.failure.stage) *failure = message.failure;
   }
 }
 
+/* Copies mosd-session's stderr to the daemon's log. Returns the first line, without the program's path. */
+static const char *forward_errors(int errors, const char *path) {
+  static char text[4096];
+  ssize_t size = pread(errors, text, sizeof text - 1, 0);
+  text[size > 0 ? size : 0] = 0;
+  if (*text) fputs(text, stderr);
+  text[strcspn(text, "\n")] = 0;
+  const char *line = strncmp(text, path, strlen(path)) == 0 ? text + strlen(path) : text;
+  return line + strspn(line, ": ");
+}
+
 pid_t session_start(const struct frame *frame, const struct spawn *spawn, const int fds[5], pid_t *holder, int *hold_fd, struct failure *failure) {
-  int report[2] = {-1, -1}, hold_pipe[2] = {-1, -1}, request = request_file(frame);
+  int report[2] = {-1, -1}, hold_pipe[2] = {-1, -1}, request = request_file(frame), errors = memfd_create("errors", MFD_CLOEXEC);
   char numbers[PASSED_FDS + 1][16], path[4096];
   const char *program = strchr(spawn->session, '\n');
   pid_t pid = -1, warden = getpid();
   *failure = (struct failure){.stage = STAGE_FORK};
-  if (!program || request < 0 || pipe2(report, O_CLOEXEC) < 0 || pipe2(hold_pipe, O_CLOEXEC) < 0) {
+  if (!program || request < 0 || errors < 0 || pipe2(report, O_CLOEXEC) < 0 || pipe2(hold_pipe, O_CLOEXEC) < 0) {
     failure->error = program ? errno : EINVAL;
   } else {
     snprintf(path, sizeof path, "%s", program + 1);
@@ -78,8 +94,10 @@ pid_t session_start(const struct frame *frame, const struct spawn *spawn, const 
       snprintf(numbers[PASSED_FDS], sizeof *numbers, "%d", warden);
       arguments[1 + PASSED_FDS] = numbers[PASSED_FDS];
       char *empty_environment[] = {NULL};
+      dup2(errors, STDERR_FILENO);
       execve(path, arguments, empty_environment);
-      struct session_report message = {.failure = {STAGE_USER, errno, "cannot start mosd-session"}};
+      struct session_report message = {.failure = {STAGE_USER, errno, ""}};
+      snprintf(message.failure.reason, sizeof message.failure.reason, "cannot start mosd-session: %s", strerror(errno));
       if (write(report[1], &message, sizeof message) < 0) _exit(126);
       _exit(127);
     }
@@ -92,9 +110,15 @@ pid_t session_start(const struct frame *frame, const struct spawn *spawn, const 
   if (request >= 0) close(request);
   if (pid > 0) {
     *failure = (struct failure){0};
-    read_reports(report[0], holder, failure);
+    bool has_report = read_reports(report[0], holder, failure);
+    const char *error = forward_errors(errors, path);
+    if (!has_report) {
+      *failure = (struct failure){.stage = STAGE_USER, .error = ELIBBAD};
+      snprintf(failure->reason, sizeof failure->reason, "mosd-session failed: %.106s", *error ? error : "no error message; check the modules in " PAM_CONFIG);
+    }
     if (failure->stage) kill(pid, SIGKILL);
   }
+  if (errors >= 0) close(errors);
   if (report[0] >= 0) close(report[0]);
   if (failure->stage && hold_pipe[1] >= 0) close(hold_pipe[1]);
   *hold_fd = failure->stage ? -1 : hold_pipe[1];

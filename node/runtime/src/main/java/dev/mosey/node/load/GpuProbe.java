@@ -1,12 +1,7 @@
 package dev.mosey.node.load;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -27,24 +22,31 @@ import java.util.regex.Pattern;
  * @param types the type names of each GPU, by id
  */
 public record GpuProbe(List<String> names, Set<String> labels, Map<String, Set<String>> types) {
-  private static final Pattern UUID = Pattern.compile("GPU-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]+");
-
-  /** The driver reports memory only in the model name, as in {@code NVIDIA H100 80GB HBM3}. */
-  private static final Pattern MEMORY = Pattern.compile("(?<![0-9])([0-9]+) ?GB");
-
-  /** The kernel's heap types for the GPU's own memory. */
-  private static final Set<String> VRAM_HEAP_TYPES = Set.of("1", "2");
-
   /** Matches a model number with its series and variant, as in {@code rtx-2080-ti}. */
   private static final Pattern MODEL_NUMBER =
-      Pattern.compile("\\b(?:([rg]tx)-)?([a-z]*\\d\\w*(?:-(?:ti|super|ada)\\b)*)");
+      Pattern.compile("\\b(?:([rg]tx|rx)-)?([a-z]*\\d\\w*(?:-(?:ti|super|ada|xtx?)\\b)*)");
 
-  private record Gpu(String id, String model, long gigabytes) {}
+  /**
+   * A detected GPU.
+   *
+   * @param index the position in the vendor's device list
+   * @param id the UUID, or null if unknown
+   * @param models the names of the product and its chip; unknown ones are empty
+   */
+  record Gpu(int index, String id, List<String> models, long gigabytes) {}
 
-  /** Detects the GPUs under the given root directory, which is {@code /} except in tests. */
+  /** A reason why jobs cannot use a GPU of this machine, and how to fix it. */
+  public record Problem(String text, String fix) {}
+
+  /**
+   * Detects the GPUs under the given root directory, which is {@code /} except in tests. Blocks for
+   * seconds if NVIDIA's driver has to be initialized.
+   */
   public static GpuProbe of(Path root) {
-    List<Gpu> nvidiaGpus = findNvidiaGpus(root);
-    return nvidiaGpus.isEmpty() ? of("rocr:", findAmdGpus(root)) : of("cuda:", nvidiaGpus);
+    NvidiaGpus nvidia = new NvidiaGpus(root);
+    nvidia.initializeDriver();
+    List<Gpu> nvidiaGpus = nvidia.find();
+    return nvidiaGpus.isEmpty() ? of("rocr:", new AmdGpus(root).find()) : of("cuda:", nvidiaGpus);
   }
 
   private static GpuProbe of(String vendorPrefix, List<Gpu> gpus) {
@@ -54,11 +56,13 @@ public record GpuProbe(List<String> names, Set<String> labels, Map<String, Set<S
     Set<String> labels = new TreeSet<>();
     Map<String, Set<String>> types = new HashMap<>();
     for (Gpu gpu : gpus) {
-      names.add(vendorPrefix + (allHaveIds ? gpu.id() : names.size()));
-      if (!gpu.model().isEmpty()) {
-        String model = gpu.model().replaceAll("[^A-Za-z0-9_.]+", "-");
-        labels.add(model);
-        types.put(names.getLast(), typesOf(model));
+      names.add(vendorPrefix + (allHaveIds ? gpu.id() : gpu.index()));
+      for (String name : gpu.models()) {
+        if (!name.isEmpty()) {
+          String model = name.replaceAll("[^A-Za-z0-9_.]+", "-");
+          labels.add(model);
+          types.computeIfAbsent(names.getLast(), _ -> new TreeSet<>()).addAll(typesOf(model));
+        }
       }
       if (gpu.gigabytes() > 0) {
         labels.add("gpu-" + gpu.gigabytes() + "gb");
@@ -79,79 +83,10 @@ public record GpuProbe(List<String> names, Set<String> labels, Map<String, Set<S
     return types;
   }
 
-  private static List<Gpu> findNvidiaGpus(Path root) {
-    List<Gpu> gpus = new ArrayList<>();
-    for (Path gpu : listSorted(root.resolve("proc/driver/nvidia/gpus"))) {
-      Map<String, String> properties = readProperties(gpu.resolve("information"), ":");
-      // A container sees all GPUs in /proc, but can use only those with a device file.
-      Path device = root.resolve("dev/nvidia" + properties.get("Device Minor"));
-      if (Files.exists(device) && !properties.getOrDefault("GPU Excluded", "No").equals("Yes")) {
-        String id = properties.getOrDefault("GPU UUID", "");
-        String model = properties.getOrDefault("Model", "");
-        Matcher memory = MEMORY.matcher(model);
-        // The UUID may contain question marks until the GPU is first used.
-        String uuid = UUID.matcher(id).matches() ? id : null;
-        gpus.add(new Gpu(uuid, model, memory.find() ? Long.parseLong(memory.group(1)) : 0));
-      }
-    }
-    return gpus;
-  }
-
-  private static List<Gpu> findAmdGpus(Path root) {
-    List<Gpu> gpus = new ArrayList<>();
-    if (!Files.exists(root.resolve("dev/kfd"))) {
-      return gpus;
-    }
-    for (Path node : listSorted(root.resolve("sys/class/kfd/kfd/topology/nodes"))) {
-      if (!readText(node.resolve("gpu_id")).matches("0?")) { // CPU nodes have id 0.
-        String id = readProperties(node.resolve("properties"), " ").getOrDefault("unique_id", "0");
-        long bytes = 0;
-        for (Path bank : listSorted(node.resolve("mem_banks"))) {
-          Map<String, String> properties = readProperties(bank.resolve("properties"), " ");
-          if (VRAM_HEAP_TYPES.contains(properties.get("heap_type"))) {
-            bytes += Long.parseLong(properties.getOrDefault("size_in_bytes", "0"));
-          }
-        }
-        gpus.add(
-            new Gpu(
-                id.equals("0") ? null : "GPU-%016x".formatted(Long.parseUnsignedLong(id)),
-                readText(node.resolve("name")),
-                Math.round(bytes / (double) (1 << 30))));
-      }
-    }
-    return gpus;
-  }
-
-  /** Lists a directory in numeric order. Returns an empty list if the directory is unreadable. */
-  private static List<Path> listSorted(Path directory) {
-    List<Path> entries = new ArrayList<>();
-    try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory)) {
-      stream.forEach(entries::add);
-    } catch (IOException e) {
-      return List.of();
-    }
-    entries.sort(
-        Comparator.comparing((Path entry) -> entry.getFileName().toString().length())
-            .thenComparing(Comparator.naturalOrder()));
-    return entries;
-  }
-
-  private static Map<String, String> readProperties(Path file, String separator) {
-    Map<String, String> properties = new HashMap<>();
-    for (String line : readText(file).split("\n")) {
-      int index = line.indexOf(separator);
-      if (index > 0) {
-        properties.put(line.substring(0, index).strip(), line.substring(index + 1).strip());
-      }
-    }
-    return properties;
-  }
-
-  private static String readText(Path file) {
-    try {
-      return new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
-    } catch (IOException e) {
-      return "";
-    }
+  /** Checks the drivers and device files, without changing anything. */
+  public static List<Problem> problems(Path root) {
+    List<Problem> problems = new ArrayList<>(new NvidiaGpus(root).problems());
+    problems.addAll(new AmdGpus(root).problems());
+    return problems;
   }
 }

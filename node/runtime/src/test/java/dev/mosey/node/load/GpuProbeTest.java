@@ -99,4 +99,59 @@ class GpuProbeTest {
         .doesNotContain("2080");
     assertThat(GpuProbe.typesOf("NVIDIA-RTX-A6000")).contains("a6000");
   }
+
+  @Test
+  void findsNvidiaGpuBeforeDeviceFileExistsExceptInContainer() throws IOException {
+    addNvidiaGpu("0000:1b:00.0", 0, FIRST_UUID);
+    Files.delete(root.resolve("dev/nvidia0"));
+    write("proc/self/mounts", "udev /dev devtmpfs rw 0 0");
+    assertThat(GpuProbe.of(root).names()).containsExactly("cuda:" + FIRST_UUID);
+    assertThat(GpuProbe.problems(root)).hasSize(1);
+    write("proc/self/mounts", "udev /dev devtmpfs rw 0 0", "tmpfs /dev tmpfs rw 0 0");
+    assertThat(GpuProbe.of(root).names()).isEmpty();
+    assertThat(GpuProbe.problems(root)).isEmpty();
+  }
+
+  @Test
+  void loadsNvidiaDriverOnHeadlessMachine() throws IOException {
+    addNvidiaGpu("0000:1b:00.0", 0, FIRST_UUID);
+    Files.move(root.resolve("proc/driver"), root.resolve("driver"));
+    write("proc/self/mounts", "udev /dev devtmpfs rw 0 0");
+    write("sys/bus/pci/devices/0000:1b:00.0/vendor", "0x10de");
+    write("sys/bus/pci/devices/0000:1b:00.0/class", "0x030200");
+    assertThat(GpuProbe.problems(root)).hasSize(1);
+    addTool("nvidia-smi", "mv driver proc");
+    addTool("nvidia-modprobe", "touch dev/nvidia-uvm");
+    assertThat(GpuProbe.of(root).names()).containsExactly("cuda:" + FIRST_UUID);
+    assertThat(GpuProbe.problems(root)).isEmpty();
+  }
+
+  private void addTool(String name, String command) throws IOException {
+    write("usr/bin/" + name, "#!/bin/sh", "cd " + root + " && " + command);
+    Files.setAttribute(root.resolve("usr/bin/" + name), "unix:mode", 0755);
+  }
+
+  @Test
+  void skipsIntegratedAmdGpuButCountsItsIndex() throws IOException {
+    addAmdNode(1, "11", "0", 1L << 29);
+    write("sys/class/kfd/kfd/topology/nodes/1/properties", "drm_render_minor 128");
+    write("sys/class/drm/renderD128/device/hwmon/hwmon3/in1_label", "vddnb");
+    assertThat(GpuProbe.of(root).names()).isEmpty();
+    addAmdNode(2, "12", "0", 1L << 34);
+    assertThat(GpuProbe.of(root).names()).containsExactly("rocr:1");
+  }
+
+  @Test
+  void reportsModelOfNewerAmdGpus() throws IOException {
+    addAmdNode(1, "11", "0", 24L << 30);
+    String node = "sys/class/kfd/kfd/topology/nodes/1/";
+    write(node + "name", "ip discovery");
+    write(node + "properties", "drm_render_minor 128", "gfx_target_version 110000");
+    assertThat(GpuProbe.of(root).labels()).containsExactlyInAnyOrder("gfx1100", "gpu-24gb");
+    write("sys/class/drm/renderD128/device/device", "0x744c");
+    write("sys/class/drm/renderD128/device/revision", "0xc8");
+    write("usr/share/libdrm/amdgpu.ids", "744C,\tCC,\tOther", "744C,\tC8,\tAMD Radeon RX 7900 XTX");
+    assertThat(GpuProbe.of(root).labels()).contains("AMD-Radeon-RX-7900-XTX");
+    assertThat(GpuProbe.of(root).types().get("rocr:0")).contains("rx7900xtx", "gfx1100");
+  }
 }

@@ -99,7 +99,7 @@ public final class CommandLine {
     if (request.entry() != null) {
       environment.put("MOSEY_ENTRY", request.entry());
     }
-    environment.putAll(DeviceVariables.of(request.devices()));
+    DeviceVariables.addTo(environment, request.devices());
     if (request.spec().slurm() != null) {
       addSlurmVariables(request, host, environment);
     }

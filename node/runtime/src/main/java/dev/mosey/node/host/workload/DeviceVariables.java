@@ -17,7 +17,23 @@ final class DeviceVariables {
 
   private static final String NVIDIA_PREFIX = "cuda:";
 
+  /** AMD's libraries apply these filters on top of each other, so one can hide another's GPU. */
+  private static final List<String> GPU_FILTERS =
+      List.of(
+          "CUDA_VISIBLE_DEVICES",
+          "ROCR_VISIBLE_DEVICES",
+          "HIP_VISIBLE_DEVICES",
+          "GPU_DEVICE_ORDINAL");
+
   private DeviceVariables() {}
+
+  /** Sets the variables. An assigned GPU replaces any GPU selection of the submitter. */
+  static void addTo(Map<String, String> environment, Map<String, List<String>> devices) {
+    if (devices.containsKey(GPU)) {
+      GPU_FILTERS.forEach(environment::remove);
+    }
+    environment.putAll(of(devices));
+  }
 
   /** Returns the variables for the given device names, which are keyed by resource. */
   static Map<String, String> of(Map<String, List<String>> devices) {

@@ -2,6 +2,7 @@ package dev.mosey.node.host.workload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -21,5 +22,16 @@ class DeviceVariablesTest {
         .containsEntry("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
     assertThat(DeviceVariables.of(Map.of("fpga", List.of("/dev/fpga0", "/dev/fpga1"))))
         .isEqualTo(Map.of("MOSEY_FPGA", "/dev/fpga0,/dev/fpga1"));
+  }
+
+  @Test
+  void assignedGpuReplacesInheritedFilters() {
+    Map<String, String> inherited =
+        Map.of("HIP_VISIBLE_DEVICES", "1", "CUDA_VISIBLE_DEVICES", "1", "GPU_DEVICE_ORDINAL", "1");
+    Map<String, String> environment = new HashMap<>(inherited);
+    DeviceVariables.addTo(environment, Map.of());
+    assertThat(environment).isEqualTo(inherited);
+    DeviceVariables.addTo(environment, Map.of("gpu", List.of("rocr:0")));
+    assertThat(environment).isEqualTo(Map.of("ROCR_VISIBLE_DEVICES", "0", "MOSEY_GPU", "0"));
   }
 }

@@ -8,7 +8,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -20,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class WorkloadCgroupsTest {
   private static final Resources FOUR_GB = Resources.of(2, 4096);
+  private static final long PARENT_PID = 40;
 
   @TempDir Path cgroupRoot;
   private Path membershipFile;
@@ -35,10 +35,13 @@ class WorkloadCgroupsTest {
     Files.writeString(membershipFile, "1:name=systemd:/other\n0::/" + group + "\n");
     Files.createDirectories(cgroupRoot.resolve(group));
     Files.write(cgroupRoot.resolve(group).resolve("cgroup.procs"), List.of(pids));
+    Files.writeString(cgroupRoot.resolve(group).resolve("cgroup.controllers"), "cpu memory");
   }
 
   private WorkloadCgroups open(boolean isRoot) {
-    return WorkloadCgroups.open(cgroupRoot, membershipFile, Set.of(41L, 42L), isRoot, "alpha", 5);
+    return new CgroupSetup(
+            cgroupRoot, membershipFile, pid -> pid != 41 && pid != 42, PARENT_PID, isRoot)
+        .open("alpha", 5);
   }
 
   private String read(String file) throws IOException {
@@ -71,7 +74,9 @@ class WorkloadCgroupsTest {
     assertThat(group.resolve("memory.swap.max")).hasContent("0");
     assertThat(group.resolve("cpu.weight")).hasContent("200");
     cgroups.updateSharedWeight(3);
-    assertThat(read("system.slice/mosd.service/mosd/cpu.weight")).isEqualTo("400");
+    assertThat(read("system.slice/mosd.service/mosd/cpu.weight"))
+        .as("the daemon and the two workloads without a cgroup")
+        .isEqualTo("300");
   }
 
   @Test
@@ -90,7 +95,7 @@ class WorkloadCgroupsTest {
     placeDaemonIn("service/mosd", "41", "42");
     WorkloadCgroups newCgroups = open(false);
     assertThat(unusedGroup).doesNotExist();
-    assertThat(newCgroups.find("alpha.17-1")).isEqualTo(usedGroup);
+    assertThat(newCgroups.adopt("alpha.17-1", FOUR_GB)).isEqualTo(usedGroup);
     newCgroups.remove(usedGroup);
     assertThat(usedGroup).as("the cgroup is still in use").exists();
     deleteFiles(usedGroup);
@@ -106,7 +111,7 @@ class WorkloadCgroupsTest {
     WorkloadCgroups cgroups = open(true);
     assertThat(cgroups.create("alpha.17-1", FOUR_GB))
         .isEqualTo(cgroupRoot.resolve("mosey-alpha/alpha.17-1"));
-    assertThat(read("mosey-alpha/cpu.weight.nice")).isEqualTo("5");
+    assertThat(read("mosey-alpha/cpu.weight")).isEqualTo("200");
     assertThat(read("user.slice/session-3.scope/cgroup.procs")).isEqualTo("41\n99\n");
   }
 
@@ -126,13 +131,72 @@ class WorkloadCgroupsTest {
   }
 
   @Test
-  void detectsOomKillFromMemoryEvents() throws IOException {
-    assertThat(WorkloadCgroups.wasOomKilled(cgroupRoot)).isFalse();
-    Files.writeString(
-        cgroupRoot.resolve("memory.events"), "low 0\nmax 9\noom_kill 0\noom_group_kill 0\n");
-    assertThat(WorkloadCgroups.wasOomKilled(cgroupRoot)).isFalse();
-    Files.writeString(
-        cgroupRoot.resolve("memory.events"), "low 0\nmax 9\noom_kill 2\noom_group_kill 1\n");
-    assertThat(WorkloadCgroups.wasOomKilled(cgroupRoot)).isTrue();
+  void blamesOnlyOwnLimitForOomKill() throws IOException {
+    Path events = cgroupRoot.resolve("memory.events");
+    assertThat(WorkloadCgroups.wasKilledAtLimit(cgroupRoot)).isFalse();
+    Files.writeString(events, "max 9\noom 1\noom_kill 0\noom_group_kill 0\n");
+    assertThat(WorkloadCgroups.wasKilledAtLimit(cgroupRoot)).isFalse();
+    Files.writeString(events, "max 9\noom 0\noom_kill 2\noom_group_kill 1\n");
+    assertThat(WorkloadCgroups.wasKilledAtLimit(cgroupRoot)).isFalse();
+    Files.writeString(events, "max 9\noom 1\noom_kill 2\noom_group_kill 1\n");
+    assertThat(WorkloadCgroups.wasKilledAtLimit(cgroupRoot)).isTrue();
+  }
+
+  @Test
+  void topLevelWeightFollowsRequestedCores() throws IOException {
+    placeDaemonIn("user.slice", "41", "99");
+    open(true).create("alpha.1-1", FOUR_GB);
+    WorkloadCgroups cgroups = open(true);
+    Path adopted = cgroups.adopt("alpha.1-1", FOUR_GB);
+    cgroups.create("alpha.2-1", Resources.of(6, 0));
+    assertThat(read("mosey-alpha/cpu.weight")).isEqualTo("800");
+    cgroups.remove(adopted);
+    cgroups.updateSharedWeight(4);
+    assertThat(read("mosey-alpha/cpu.weight")).as("6 cores against 3").isEqualTo("200");
+    assertThat(CpuWeights.topLevel(19, true).formula().weight(1, 0)).isEqualTo(4);
+  }
+
+  @Test
+  void reloadKeepsServiceCgroupDespiteUnknownProcess() throws IOException {
+    placeDaemonIn("service/mosd", "41", "99");
+    assertThat(open(false).unavailableReason()).isNull();
+    assertThat(open(true).create("alpha.1-1", FOUR_GB)).hasParent(cgroupRoot.resolve("service"));
+  }
+
+  @Test
+  void reloadKeepsTopLevelCgroupAfterLogout() throws IOException {
+    placeDaemonIn("session", "41", "99");
+    Path group = open(true).create("alpha.1-1", FOUR_GB);
+    Files.writeString(group.resolveSibling("cgroup.events"), "populated 1\nfrozen 0\n");
+    placeDaemonIn("session", "41");
+    assertThat(open(true).adopt("alpha.1-1", FOUR_GB)).isEqualTo(group);
+  }
+
+  @Test
+  void daemonInsideJobLeavesOuterCgroupsAlone() throws IOException {
+    placeDaemonIn("service/mosd", Long.toString(PARENT_PID), "41");
+    assertThat(open(false).unavailableReason()).isNotNull();
+  }
+
+  @Test
+  void suggestsFixForMissingMemoryController() throws IOException {
+    placeDaemonIn("service", "41");
+    Files.writeString(cgroupRoot.resolve("service/cgroup.controllers"), "pids");
+    assertThat(open(false).fix()).contains("user@.service");
+    Files.writeString(cgroupRoot.resolve("cgroup.controllers"), "pids");
+    assertThat(open(false).fix()).contains("cgroup_enable=memory");
+  }
+
+  @Test
+  void newAndExitedChildrenAreNotForeign() throws IOException {
+    CgroupSetup setup = CgroupSetup.ofThisProcess();
+    Process child = new ProcessBuilder("cat").start();
+    try {
+      assertThat(setup.isForeign().test(child.pid())).isFalse();
+    } finally {
+      child.destroyForcibly().onExit().join();
+    }
+    assertThat(setup.isForeign().test(child.pid())).isFalse();
+    assertThat(setup.isForeign().test(setup.parentPid())).isTrue();
   }
 }

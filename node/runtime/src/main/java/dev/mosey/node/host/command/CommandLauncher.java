@@ -13,8 +13,10 @@ import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -151,17 +153,39 @@ final class CommandLauncher {
     return services.files().users().callAs(user, () -> CommandLine.ofScript(request, storedScript));
   }
 
+  /** Names the mount if the command was refused because of {@code noexec}. Needs no lock. */
+  WorkloadEvent.Refused explain(WorkloadEvent.Refused refusal) {
+    if (refusal.code() != RefusalCode.NOT_EXECUTABLE || request.spec().script() != null) {
+      return refusal;
+    }
+    try {
+      String command = CommandLine.of(request).getFirst();
+      boolean isStaged = workDirectory != null && !command.startsWith("/");
+      // This host's mount table does not describe the home's files.
+      if (!command.contains("/") || (mountedFiles != null && !isStaged)) {
+        return refusal;
+      }
+      Path directory = isStaged ? workDirectory.path().toRealPath() : request.cwd();
+      return NoexecMounts.containing(directory.resolve(command))
+          .map(mount -> new WorkloadEvent.Refused(refusal.code(), mount + " is mounted noexec"))
+          .orElse(refusal);
+    } catch (IOException | InvalidPathException e) {
+      return refusal;
+    }
+  }
+
   private String cgroupName() {
     return request.id() + "-" + request.incarnation();
   }
 
   /** Finds the cgroup that the previous daemon created. */
   void adoptCgroup() {
-    cgroup = services.keeper().cgroups().find(cgroupName());
+    cgroup = services.keeper().cgroups().adopt(cgroupName(), request.spec().resources());
   }
 
+  /** Whether the kernel killed the workload at its own memory limit. */
   boolean wasOomKilled() {
-    return cgroup != null && WorkloadCgroups.wasOomKilled(cgroup);
+    return cgroup != null && WorkloadCgroups.wasKilledAtLimit(cgroup);
   }
 
   /** Deletes the directory and the cgroup in the background. */

@@ -108,13 +108,16 @@ final class GuestViews {
         bytes);
   }
 
-  static List<ProcessHost.GuestStatus> list(HostMachine machine, Set<NodeName> homes) {
+  static List<ProcessHost.GuestStatus> list(
+      HostMachine machine, Set<NodeName> homes, long bootMillis) {
     return machine.allGuests().stream()
         .filter(guest -> homes.contains(guest.id().home()))
         .map(
             guest ->
                 new ProcessHost.GuestStatus(
-                    guest, guest.bodyThere() && machine.isSuspendedForOwner(guest)))
+                    guest,
+                    guest.bodyThere() && machine.isSuspendedForOwner(guest),
+                    guest.isSuspendedForHome(bootMillis)))
         .toList();
   }
 

@@ -32,6 +32,8 @@ import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.OutputTaken;
 import dev.mosey.protocol.wire.TakeImage;
 import dev.mosey.protocol.wire.WireMessage;
+import dev.mosey.protocol.wire.WitnessReply;
+import dev.mosey.protocol.wire.WitnessRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -126,6 +128,7 @@ final class HostActor {
             dependencies.transport(),
             input -> context.getSelf().tell(new MachineInput(input)),
             dependencies.clock(),
+            dependencies.bootClock(),
             dependencies.settings(),
             new OomKillDetector(Path.of("/proc/vmstat")),
             OutputBufferPool.ofHeap(),
@@ -151,21 +154,28 @@ final class HostActor {
 
   private Behavior<Command> initialize() {
     timers.startTimerAtFixedRate(new TimerTick(), TICK_INTERVAL);
-    for (Guest guest : dependencies.stateStore().spooledGuests()) {
-      List<Output> output = dependencies.stateStore().output(guest.id(), guest.incarnation());
-      if (!output.isEmpty()) {
-        spawnGuestActor(
-            new Key(guest.id(), guest.incarnation()),
-            GuestProcess.createDraining(guestDependencies, guest, output));
-      }
-    }
     if (dependencies.handoverState() != null) {
       dependencies.handoverState().carried().forEach(this::adoptGuest);
     }
+    dependencies.stateStore().spooledGuests().forEach(this::resumeDraining);
     resumeKeeperIfAllAdopted();
     handle(new HostInput.CapacityChanged(dependencies.capacity(), mode));
     dependencies.keeper().heartbeat();
     return running(dependencies.capacity());
+  }
+
+  /** Sends the output that an earlier session has spooled, unless the guest was adopted. */
+  private void resumeDraining(Guest guest) {
+    Key key = new Key(guest.id(), guest.incarnation());
+    if (guestActors.containsKey(key)) {
+      return;
+    }
+    List<Output> output = dependencies.stateStore().output(guest.id(), guest.incarnation());
+    if (!output.isEmpty()) {
+      spawnGuestActor(key, GuestProcess.createDraining(guestDependencies, guest, output));
+    } else if (guest.phase() == Guest.Phase.DRAINING) {
+      handle(new HostInput.OutputAcknowledged(guest.id(), guest.incarnation()));
+    }
   }
 
   private void adoptGuest(HostHandoverState.GuestState state) {
@@ -229,9 +239,10 @@ final class HostActor {
             }
             case ProcessHost.BlobsInUse query -> query.replyTo().tell(blobsInUse());
             case ProcessHost.ListGuests(var homes, var replyTo) ->
-                replyTo.tell(GuestViews.list(machine, homes));
+                replyTo.tell(GuestViews.list(machine, homes, dependencies.bootClock().millis()));
             case ProcessHost.ReadOutput query ->
                 query.replyTo().tell(GuestViews.readOutput(machine, outboxes, query));
+            case ProcessHost.CancelGuests request -> cancel(request);
             case ProcessHost.Freeze(var id, var frozenBy) ->
                 handle(new HostInput.Freeze(id, frozenBy));
             case ProcessHost.ReserveCapacity(var request) ->
@@ -286,6 +297,8 @@ final class HostActor {
       case OutputTaken ack ->
           sendToGuest(ack.id(), ack.incarnation(), new ProcessCommand.OutputAcked(ack));
       case Orders orders -> handle(new HostInput.OrdersReceived(orders));
+      case WitnessRequest request -> handle(new HostInput.WitnessRequestReceived(request));
+      case WitnessReply reply -> handle(new HostInput.WitnessReplyReceived(reply));
       case Offer offer -> onOffer(source, offer);
       case OfferAnswer answer -> handle(new HostInput.OfferAnswerReceived(answer));
       case TakeImage request -> handle(new HostInput.TakeImageReceived(source, request));
@@ -495,6 +508,24 @@ final class HostActor {
     List<Output> output =
         outboxes.find(guest.id(), guest.incarnation()).map(Outbox::unackedOutput).orElse(List.of());
     dependencies.stateStore().spool(guest, output);
+  }
+
+  private void cancel(ProcessHost.CancelGuests request) {
+    List<ProcessId> ids =
+        machine.allGuests().stream()
+            .map(Guest::id)
+            .distinct()
+            .filter(request::selects)
+            .filter(machine::canCancel)
+            .toList();
+    ids.forEach(id -> handle(new HostInput.Cancel(id, request.user())));
+    deferredSpool.takeDue(Long.MAX_VALUE).forEach(this::spool);
+    Thread.ofVirtual()
+        .start(
+            () -> {
+              dependencies.stateStore().flush();
+              request.replyTo().tell(ids);
+            });
   }
 
   private void moveOut(ProcessHost.MoveOut move) {

@@ -23,6 +23,7 @@ import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.FrozenBy;
@@ -145,6 +146,7 @@ public final class ProcessHost {
           BlobsInUse,
           ListGuests,
           ReadOutput,
+          CancelGuests,
           Freeze,
           ReserveCapacity,
           ForgetHome,
@@ -190,7 +192,7 @@ public final class ProcessHost {
       implements Command {}
 
   /** A guest, whose spec is null if it was refused or was spooled by an older version. */
-  public record GuestStatus(Guest guest, boolean isSuspendedForOwner) {}
+  public record GuestStatus(Guest guest, boolean isSuspendedForOwner, boolean isSuspendedForHome) {}
 
   /**
    * Reads the output that this host retains of a task's latest attempt.
@@ -213,6 +215,23 @@ public final class ProcessHost {
    * @param size the length of the whole stream
    */
   public record BufferedOutput(long offset, long size, byte[] bytes) {}
+
+  /**
+   * Cancels tasks on this host while their home is unreachable.
+   *
+   * @param first the first array index, or {@link ProcessId#SINGLE} for the whole job
+   * @param last the last array index, inclusive
+   * @param user the user who cancels
+   * @param replyTo receives the cancelled tasks once the cancellation is durable
+   */
+  public record CancelGuests(
+      JobId job, int first, int last, String user, ActorRef<List<ProcessId>> replyTo)
+      implements Command {
+    boolean selects(ProcessId id) {
+      return id.jobId().equals(job)
+          && (first == ProcessId.SINGLE || (first <= id.task() && id.task() <= last));
+    }
+  }
 
   /** Checkpoints a task and returns it to the queue. Ignored if it cannot be checkpointed now. */
   public record Freeze(ProcessId id, FrozenBy frozenBy) implements Command {}

@@ -2,6 +2,7 @@ package dev.mosey.node.host;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.ExpiryAction;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
@@ -98,6 +99,11 @@ public final class HostSpecs {
   public static JobSpec withGrace(long millis, JobSpec spec) {
     ObjectNode json = Json.MAPPER.valueToTree(spec);
     return Json.parse(Json.bytes(json.put("grace_millis", millis)), JobSpec.class);
+  }
+
+  public static JobSpec suspendedOnExpiry(JobSpec spec) {
+    ObjectNode json = Json.MAPPER.valueToTree(spec);
+    return Json.parse(Json.bytes(json.putPOJO("on_expiry", ExpiryAction.SUSPEND)), JobSpec.class);
   }
 
   static JobSpec withUser(String user, JobSpec spec) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests suspending tasks while the machine's owner is active. */
+/** Tests suspending tasks while the machine's owner is active or the lease has expired. */
 class OwnerSuspensionTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -153,5 +153,34 @@ class OwnerSuspensionTest {
     awaitSuspended(true);
     process.tell(new ProcessCommand.Stop(20_000, ExitReasons.CANCELLED));
     assertThat(fixture.await(WorkloadExited.class).exit().signal()).isEqualTo(15);
+  }
+
+  @Test
+  void timeLimitExcludesExpiredLeaseEvenAfterOwnerHasLeft() throws IOException {
+    ActorRef<ProcessCommand> process =
+        fixture.start(
+            HostSpecs.suspendedOnExpiry(
+                HostSpecs.commandWith(null, null, 3_000, waitForFileCommand())),
+            null);
+    fixture.await(WorkloadStarted.class);
+    process.tell(new ProcessCommand.SetLease(1));
+    awaitSuspended(true);
+    process.tell(new ProcessCommand.SetSuspended(true));
+    process.tell(new ProcessCommand.SetSuspended(false));
+    Files.createFile(directory.resolve("go"));
+    // sleeps because the time limit must elapse while the task is suspended
+    LockSupport.parkNanos(Duration.ofMillis(3_200).toNanos());
+    assertThat(processState()).isEqualTo('T');
+    process.tell(new ProcessCommand.SetLease(Long.MAX_VALUE));
+    assertThat(fixture.await(WorkloadExited.class).exit()).isEqualTo(Exit.code(0));
+  }
+
+  @Test
+  void startWaitsForRenewalOfExpiredLease() {
+    ActorRef<ProcessCommand> process =
+        fixture.start(
+            HostSpecs.suspendedOnExpiry(HostSpecs.command(MoveMode.NEVER, "true")), null, null, 1);
+    process.tell(new ProcessCommand.SetLease(Long.MAX_VALUE));
+    assertThat(fixture.await(WorkloadExited.class).exit()).isEqualTo(Exit.code(0));
   }
 }

@@ -168,6 +168,7 @@ public final class ProcessFixture implements AutoCloseable {
         dependencies.transport(),
         events::add,
         dependencies.clock(),
+        dependencies.bootClock(),
         dependencies.settings(),
         new OomKillDetector(vmstatFile),
         bufferPool,

@@ -86,6 +86,9 @@ public final class CommandWorkload implements Workload {
   private ExitDisposition disposition = ExitDisposition.REPORT_EXIT;
   private long leaseBootMillis;
 
+  /** True if the program is spawned as soon as its lease is renewed. */
+  private boolean isSpawnDeferred;
+
   /** Null before a spawn and after its exit. */
   private KeeperWorkload keeperWorkload;
 
@@ -198,7 +201,8 @@ public final class CommandWorkload implements Workload {
   }
 
   private synchronized void spawn() {
-    if (disposition == ExitDisposition.IGNORE) {
+    isSpawnDeferred = awaitsRenewal();
+    if (isSpawnDeferred || disposition == ExitDisposition.IGNORE) {
       return;
     }
     try {
@@ -209,6 +213,9 @@ public final class CommandWorkload implements Workload {
         startup = Startup.RESTORING;
       }
       keeperWorkload = services.keeper().spawn(spec, new Listener());
+      if (leaseBootMillis != 0) {
+        request.applyLease(keeperWorkload, leaseBootMillis);
+      }
     } catch (KeeperException e) {
       RefusalCode code =
           e.reason() == KeeperException.Reason.TOO_LARGE ? RefusalCode.NOT_ABLE : RefusalCode.FULL;
@@ -248,14 +255,15 @@ public final class CommandWorkload implements Workload {
   @Override
   public synchronized void setLease(long leaseBootMillis) {
     this.leaseBootMillis = leaseBootMillis;
-    if (keeperWorkload == null) {
-      return;
+    if (keeperWorkload != null) {
+      request.applyLease(keeperWorkload, leaseBootMillis);
+    } else if (isSpawnDeferred) {
+      spawn();
     }
-    if (leaseBootMillis == 0) {
-      keeperWorkload.clearLease();
-    } else {
-      keeperWorkload.leaseUntil(leaseBootMillis);
-    }
+  }
+
+  private boolean awaitsRenewal() {
+    return request.awaitsRenewal(leaseBootMillis, services.bootMillis().getAsLong());
   }
 
   @Override
@@ -277,7 +285,9 @@ public final class CommandWorkload implements Workload {
 
   private synchronized void signalSome(int number, Consumer<JobProcesses> sender) {
     long mainPid = pid;
-    if (keeperWorkload != null && mainPid > 0 && !(isSuspended && number == SIGCONT)) {
+    if (keeperWorkload != null
+        && mainPid > 0
+        && !((isSuspended || awaitsRenewal()) && number == SIGCONT)) {
       lastSignal =
           lastSignal.whenCompleteAsync(
               (_, _) -> sender.accept(new JobProcesses(mainPid)), services.blockingExecutor());
@@ -420,7 +430,7 @@ public final class CommandWorkload implements Workload {
     if (keeperWorkload == null || pause.isPending()) {
       return;
     }
-    if (isSuspended) {
+    if (isSuspended || awaitsRenewal()) {
       events.accept(new WorkloadEvent.PauseFailed(CommandPause.NO_PAUSE, "the task is suspended"));
     } else if (checkpointer != null && checkpointer.unsupportedReason() != null) {
       events.accept(
@@ -446,7 +456,11 @@ public final class CommandWorkload implements Workload {
 
   @Override
   public synchronized void poll() {
-    if (checkpointer != null && keeperWorkload != null && !pause.isPending() && !isSuspended) {
+    if (checkpointer != null
+        && keeperWorkload != null
+        && !pause.isPending()
+        && !isSuspended
+        && !awaitsRenewal()) {
       checkpointer.poll(keeperWorkload);
     }
   }

@@ -1,6 +1,8 @@
 package dev.mosey.node.host.guest;
 
 import dev.mosey.node.cluster.Transport;
+import dev.mosey.node.config.BootClock;
+import dev.mosey.node.host.guest.SuspensionClock.Obstacle;
 import dev.mosey.node.host.output.Outbox;
 import dev.mosey.node.host.output.Outboxes;
 import dev.mosey.node.host.output.OutputBufferPool;
@@ -53,6 +55,9 @@ public final class GuestProcess {
   /** The default lead time of the Slurm warning signal before the time limit. */
   private static final int DEFAULT_WARNING_SECONDS = 60;
 
+  /** A task that uses less CPU time between two samples, a second apart, is not computing. */
+  private static final int BLOCKED_CPU_MILLIS = 50;
+
   private record FromWorkload(WorkloadEvent event) implements ProcessCommand.Internal {}
 
   private record ResendDue() implements ProcessCommand.Internal {}
@@ -67,6 +72,8 @@ public final class GuestProcess {
 
   private record TimeLimitWarning(SlurmSpec slurm) implements ProcessCommand.Internal {}
 
+  private record LeaseDeadline() implements ProcessCommand.Internal {}
+
   private record PollWorkload() implements ProcessCommand.Internal {}
 
   /**
@@ -75,6 +82,7 @@ public final class GuestProcess {
    * @param transport sends output to homes
    * @param hostInputs delivers inputs to this host's {@code HostMachine}
    * @param clock the wall clock
+   * @param bootClock the clock for leases
    * @param settings the host's limits
    * @param oomDetector detects kills by the kernel's OOM killer
    * @param bufferPool buffer memory for output while homes are unreachable
@@ -84,6 +92,7 @@ public final class GuestProcess {
       Transport transport,
       Consumer<HostInput> hostInputs,
       InstantSource clock,
+      BootClock bootClock,
       HostSettings settings,
       OomKillDetector oomDetector,
       OutputBufferPool bufferPool,
@@ -109,13 +118,8 @@ public final class GuestProcess {
   private String progress;
   private long lastOutputAtMillis;
 
-  /**
-   * True while suspended for the machine's owner. This time does not count toward the time limit.
-   */
-  private boolean isSuspended;
-
-  private long suspendedMillis;
-  private long suspendedSinceMillis;
+  private final SuspensionClock suspension = new SuspensionClock();
+  private boolean isWarningSent;
 
   /** The workload's start time on the monotonic clock, or 0 before the start. */
   private long startMonotonicMillis;
@@ -206,11 +210,10 @@ public final class GuestProcess {
     state.output().forEach(chunk -> outbox.add(chunk.stream(), chunk.bytes()));
     outputSender.adopt();
     lastOutputAtMillis = state.guest().wroteAtMillis();
-    suspendedMillis = state.restedMillis();
-    isSuspended = state.rests();
-    suspendedSinceMillis = monotonicMillis();
+    suspension.reset(state.restedMillis(), monotonicMillis());
+    setObstacle(Obstacle.OWNER_ACTIVE, state.rests());
     workload = ready.factory().apply(events);
-    workload.setSuspended(isSuspended);
+    workload.setSuspended(suspension.has(Obstacle.OWNER_ACTIVE));
     String failure = workload.adopt(state.body(), workloadLease());
     if (failure != null) {
       kill(InterruptionReasons.processLost(failure));
@@ -234,8 +237,8 @@ public final class GuestProcess {
             outbox.ackedOffsets(),
             outbox.unackedOutput(),
             termination.stopReason(),
-            isSuspended,
-            totalSuspendedMillis());
+            suspension.has(Obstacle.OWNER_ACTIVE),
+            suspension.totalMillis(monotonicMillis()));
     command.callback().accept(state);
     timers.cancelAll();
     return Behaviors.ignore();
@@ -288,7 +291,7 @@ public final class GuestProcess {
                 yield Behaviors.same();
               }
               case ProcessCommand.SetSuspended command -> {
-                isSuspended = command.suspended();
+                setObstacle(Obstacle.OWNER_ACTIVE, command.suspended());
                 yield Behaviors.same();
               }
               case ProcessCommand.Resume ignored -> Behaviors.same();
@@ -324,8 +327,7 @@ public final class GuestProcess {
       return onStartFailed(ready.failure().code(), ready.failure().reason());
     }
     workload = ready.factory().apply(events);
-    suspendedSinceMillis = monotonicMillis();
-    workload.setSuspended(isSuspended);
+    workload.setSuspended(suspension.has(Obstacle.OWNER_ACTIVE));
     workload.start(workloadLease());
     return running();
   }
@@ -360,8 +362,9 @@ public final class GuestProcess {
               case ProcessCommand.SetLease lease -> {
                 deadlineBootMillis = lease.deadlineBootMillis();
                 workload.setLease(workloadLease());
-                yield Behaviors.same();
+                yield watchLease();
               }
+              case LeaseDeadline ignored -> watchLease();
               case ProcessCommand.Signal signal -> signal(signal);
               case ProcessCommand.Checkpoint ignored -> {
                 workload.checkpoint();
@@ -389,14 +392,7 @@ public final class GuestProcess {
               }
               case TimeLimit ignored ->
                   stop(new ProcessCommand.Stop(start.spec().graceMillis(), ExitReasons.TIME_LIMIT));
-              case TimeLimitWarning(SlurmSpec slurm) -> {
-                if (Boolean.TRUE.equals(slurm.batch())) {
-                  workload.signalMainProcess(slurm.signal());
-                } else {
-                  workload.signalSteps(slurm.signal(), /* step= */ null);
-                }
-                yield Behaviors.same();
-              }
+              case TimeLimitWarning(SlurmSpec slurm) -> warn(slurm);
               case PollWorkload ignored -> {
                 workload.poll();
                 yield Behaviors.same();
@@ -427,6 +423,10 @@ public final class GuestProcess {
         reportUsage();
       }
       case WorkloadEvent.Usage usage -> {
+        setObstacle(
+            Obstacle.BLOCKED_ON_HOME,
+            usage.cpuMillis() - cpuMillis < BLOCKED_CPU_MILLIS
+                && (workload.isBlockedOnFiles() || outputSender.isBlocked()));
         cpuMillis = usage.cpuMillis();
         rssBytes = usage.rssBytes();
         peakRssBytes = Math.max(peakRssBytes, rssBytes);
@@ -442,7 +442,7 @@ public final class GuestProcess {
         boolean couldWork =
             outbox.isEmpty()
                 && !pauseTracker.isActive()
-                && !isSuspended
+                && !suspension.isSuspended()
                 && !workload.isBlockedOnFiles();
         if (idleTracker.checkIdleLimit(cpuMillis, couldWork, monotonicMillis())
             && termination.stopReason() == null) {
@@ -470,6 +470,7 @@ public final class GuestProcess {
   }
 
   private void onStarted() {
+    suspension.reset(0, monotonicMillis());
     dependencies
         .hostInputs()
         .accept(new HostInput.WorkloadStarted(id, incarnation, wallClockMillis()));
@@ -482,6 +483,7 @@ public final class GuestProcess {
     startWallClockMillis = startedAtMillis;
     startMonotonicMillis = monotonicMillis() - Math.max(0, wallClockMillis() - startedAtMillis);
     scheduleTimeLimit();
+    watchLease();
     if (workload.needsPolling()) {
       timers.startTimerWithFixedDelay(new PollWorkload(), dependencies.settings().checkpointPoll());
     }
@@ -490,28 +492,42 @@ public final class GuestProcess {
   /** Schedules the time limit and its warning, unless the task is suspended or has not started. */
   private void scheduleTimeLimit() {
     long limitMillis = start.spec().timeLimitMillis();
-    if (limitMillis > 0 && !isSuspended && startMonotonicMillis != 0) {
+    if (limitMillis > 0
+        && !suspension.isSuspended()
+        && startMonotonicMillis != 0
+        && termination.stopReason() == null) {
       long remainingMillis =
-          limitMillis + totalSuspendedMillis() - (monotonicMillis() - startMonotonicMillis);
+          limitMillis
+              + suspension.totalMillis(monotonicMillis())
+              - (monotonicMillis() - startMonotonicMillis);
       timers.startSingleTimer(new TimeLimit(), Duration.ofMillis(Math.max(1, remainingMillis)));
       scheduleWarning(start.spec().slurm(), remainingMillis);
     }
   }
 
-  /** Returns the total time suspended for the machine's owner, including a current suspension. */
-  private long totalSuspendedMillis() {
-    return suspendedMillis + (isSuspended ? monotonicMillis() - suspendedSinceMillis : 0);
+  /** Stops the time limit while the keeper has suspended the workload for lack of a lease. */
+  private Behavior<ProcessCommand> watchLease() {
+    boolean canExpire = start.spec().survivesLeaseExpiry() && workloadLease() != 0;
+    long nowMillis = dependencies.bootClock().millis();
+    setObstacle(Obstacle.LEASE_EXPIRED, canExpire && nowMillis >= deadlineBootMillis);
+    if (canExpire && nowMillis < deadlineBootMillis) {
+      // Timers do not count this machine's sleep, so the clock is read at least every second.
+      timers.startSingleTimer(
+          new LeaseDeadline(), Duration.ofMillis(Math.min(1_000, deadlineBootMillis - nowMillis)));
+    }
+    return Behaviors.same();
   }
 
-  private Behavior<ProcessCommand> setSuspended(boolean suspended) {
-    if (suspended != isSuspended) {
-      suspendedMillis = totalSuspendedMillis();
-      suspendedSinceMillis = monotonicMillis();
-      isSuspended = suspended;
+  private void setObstacle(Obstacle obstacle, boolean isPresent) {
+    if (suspension.set(obstacle, isPresent, monotonicMillis())) {
       timers.cancel(new TimeLimit());
       timers.cancel(new TimeLimitWarning(start.spec().slurm()));
       scheduleTimeLimit();
     }
+  }
+
+  private Behavior<ProcessCommand> setSuspended(boolean suspended) {
+    setObstacle(Obstacle.OWNER_ACTIVE, suspended);
     workload.setSuspended(suspended);
     return Behaviors.same();
   }
@@ -527,8 +543,18 @@ public final class GuestProcess {
     return Behaviors.same();
   }
 
+  private Behavior<ProcessCommand> warn(SlurmSpec slurm) {
+    isWarningSent = true;
+    if (Boolean.TRUE.equals(slurm.batch())) {
+      workload.signalMainProcess(slurm.signal());
+    } else {
+      workload.signalSteps(slurm.signal(), /* step= */ null);
+    }
+    return Behaviors.same();
+  }
+
   private void scheduleWarning(SlurmSpec slurm, long remainingMillis) {
-    if (slurm != null && slurm.signal() != null) {
+    if (slurm != null && slurm.signal() != null && !isWarningSent) {
       int seconds = slurm.signalSeconds() == null ? DEFAULT_WARNING_SECONDS : slurm.signalSeconds();
       long delayMillis = Math.max(1, remainingMillis - 1000L * seconds);
       timers.startSingleTimer(new TimeLimitWarning(slurm), Duration.ofMillis(delayMillis));

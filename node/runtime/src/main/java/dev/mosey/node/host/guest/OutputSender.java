@@ -80,7 +80,7 @@ final class OutputSender {
 
   /** Returns extra credit in bytes if the home is not responding and the task has none left. */
   int borrowCredit() {
-    if (!outbox.isAckOverdue() || outbox.unackedBytes() < windowBytes + borrowedBytes) {
+    if (!isBlocked()) {
       return 0;
     }
     int credit =
@@ -89,6 +89,11 @@ final class OutputSender {
             .reserve(Math.min(windowBytes, bufferBytesMax - windowBytes - borrowedBytes));
     borrowedBytes += credit;
     return credit;
+  }
+
+  /** Returns true if the home is not responding and the task has used all its credit. */
+  boolean isBlocked() {
+    return outbox.isAckOverdue() && outbox.unackedBytes() >= windowBytes + borrowedBytes;
   }
 
   /** Processes an acknowledgement, and returns the credit to grant to the task. */

@@ -78,7 +78,10 @@ public final class InProcessWorkload implements Workload {
   }
 
   private synchronized void schedule() {
-    if (state != SliceState.IDLE || outputCredit <= 0 || shouldStaySuspended()) {
+    if (state != SliceState.IDLE
+        || outputCredit <= 0
+        || shouldStaySuspended()
+        || request.awaitsRenewal(leaseBootMillis, services.bootMillis().getAsLong())) {
       return;
     }
     state = SliceState.SCHEDULED;
@@ -152,7 +155,9 @@ public final class InProcessWorkload implements Workload {
         return false;
       }
       if (leaseBootMillis != 0 && services.bootMillis().getAsLong() >= leaseBootMillis) {
-        finish(WorkloadEvent.Lost.leaseExpired(cpuNanos / 1_000_000));
+        if (!request.spec().survivesLeaseExpiry()) {
+          finish(WorkloadEvent.Lost.leaseExpired(cpuNanos / 1_000_000));
+        }
         return false;
       }
       pauseId = pendingPauseId;
@@ -240,6 +245,7 @@ public final class InProcessWorkload implements Workload {
   @Override
   public synchronized void setLease(long leaseBootMillis) {
     this.leaseBootMillis = leaseBootMillis;
+    schedule();
   }
 
   @Override

@@ -109,6 +109,9 @@ public final class WorkerWorkload implements Workload {
           profileOf(request.spec(), request.environment(), services.files());
       Task task = buildTask(profile.jar());
       keeperWorkload = pool.acquire(request.id(), profile, leaseBootMillis, new Listener());
+      if (leaseBootMillis != 0) {
+        request.applyLease(keeperWorkload, leaseBootMillis);
+      }
       send(new ToWorker.Run(task));
       prestartExecutor().execute(() -> pool.prestart(profile));
     } catch (KeeperException e) {
@@ -185,13 +188,8 @@ public final class WorkerWorkload implements Workload {
 
   @Override
   public synchronized void setLease(long leaseBootMillis) {
-    if (keeperWorkload == null) {
-      return;
-    }
-    if (leaseBootMillis == 0) {
-      keeperWorkload.clearLease();
-    } else {
-      keeperWorkload.leaseUntil(leaseBootMillis);
+    if (keeperWorkload != null) {
+      request.applyLease(keeperWorkload, leaseBootMillis);
     }
   }
 

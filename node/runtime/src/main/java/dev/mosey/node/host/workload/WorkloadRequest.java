@@ -1,5 +1,6 @@
 package dev.mosey.node.host.workload;
 
+import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
@@ -41,5 +42,21 @@ public record WorkloadRequest(
   /** Returns the directory that migrates with a command in the mode {@code live}. */
   public Path privateDirectory() {
     return directory.resolve("travels");
+  }
+
+  /** Gives the keeper the lease deadline on the boot clock; 0 removes the lease. */
+  public void applyLease(KeeperWorkload workload, long leaseBootMillis) {
+    if (leaseBootMillis == 0) {
+      workload.clearLease();
+    } else if (spec.survivesLeaseExpiry()) {
+      workload.suspendAt(leaseBootMillis);
+    } else {
+      workload.leaseUntil(leaseBootMillis);
+    }
+  }
+
+  /** Returns whether the attempt must wait for a renewal of this lease. */
+  public boolean awaitsRenewal(long leaseBootMillis, long nowBootMillis) {
+    return spec.survivesLeaseExpiry() && leaseBootMillis != 0 && nowBootMillis >= leaseBootMillis;
   }
 }

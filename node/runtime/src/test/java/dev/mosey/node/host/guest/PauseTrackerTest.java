@@ -35,6 +35,7 @@ class PauseTrackerTest {
             new NoOpTransport(),
             input -> images.add(((HostInput.WorkloadCheckpointed) input).image()),
             () -> Instant.ofEpochMilli(wallMillis),
+            () -> 0,
             HostSettings.defaults(),
             new OomKillDetector(Path.of("/proc/vmstat")),
             new OutputBufferPool(0),

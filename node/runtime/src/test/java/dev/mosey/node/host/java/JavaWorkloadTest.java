@@ -28,6 +28,7 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
@@ -265,5 +266,21 @@ class JavaWorkloadTest {
     resumeToCompletion(runAndCheckpoint(trace), otherImage, trace);
     assertThat(trace).hasContent("xx");
     assertThat(otherTrace).as("prefetched but unused").hasContent("xx");
+  }
+
+  @ParameterizedTest(name = "trusted={0}")
+  @ValueSource(booleans = {false, true})
+  void resumesAfterLeaseIsRenewed(boolean trusted) throws Exception {
+    setUp(trusted);
+    Path exitTrigger = directory.resolve("until");
+    JobSpec spec = HostSpecs.java(jar, Programs.RandomWalk.class, "1", exitTrigger.toString());
+    ActorRef<ProcessCommand> process = fixture.start(HostSpecs.suspendedOnExpiry(spec), null);
+    fixture.await(WorkloadStarted.class);
+    process.tell(new ProcessCommand.SetLease(1));
+    // sleeps because the lease must stay expired for many of the program's steps
+    LockSupport.parkNanos(200_000_000);
+    process.tell(new ProcessCommand.SetLease(Long.MAX_VALUE));
+    Files.createFile(exitTrigger);
+    assertThat(fixture.await(WorkloadExited.class).exit()).isEqualTo(Exit.code(3));
   }
 }

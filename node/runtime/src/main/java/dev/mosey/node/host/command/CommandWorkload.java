@@ -640,7 +640,7 @@ public final class CommandWorkload implements Workload {
           failure.code() == RefusalCode.RESTORE_FAILED && isFirstStart
               ? RefusalCode.NOT_ABLE
               : failure.code();
-      events.accept(new WorkloadEvent.Refused(code, failure.reason()));
+      events.accept(launcher.explain(new WorkloadEvent.Refused(code, failure.reason())));
     }
 
     private void onSaveFailed(CriuCheckpointer criu, String reason) {
@@ -681,7 +681,7 @@ public final class CommandWorkload implements Workload {
 
     @Override
     public void onRefused(KeeperWorkload workload, StartFailure failure) {
-      events.accept(WorkloadEvent.Refused.of(failure));
+      events.accept(launcher.explain(WorkloadEvent.Refused.of(failure)));
     }
 
     @Override

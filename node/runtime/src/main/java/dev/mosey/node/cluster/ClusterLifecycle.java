@@ -149,7 +149,15 @@ public final class ClusterLifecycle {
     }
     endpoints = newEndpoints;
     moves++;
-    CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.clusterDowningReason());
+    abandon(system);
+  }
+
+  /** Terminates the system without the phases that would wait 10 s for the other members. */
+  private static void abandon(ActorSystem<?> actorSystem) {
+    CoordinatedShutdown.get(actorSystem)
+        .run(
+            CoordinatedShutdown.clusterDowningReason(),
+            Optional.of(CoordinatedShutdown.PhaseClusterShutdown()));
   }
 
   /** Sets the reason why other nodes cannot reach this node's address; null clears it. */
@@ -425,7 +433,7 @@ public final class ClusterLifecycle {
     LOG.warn("event=two-clusters: {}; joining it", reason);
     ActorSystem<?> currentSystem = system;
     if (currentSystem != null) {
-      CoordinatedShutdown.get(currentSystem).runAll(CoordinatedShutdown.clusterDowningReason());
+      abandon(currentSystem);
     }
   }
 

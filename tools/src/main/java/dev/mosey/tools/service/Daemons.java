@@ -255,7 +255,7 @@ final class Daemons {
   private boolean isOffline(String name) {
     RunNote listening = findListening(name);
     DaemonError joinError = listening != null && listening.url().isEmpty() ? joinError(name) : null;
-    return joinError != null && joinError.cause() == Cause.PORT_BLOCKED;
+    return joinError != null && joinError.cause() == Cause.ADDRESS_UNUSABLE;
   }
 
   /** Returns why a running daemon has not joined its cluster, or null if it has not reported it. */

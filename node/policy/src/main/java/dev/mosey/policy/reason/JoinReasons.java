@@ -49,7 +49,7 @@ public final class JoinReasons {
   /** A node with a loopback address cannot share a cluster with a node on another machine. */
   public static Reason loopbackOnly(String node, String address, String remoteNode) {
     return new Reason(
-        Cause.PORT_BLOCKED,
+        Cause.ADDRESS_UNUSABLE,
         "%s listens only on %s, which %s cannot reach from another machine; start %s with %s"
             .formatted(node, address, remoteNode, node, "--host auto (MOSD_HOST=auto)"));
   }
@@ -57,7 +57,7 @@ public final class JoinReasons {
   /** The machine is offline, or only on networks where the cluster is not. */
   public static Reason noNetwork(NodeName node) {
     return new Reason(
-        Cause.PORT_BLOCKED,
+        Cause.ADDRESS_UNUSABLE,
         node
             + " is not connected to its cluster's network, and runs only its own jobs until it is");
   }
@@ -65,7 +65,7 @@ public final class JoinReasons {
   /** The machine has no address that this setting permits. */
   public static Reason addressGone(NodeName node, String setting, String value) {
     return new Reason(
-        Cause.PORT_BLOCKED,
+        Cause.ADDRESS_UNUSABLE,
         node
             + " has no address that matches "
             + setting
@@ -78,7 +78,7 @@ public final class JoinReasons {
 
   /** The node cannot open its ports on its new address. */
   public static Reason cannotListen(NodeName node, String error) {
-    return new Reason(Cause.PORT_BLOCKED, node + " cannot use its new address: " + error);
+    return new Reason(Cause.ADDRESS_UNUSABLE, node + " cannot use its new address: " + error);
   }
 
   /** A member reports why another node has not been admitted. */

@@ -31,6 +31,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.text.FileTrouble;
+import dev.mosey.protocol.wire.WitnessRequest;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.BindException;
@@ -38,7 +39,9 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -282,6 +285,10 @@ final class Daemon {
 
   private ClusterLifecycle createCluster(
       ClusterKey key, NodeStore store, ClusterTransport transport) {
+    Set<String> capabilities = new HashSet<>(ClusterLifecycle.CAPABILITIES);
+    if (deputyBy.isPresent()) {
+      capabilities.remove(WitnessRequest.CAPABILITY); // A deputy's host never replies.
+    }
     AtomicFile membersFile = store.directory().file("members");
     return new ClusterLifecycle(
         new ClusterLifecycle.Dependencies(
@@ -289,7 +296,7 @@ final class Daemon {
             key,
             transport,
             new MemberFile(membersFile::readText, membersFile::writeText),
-            ClusterLifecycle.CAPABILITIES,
+            capabilities,
             view -> events.add(new Event.MembershipChanged(view)),
             reason -> events.add(joinRefusedEvent(store, reason))));
   }

@@ -42,6 +42,7 @@ import dev.mosey.node.schedule.NodeModeFile;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.node.schedule.SchedulerDependencies;
 import dev.mosey.node.store.NodeStore;
+import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.store.disk.DataDirectory;
 import dev.mosey.node.store.journal.StoreSetup;
 import dev.mosey.node.stream.AttachedStreams;
@@ -187,18 +188,8 @@ final class Node {
                 new StoreSetup(store.books())));
     StreamSettings streams = StreamSettings.from(dependencies.settings().effectiveConfig());
     this.blobServer = createBlobServer(store, streams);
-    this.fetcher =
-        new BlobFetcher(
-            dependencies.cluster()::streamEndpointOf,
-            dependencies.key()::sslContext,
-            store.home().guestBlobs(),
-            streams);
-    this.homeFetcher =
-        new BlobFetcher(
-            dependencies.cluster()::streamEndpointOf,
-            dependencies.key()::sslContext,
-            store.blobs(),
-            streams);
+    this.fetcher = createFetcher(store.home().guestBlobs(), streams);
+    this.homeFetcher = createFetcher(store.blobs(), streams);
     store
         .books()
         .fatalError()
@@ -211,6 +202,9 @@ final class Node {
     this.loadMonitor = spawn(LoadMonitor.create(loadMonitorDependencies()), "loads");
     loadMonitorFuture.complete(loadMonitor);
     startUserActivityMonitor();
+    if (!dependencies.deputy()) {
+      new PowerEvents(scheduler, () -> isLeaving).start();
+    }
     spawn(
         ActorWatchdog.create(essentialActors(), () -> isShuttingDown, dependencies.onFatalError()),
         "vitals");
@@ -231,6 +225,11 @@ final class Node {
     gateway.onOpened(httpUrls().url(), booksId);
   }
 
+  private BlobFetcher createFetcher(BlobStore blobs, StreamSettings streams) {
+    return new BlobFetcher(
+        dependencies.cluster()::streamEndpointOf, dependencies.key()::sslContext, blobs, streams);
+  }
+
   private BlobServer createBlobServer(NodeStore store, StreamSettings streams) {
     return BlobServer.create(
         dependencies.key()::sslContext,
@@ -248,9 +247,12 @@ final class Node {
       UserActivityProbe activityProbe =
           new UserActivityProbe(
               Path.of(dependencies.settings().effectiveConfig().getString(DEVICES_SETTING)));
+      boolean watchesInput = dependencies.settings().schedule().admission().idleMillis() > 0;
       spawn(
           UserActivityMonitor.create(
-              activityProbe::idleMillis, blockingExecutor, this::onUserActivity),
+              watchesInput ? activityProbe::idleMillis : () -> Long.MAX_VALUE,
+              blockingExecutor,
+              this::onUserActivity),
           "keyboard");
     }
   }
@@ -519,6 +521,7 @@ final class Node {
 
   /** Forwards a membership change to the local actors. */
   void onMembershipChanged(MembershipView view) {
+    home.tell(new Home.MembershipChanged(view));
     if (view.member() && !hasJoined) {
       hasJoined = true;
       home.tell(new Home.Joined(/* hasJoined= */ true));

@@ -546,13 +546,20 @@ public final class NodesApi {
                   evacuation.result().outcomes().stream()
                       .filter(move -> move.failure() == null)
                       .count();
+              Scheduler.EvacuationResult guests =
+                  evacuation.result().guestsOnly(dependencies.self());
+              int ownCount =
+                  evacuation.result().remainingTasks().size() - guests.remainingTasks().size();
               return actionResponse(
                   "migrated "
                       + formatTaskCount(movedCount)
                       + " to other nodes"
-                      + describeRemaining(evacuation.result())
+                      + describeRemaining(guests)
+                      + (ownCount == 0
+                          ? ""
+                          : "; it keeps " + formatTaskCount(ownCount) + " of its own")
                       + evacuation.lostWork().describe(),
-                  List.copyOf(evacuation.result().remainingTasks().keySet()),
+                  List.copyOf(guests.remainingTasks().keySet()),
                   evacuation.lostWork().responseFields());
             });
   }

@@ -15,7 +15,7 @@ what() {
   shift 2
   echo "$name: $(scontrol -o show job "$number" | sed -nE 's/.*JobState=([A-Z_]+).* ExitCode=([0-9:]+).*/\1 \2/p' | sort | uniq -c | xargs)"
   for file; do
-    [ ! -e "$file" ] || sed -E "/^(slurmstepd-|srun: error: |Terminated$)/d; s/$number/NUMBER/g; s/^/  /" "$file"
+    [ ! -e "$file" ] || sed -E "/^(slurmstepd[-:]|srun: error: |Terminated$)/d; s/$number/NUMBER/g; s/^/  /" "$file"
   done
 }
 

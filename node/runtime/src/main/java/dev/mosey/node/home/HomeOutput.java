@@ -160,7 +160,11 @@ final class HomeOutput {
         () -> {
           OutputCopies.CopyResult result;
           try {
-            String failure = isSlurmJob ? slurmFiles.finish(delivery.process(), spec) : null;
+            String failure =
+                isSlurmJob
+                    ? slurmFiles.finish(
+                        delivery.process(), spec, delivery.outcome(), delivery.exit())
+                    : null;
             earlyResults.stopDelivery(delivery.process());
             result = copies.copy(copyRequest(delivery)).withFailure(failure);
             earlyResults.deleteStaleFiles(

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.zip.CRC32;
@@ -19,6 +20,9 @@ import java.util.zip.CRC32;
  * Appends an output stream of a task to a file that other writers may share. Before each chunk, the
  * position is saved in a hidden progress file in the same directory, so that a restart neither
  * loses nor duplicates a chunk.
+ *
+ * <p>A file that the task truncates at its start needs no progress file until another writer adds
+ * to it, because its content shows the position. Until then, it is also rewound with the stream.
  */
 final class AppendedFile {
   private static final int CHUNK_BYTES = 1 << 20;
@@ -41,6 +45,12 @@ final class AppendedFile {
   private long streamOffset;
 
   private int lastIncarnation = Integer.MAX_VALUE;
+
+  /** The output of earlier attempts is not written. */
+  private int firstIncarnation;
+
+  private boolean isTruncateMode;
+  private boolean hasProgressFile;
 
   /**
    * Describes the chunk that is about to be appended.
@@ -104,6 +114,7 @@ final class AppendedFile {
     try (InputStream in = Files.newInputStream(progressFile)) {
       Progress progress = Progress.parse(in.readNBytes(Progress.BYTES));
       if (progress != null) {
+        hasProgressFile = true;
         lastIncarnation = progress.incarnation;
         streamOffset = progress.streamOffset + (isChunkInFile(progress) ? progress.length : 0);
       }
@@ -129,15 +140,73 @@ final class AppendedFile {
     return crc.getValue();
   }
 
+  /** Starts over in truncate mode with the output of this attempt. */
+  void restart(int incarnation) throws IOException {
+    isTruncateMode = true;
+    firstIncarnation = incarnation;
+    lastIncarnation = Integer.MAX_VALUE;
+    streamOffset = 0;
+    deleteProgressFile();
+  }
+
+  /** Continues in truncate mode after the output that a previous daemon has written. */
+  void recover(FileChannel channel) throws IOException {
+    isTruncateMode = true;
+    if (hasProgressFile) {
+      return;
+    }
+    OutputStore.StreamState state = output.state(id, stream);
+    lastIncarnation = state.incarnation();
+    streamOffset = writtenBytes();
+    boolean isReplaced = streamOffset == 0 && state.size() > 0;
+    boolean endsWithAbandonedOutput =
+        state.cuts().stream()
+            .anyMatch(cut -> cut.offset() <= streamOffset && streamOffset < cut.sizeBefore());
+    if (isReplaced || endsWithAbandonedOutput) {
+      users.callAs(user, () -> channel.truncate(streamOffset));
+    }
+  }
+
+  /** Compares the file with the stream. A line that only begins alike is another writer's. */
+  private long writtenBytes() throws IOException {
+    try (InputStream in = users.callAs(user, () -> Files.newInputStream(file))) {
+      long offset = 0;
+      while (true) {
+        byte[] expected = output.read(id, stream, offset, CHUNK_BYTES).bytes();
+        byte[] actual = users.callAs(user, () -> in.readNBytes(expected.length));
+        int length = Arrays.mismatch(expected, actual);
+        if (length >= 0 || expected.length == 0) {
+          while (length > 0 && length < actual.length && actual[length - 1] != '\n') {
+            length--;
+          }
+          return offset + Math.max(0, length);
+        }
+        offset += expected.length;
+      }
+    }
+  }
+
+  /** Makes the next append repeat the whole stream if the file was removed or emptied. */
+  void rewindIfLost(FileChannel channel) throws IOException {
+    if (isTruncateMode && channel.size() == 0) {
+      streamOffset = 0;
+    }
+  }
+
+  private boolean isExactCopy(FileChannel channel) throws IOException {
+    return isTruncateMode && !hasProgressFile && channel.size() == streamOffset;
+  }
+
   /**
-   * Appends new output. If an attempt was abandoned since the last call, its remaining output is
-   * appended first.
+   * Appends new output. In append mode, if an attempt was abandoned since the last call, its
+   * remaining output is appended first.
    *
    * @param channel the file, opened for appending
    * @return true if the home has truncated the output
    */
   boolean appendNewOutput(FileChannel channel) throws IOException {
-    if (lastIncarnation != Integer.MAX_VALUE
+    if (!isTruncateMode
+        && lastIncarnation != Integer.MAX_VALUE
         && lastIncarnation != output.state(id, stream).incarnation()) {
       OutputStore.Chunk remainder =
           output.readAttempt(id, lastIncarnation, stream, streamOffset, CHUNK_BYTES);
@@ -146,12 +215,20 @@ final class AppendedFile {
         remainder = output.readAttempt(id, lastIncarnation, stream, streamOffset, CHUNK_BYTES);
       }
     }
-    OutputStore.Chunk chunk = nextChunk();
-    while (chunk.bytes().length > 0) {
+    while (true) {
+      OutputStore.Chunk chunk = nextChunk();
+      if (chunk.incarnation() < firstIncarnation) {
+        return false;
+      }
+      if (chunk.from() < streamOffset && isExactCopy(channel)) {
+        users.callAs(user, () -> channel.truncate(chunk.from()));
+        streamOffset = chunk.from();
+      }
+      if (chunk.bytes().length == 0) {
+        return chunk.truncated();
+      }
       appendChunk(channel, chunk, chunk.incarnation());
-      chunk = nextChunk();
     }
-    return chunk.truncated();
   }
 
   private OutputStore.Chunk nextChunk() {
@@ -167,13 +244,15 @@ final class AppendedFile {
           user,
           () -> {
             synchronized (LOCKS_BY_USER.computeIfAbsent(user, key -> new Object())) {
-              saveProgress(
-                  new Progress(
-                      chunk.from(),
-                      lastIncarnation,
-                      channel.size(),
-                      bytes.remaining(),
-                      checksum(chunk.bytes())));
+              if (!isExactCopy(channel)) {
+                saveProgress(
+                    new Progress(
+                        chunk.from(),
+                        lastIncarnation,
+                        channel.size(),
+                        bytes.remaining(),
+                        checksum(chunk.bytes())));
+              }
               while (bytes.hasRemaining()) {
                 channel.write(bytes);
               }
@@ -185,6 +264,7 @@ final class AppendedFile {
   }
 
   private void saveProgress(Progress progress) {
+    hasProgressFile = true;
     try (FileChannel channel =
         FileChannel.open(progressFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       channel.write(progress.toBuffer(), 0);
@@ -196,6 +276,9 @@ final class AppendedFile {
 
   /** Deletes the progress file. Call only after the end of the output is durably recorded. */
   void deleteProgressFile() throws IOException {
-    users.callAs(user, () -> Files.deleteIfExists(progressFile));
+    if (hasProgressFile) {
+      users.callAs(user, () -> Files.deleteIfExists(progressFile));
+      hasProgressFile = false;
+    }
   }
 }

@@ -22,6 +22,7 @@ import java.util.List;
  * @param spec the job's spec
  * @param host the node that runs the attempt
  * @param image the image from which the attempt resumes, or null
+ * @param isRecovered true if the attempt was placed before the job records were opened
  */
 public record OutputStart(
     ProcessId id,
@@ -30,7 +31,8 @@ public record OutputStart(
     long stderrOffset,
     JobSpec spec,
     String host,
-    Image image) {
+    Image image,
+    boolean isRecovered) {
   /** True if the output must be kept in full because it is copied to a file. */
   public boolean keepsFullOutput() {
     return spec.stdoutFile() != null || spec.stderrFile() != null;
@@ -61,7 +63,7 @@ public record OutputStart(
     for (Job job : books.jobs()) {
       for (TaskState task : job.taskStates()) {
         if (task.isPlaced() || task.lapsed()) {
-          starts.add(of(job, task, books.home()));
+          starts.add(of(job, task, books.home(), /* isRecovered= */ true));
         }
       }
     }
@@ -76,13 +78,13 @@ public record OutputStart(
       for (int position = range.from(); position <= range.to(); position++) {
         TaskState task = job.taskState(position);
         if (task != null && task.isPlaced()) {
-          starts.add(of(job, task, home));
+          starts.add(of(job, task, home, /* isRecovered= */ false));
         }
       }
     }
   }
 
-  private static OutputStart of(Job job, TaskState task, NodeName home) {
+  private static OutputStart of(Job job, TaskState task, NodeName home, boolean isRecovered) {
     Image image = task.image();
     return new OutputStart(
         new ProcessId(home, job.number(), job.indexOf(task.position())),
@@ -91,6 +93,7 @@ public record OutputStart(
         image == null ? 0 : image.stderr(),
         job.spec(),
         task.host() == null ? "" : task.host().node().value(),
-        image);
+        image,
+        isRecovered);
   }
 }

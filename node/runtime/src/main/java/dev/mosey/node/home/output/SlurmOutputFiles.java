@@ -4,33 +4,46 @@ import dev.mosey.node.home.history.SlurmFileNames;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.user.Users;
+import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.TaskNumber;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the output files of Slurm jobs as the output arrives, because users watch these files.
- * Progress is not persisted: after a restart, and again when the task finishes, a file is
- * overwritten from the start with the same bytes, which readers do not notice. Files in append mode
- * use {@link AppendedFile} instead.
+ * Writes the output files of Slurm jobs as the output arrives, because users watch these files. As
+ * in Slurm, a file is truncated when the task starts, unless it is in append mode, and is then only
+ * appended to, so that the job can also add lines to it by name.
  */
 public final class SlurmOutputFiles {
   private static final Logger LOG = LoggerFactory.getLogger(SlurmOutputFiles.class);
-  private static final int CHUNK_BYTES = 1 << 20;
   private static final int CONCURRENT_WRITES = 4;
+
+  /** The home waits for truncations for at most this long in each {@link #WAIT_PERIOD}. */
+  private static final Duration WAIT_MAX = Duration.ofMillis(200);
+
+  private static final Duration WAIT_PERIOD = Duration.ofSeconds(2);
 
   private final OutputStore output;
   private final OutputCopies copies;
@@ -39,6 +52,10 @@ public final class SlurmOutputFiles {
 
   /** Runs the writes. Threads exist only while there is work. */
   private final ExecutorService executor;
+
+  // Only the home's thread uses these two fields.
+  private long periodStartNanos = System.nanoTime();
+  private long waitedNanos;
 
   public SlurmOutputFiles(OutputStore output, OutputCopies copies, Users users) {
     this.output = output;
@@ -49,9 +66,40 @@ public final class SlurmOutputFiles {
 
   /** Starts writing the files of a new attempt, if the job is a Slurm job. */
   public void onTaskStarted(OutputStart start) {
-    if (start.spec().slurm() != null) {
-      tasks.computeIfAbsent(start.id(), id -> new Task(id, start.spec(), start.host()));
+    if (start.spec().slurm() == null) {
+      return;
+    }
+    Task task = tasks.computeIfAbsent(start.id(), id -> new Task(id, start.spec(), start.host()));
+    task.host = start.host();
+    task.isFinished = false; // A task can be requeued while its output is delivered.
+    if (start.isRecovered()
+        || start.image() != null
+        || task.isAppendMode()
+        || task.targets.isEmpty()) {
       onOutputSynced(Set.of(start.id()));
+    } else {
+      task.targets.forEach(target -> target.newIncarnation.set(start.incarnation()));
+      awaitTruncation(CompletableFuture.runAsync(task::writeNewOutput, executor));
+    }
+  }
+
+  /**
+   * Delays the order that starts the task, because a late truncation would remove the lines that
+   * the task has appended by name. The limit keeps a slow file system from stalling the home.
+   */
+  private void awaitTruncation(CompletableFuture<Void> truncation) {
+    long startNanos = System.nanoTime();
+    if (startNanos - periodStartNanos > WAIT_PERIOD.toNanos()) {
+      periodStartNanos = startNanos;
+      waitedNanos = 0;
+    }
+    long remainingNanos = WAIT_MAX.toNanos() - waitedNanos;
+    if (remainingNanos > 0) {
+      truncation
+          .exceptionally(failure -> null)
+          .completeOnTimeout(null, remainingNanos, TimeUnit.NANOSECONDS)
+          .join();
+      waitedNanos += System.nanoTime() - startNanos;
     }
   }
 
@@ -71,7 +119,7 @@ public final class SlurmOutputFiles {
   /** Called after the task's exit has been journaled. */
   public void onTaskFinished(ProcessId id) {
     Task task = tasks.remove(id);
-    if (task != null && task.isAppendMode()) {
+    if (task != null) {
       executor.execute(task::deleteProgressFiles);
     }
   }
@@ -80,8 +128,10 @@ public final class SlurmOutputFiles {
    * Writes the task's complete output to its files. Returns null on success, or else the error
    * message.
    */
-  public String finish(ProcessId id, JobSpec spec) {
-    return tasks.computeIfAbsent(id, key -> new Task(id, spec, id.home().value())).finish();
+  public String finish(ProcessId id, JobSpec spec, Outcome outcome, Exit exit) {
+    return tasks
+        .computeIfAbsent(id, key -> new Task(id, spec, id.home().value()))
+        .finish(outcome, exit);
   }
 
   /** Expands the placeholders in a file name as sbatch does. Returns null for a null pattern. */
@@ -95,11 +145,13 @@ public final class SlurmOutputFiles {
     private final JobSpec spec;
     private final List<Target> targets = new ArrayList<>();
     private final AtomicBoolean isWriteScheduled = new AtomicBoolean();
-    private boolean isFinished;
+    private volatile boolean isFinished;
+    private volatile String host;
 
     Task(ProcessId id, JobSpec spec, String host) {
       this.id = id;
       this.spec = spec;
+      this.host = host;
       String stdoutFile = expandFileName(spec.stdoutFile(), id, spec, host);
       String stderrFile = expandFileName(spec.stderrFile(), id, spec, host);
       if (stdoutFile != null) {
@@ -114,7 +166,7 @@ public final class SlurmOutputFiles {
       isWriteScheduled.set(false);
       for (Target target : targets) {
         if (!isFinished) {
-          String failure = write(target);
+          String failure = write(target, /* lastLine= */ null);
           if (failure != null) {
             LOG.debug("event=output-not-growing process={} why=\"{}\"", id, failure);
           }
@@ -122,12 +174,18 @@ public final class SlurmOutputFiles {
       }
     }
 
-    synchronized String finish() {
+    synchronized String finish(Outcome outcome, Exit exit) {
+      String notice =
+          TerminationNotice.of(
+              TaskNumber.of(id, spec),
+              host,
+              outcome,
+              exit,
+              LocalDateTime.now(ZoneId.systemDefault()));
       isFinished = true;
       List<String> failures = new ArrayList<>();
       for (Target target : targets) {
-        target.streamOffset = 0;
-        String failure = write(target);
+        String failure = write(target, target.equals(targets.getLast()) ? notice : null);
         if (failure != null) {
           LOG.warn("event=output-not-copied process={} to={}", id, failure);
           failures.add(failure);
@@ -143,29 +201,24 @@ public final class SlurmOutputFiles {
     }
 
     /** Returns null on success, or else the error message. */
-    private String write(Target target) {
+    private String write(Target target, String lastLine) {
       try {
-        if (isAppendMode()) {
-          append(target);
-        } else {
-          overwrite(target);
-        }
+        append(target, lastLine);
         return null;
       } catch (IOException | StoreException | IllegalArgumentException e) {
+        target.wasMissing = e instanceof NoSuchFileException;
         return target.file + ": " + OutputCopies.reason(e);
       }
     }
 
-    private void append(Target target) throws IOException {
+    private void append(Target target, String lastLine) throws IOException {
       Path path = Path.of(target.file);
       try (FileChannel file =
           copies.openInPlace(spec.user(), path, spec.env(), StandardOpenOption.APPEND)) {
         if (file == null) {
           return;
         }
-        if (target.appenders.isEmpty()) {
-          target.appenders.add(newAppender(target.stream, path));
-        }
+        prepare(target, path, file);
         if (shouldAppendStderr(target) && target.appenders.size() == 1) {
           target.appenders.add(newAppender(OutputStore.STDERR, path));
         }
@@ -173,7 +226,33 @@ public final class SlurmOutputFiles {
           boolean truncated = appender.appendNewOutput(file);
           failIfTruncated(truncated, output.state(id, target.stream).size());
         }
+        if (lastLine != null) {
+          users.callAs(spec.user(), () -> file.write(StandardCharsets.UTF_8.encode(lastLine)));
+        }
       }
+    }
+
+    /**
+     * Positions the stream, and truncates the file for an attempt that starts from the beginning.
+     */
+    private void prepare(Target target, Path path, FileChannel file) throws IOException {
+      int incarnation = target.newIncarnation.get();
+      if (incarnation > 0 || target.appenders.isEmpty()) {
+        AppendedFile appender = newAppender(target.stream, path);
+        if (incarnation > 0) {
+          appender.restart(incarnation);
+          if (!target.wasMissing) {
+            users.callAs(spec.user(), () -> file.truncate(0));
+          }
+        } else if (!isAppendMode()) {
+          appender.recover(file);
+        }
+        target.appenders.clear();
+        target.appenders.add(appender);
+        target.newIncarnation.compareAndSet(incarnation, 0);
+      }
+      target.wasMissing = false;
+      target.appenders.getFirst().rewindIfLost(file);
     }
 
     private AppendedFile newAppender(int stream, Path path) throws IOException {
@@ -206,62 +285,20 @@ public final class SlurmOutputFiles {
         }
       }
     }
-
-    private void overwrite(Target target) throws IOException {
-      OutputStore.StreamState state = output.state(id, target.stream);
-      if (state.incarnation() != target.incarnation || state.size() < target.streamOffset) {
-        target.incarnation = state.incarnation();
-        target.streamOffset = 0;
-      }
-      try (FileChannel file = copies.openInPlace(spec.user(), Path.of(target.file), spec.env())) {
-        if (file != null) {
-          boolean isFromStart = target.streamOffset == 0;
-          target.streamOffset = copyStream(target.stream, file, target.streamOffset, 0);
-          long end =
-              shouldAppendStderr(target)
-                  ? copyStream(OutputStore.STDERR, file, 0, target.streamOffset)
-                  : target.streamOffset;
-          if (isFromStart) {
-            users.callAs(spec.user(), () -> file.truncate(end));
-          }
-        }
-      }
-    }
-
-    /**
-     * Copies a stream from offset {@code startOffset} into the file, where the stream starts at
-     * {@code basePosition}. Returns the end position in the file.
-     */
-    private long copyStream(int stream, FileChannel file, long startOffset, long basePosition)
-        throws IOException {
-      long offset = startOffset;
-      OutputStore.Chunk chunk = output.read(id, stream, offset, CHUNK_BYTES);
-      while (chunk.bytes().length > 0) {
-        ByteBuffer bytes = ByteBuffer.wrap(chunk.bytes());
-        long filePosition = basePosition + offset;
-        users.runAs(
-            spec.user(),
-            () -> {
-              while (bytes.hasRemaining()) {
-                file.write(bytes, filePosition + bytes.position());
-              }
-            });
-        offset += chunk.bytes().length;
-        chunk = output.read(id, stream, offset, CHUNK_BYTES);
-      }
-      failIfTruncated(chunk.truncated(), offset);
-      return basePosition + offset;
-    }
   }
 
-  /** An output file and the stream offset up to which it has been written. */
+  /** An output file and the state of its writing. */
   private static final class Target {
     private final String file;
     private final int stream;
-    private long streamOffset;
-    private int incarnation;
 
-    /** In append mode, one appender for each stream that goes to this file. */
+    /** The attempt for which the file has yet to be truncated, or 0. */
+    private final AtomicInteger newIncarnation = new AtomicInteger();
+
+    /** True if the directory was missing, so that the file cannot have old content. */
+    private boolean wasMissing;
+
+    /** One appender for each stream that goes to this file. */
     private final List<AppendedFile> appenders = new ArrayList<>();
 
     Target(String file, int stream) {

@@ -122,11 +122,20 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
     return amounts.containsKey(EXCLUSIVE);
   }
 
-  /** Returns this request as it applies to one node: an exclusive task takes all of the cores. */
+  /**
+   * Returns this request as it applies to one node: an exclusive task takes all of the cores, and
+   * all GPUs or all of the requested type.
+   */
   public Resources sizedFor(Resources nodeTotal) {
-    return exclusive()
-        ? with(CORES, Math.max(cores(), nodeTotal.get(NODE_CORES))).with(NODE_CORES, 0)
-        : this;
+    if (!exclusive()) {
+      return this;
+    }
+    String gpuName = gpuType() == null ? GPU : gpuResource(gpuType());
+    double gpus = Math.max(get(GPU), nodeTotal.get(gpuName));
+    return with(CORES, Math.max(cores(), nodeTotal.get(NODE_CORES)))
+        .with(NODE_CORES, 0)
+        .with(GPU, gpus)
+        .with(gpuName, gpus);
   }
 
   /** Returns the requested GPU type, or null if any type will do. */

@@ -24,6 +24,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  * @param nice the priority adjustment, or null
  * @param script the absolute path of the batch script at submission, or null
  * @param input the absolute path of the file that was copied as stdin, or null
+ * @param memPerCpuMb the memory per core from which an update recomputes the request; 0 if an
+ *     update has replaced it, or null
+ * @param memPerGpuMb likewise per GPU
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record SlurmSpec(
@@ -42,12 +45,19 @@ public record SlurmSpec(
     String constraint,
     Integer nice,
     String script,
-    String input) {
+    String input,
+    Long memPerCpuMb,
+    Long memPerGpuMb) {
   /** The maximum length of each recorded text, because listings carry these settings. */
   public static final int TEXT_LENGTH_MAX = 1024;
 
-  /** Checks the lengths of the recorded texts. */
+  /** Checks the memory sizes and the lengths of the recorded texts. */
   public SlurmSpec {
+    for (Long megabytes : new Long[] {memPerCpuMb, memPerGpuMb}) {
+      if (megabytes != null && megabytes < 0) {
+        throw new IllegalArgumentException("the memory per core or GPU must not be negative");
+      }
+    }
     for (String text : new String[] {account, qos, comment, wckey, reservation, constraint}) {
       if (text != null && text.length() > TEXT_LENGTH_MAX) {
         throw new IllegalArgumentException(
@@ -65,6 +75,8 @@ public record SlurmSpec(
         batch,
         append,
         partition,
+        null,
+        null,
         null,
         null,
         null,

@@ -10,12 +10,14 @@ import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.JobSpecBuilder;
+import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.json.Json;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** The validated body of an update request. The fields have the same meaning as in a submission. */
@@ -59,7 +61,9 @@ final class JobChanges {
           "slurm.constraint",
           "slurm.reservation",
           "slurm.ntasks",
-          "slurm.cpus_per_task");
+          "slurm.cpus_per_task",
+          "slurm.mem_per_cpu_mb",
+          "slurm.mem_per_gpu_mb");
 
   private final List<String> fields = new ArrayList<>();
   private final SubmitRequest values;
@@ -132,14 +136,35 @@ final class JobChanges {
     if (maxRunning != null) {
       builder.array(withLimit(spec.array()));
     }
-    if (values.slurm() != null) {
+    if (values.slurm() != null || spec.slurm() != null) {
       builder.slurm(mergeSlurm(spec.slurm()));
     }
-    JobSpec result = builder.build();
+    JobSpec result = withScaledMemory(spec, builder.build());
     if (result.retryMemory() != null && result.resources().memoryMb() == 0) {
       throw ApiException.refused("the job's retry_memory requires a memory request to multiply");
     }
     return result;
+  }
+
+  private boolean setsMemory() {
+    return (values.resources() != null && values.resources().containsKey(Resources.MEMORY_MB))
+        || fields.stream().anyMatch(field -> field.startsWith("slurm.mem_per_"));
+  }
+
+  /** Recomputes memory that was requested per core or per GPU. */
+  private JobSpec withScaledMemory(JobSpec base, JobSpec spec) {
+    Resources request = spec.resources();
+    if (spec.slurm() == null || (!setsMemory() && request.equals(base.resources()))) {
+      return spec;
+    }
+    long perCore = Objects.requireNonNullElse(spec.slurm().memPerCpuMb(), 0L);
+    long perGpu = Objects.requireNonNullElse(spec.slurm().memPerGpuMb(), 0L);
+    if (perCore > 0) {
+      // The core count of an exclusive job is not known yet, and too low a limit would kill the
+      // job.
+      return spec.withMemory(request.exclusive() ? 0 : perCore * request.cores());
+    }
+    return perGpu > 0 ? spec.withMemory(perGpu * request.get(Resources.GPU)) : spec;
   }
 
   private ArraySpec withLimit(ArraySpec array) {
@@ -160,8 +185,14 @@ final class JobChanges {
           "the job was not submitted with sbatch, so it has no Slurm settings to change");
     }
     ObjectNode merged = Json.MAPPER.valueToTree(current);
-    for (Map.Entry<String, JsonNode> field :
-        Json.MAPPER.<ObjectNode>valueToTree(values.slurm()).properties()) {
+    if (setsMemory()) {
+      // A new memory request of any kind replaces the earlier one.
+      Stream.of("mem_per_cpu_mb", "mem_per_gpu_mb")
+          .filter(merged::has)
+          .forEach(name -> merged.put(name, 0));
+    }
+    JsonNode changes = Json.MAPPER.valueToTree(values.slurm());
+    for (Map.Entry<String, JsonNode> field : changes.properties()) {
       merged.set(field.getKey(), field.getValue().asText().isEmpty() ? null : field.getValue());
     }
     return SpecFields.validateSlurm(Json.MAPPER.convertValue(merged, SlurmSpec.class));

@@ -47,7 +47,9 @@ final class SlurmVariables {
     put(environment, spec.name(), "JOB_NAME");
     put(environment, spec.user(), "JOB_USER");
     put(environment, cores, "CPUS_ON_NODE", "JOB_CPUS_PER_NODE");
-    put(environment, memoryMb > 0 ? memoryMb : null, "MEM_PER_NODE");
+    putSize(environment, memoryMb, "SLURM_MEM_PER_NODE");
+    putSize(environment, slurm.memPerCpuMb(), "SLURM_MEM_PER_CPU");
+    putSize(environment, slurm.memPerGpuMb(), "SLURM_MEM_PER_GPU");
     put(environment, gpus > 0 ? gpus : null, "GPUS_ON_NODE");
     put(environment, slurm.cpusPerTask(), "CPUS_PER_TASK");
     // Older versions record the cores per task only in the environment.
@@ -60,6 +62,13 @@ final class SlurmVariables {
     put(environment, slurm.partition(), "JOB_PARTITION");
     put(environment, slurm.account(), "JOB_ACCOUNT");
     put(environment, slurm.qos(), "JOB_QOS");
+  }
+
+  /** Removes the variable for the size 0, and keeps the submitted value for null. */
+  private static void putSize(Map<String, String> environment, Long megabytes, String name) {
+    if (megabytes != null) {
+      environment.compute(name, (_, _) -> megabytes == 0 ? null : megabytes.toString());
+    }
   }
 
   private static void put(Map<String, String> environment, Object value, String... suffixes) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PlaceholderRulesTest {
-  private static JobSpec submit(String fields) {
+  static JobSpec submit(String fields) {
     SubmitRequest request =
         Json.parse(
             ("{'cwd':'/w{}'," + fields + "}").replace('\'', '"').getBytes(StandardCharsets.UTF_8),

@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * The state of one command invocation: the parsed arguments, the caller and the client for the
@@ -34,6 +35,7 @@ public final class CommandContext implements AutoCloseable {
   private final OutputFormat format;
   private CallerKeys keys;
   private Client client;
+  private UnaryOperator<String> messageFilter = UnaryOperator.identity();
   private final Set<String> printedNotes = new HashSet<>();
   private final List<Path> temporaryFiles = new ArrayList<>();
 
@@ -125,9 +127,28 @@ public final class CommandContext implements AutoCloseable {
     return table.print(caller);
   }
 
+  /** Sets a function that rewrites each note and hint before it is printed. */
+  public void setMessageFilter(UnaryOperator<String> filter) {
+    messageFilter = filter;
+  }
+
+  /** Returns a context for a command that runs as a part of this one. */
+  public CommandContext nested(Parsed<CommandContext> nestedArguments, Caller nestedCaller) {
+    CommandContext nested = new CommandContext(nestedArguments, nestedCaller);
+    nested.messageFilter = messageFilter;
+    return nested;
+  }
+
+  /** Prints a failure's hint to standard error, if it has one. */
+  public void printHint(Failure failure) {
+    if (failure.hint() != null) {
+      caller.err().println("hint: " + messageFilter.apply(failure.hint()));
+    }
+  }
+
   /** Prints a diagnostic line, prefixed with the tool name, to standard error. */
   public void printNote(String line) {
-    caller.err().println(arguments.tool().name() + ": " + line);
+    caller.err().println(arguments.tool().name() + ": " + messageFilter.apply(line));
     caller.err().flush();
   }
 
@@ -190,9 +211,7 @@ public final class CommandContext implements AutoCloseable {
     } else {
       for (Failure failure : failures) {
         printNote(failure.getMessage());
-        if (failure.hint() != null) {
-          caller.err().println("hint: " + failure.hint());
-        }
+        printHint(failure);
       }
     }
     return failures.isEmpty() ? 0 : Failure.REFUSED;

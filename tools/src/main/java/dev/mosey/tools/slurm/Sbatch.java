@@ -88,7 +88,7 @@ public final class Sbatch {
         CommandContext.command(NAME, "")
             .verbs(List.of(Mosq.submit())); // so that messages start with "sbatch"
     try (CommandContext submitContext =
-        new CommandContext(
+        context.nested(
             Parser.parse(tool, submitArguments), callerForSubmit(context.caller(), values))) {
       return SubmitCommand.submitScript(
           submitContext, options, reply -> printJobId(context, options.values(), reply));

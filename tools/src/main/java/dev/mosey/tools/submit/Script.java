@@ -221,6 +221,15 @@ final class Script {
     if (slurmRequest == null) {
       return;
     }
+    if (context.arguments().has(SubmitOptions.MEMORY)
+        || directives.stream().anyMatch(line -> line.options().has(SubmitOptions.MEMORY))) {
+      slurmRequest
+          .fields()
+          .get("slurm")
+          .members()
+          .keySet()
+          .removeIf(name -> name.startsWith("mem_per_"));
+    }
     boolean replacesNeeds = context.arguments().has(SubmitOptions.NEED);
     slurmRequest
         .fields()

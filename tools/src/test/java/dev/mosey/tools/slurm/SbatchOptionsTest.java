@@ -8,6 +8,7 @@ import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,7 +63,8 @@ class SbatchOptionsTest extends ToolTestBase {
         "--gres=gpu:3090:1 | gpu_type | 3090",
         "--exclusive | exclusive | true",
         "--exclusive --mem-per-cpu=1G | resources | {\"cores\":2}",
-        "--mem=0 | exclusive | true",
+        "--mem-per-cpu=1G | slurm.mem_per_cpu_mb | 1024",
+        "--nice=-5 | priority | 45",
         "-x node[08-10] | not | [\"node08\",\"node09\",\"node10\"]",
         "-w Alpha.lab.example | on | [\"alpha\"]",
         "-t 9999-0 | time_limit_seconds |",
@@ -111,7 +113,9 @@ class SbatchOptionsTest extends ToolTestBase {
         "--gres=gpu:-1 | invalid value 'gpu:-1' for --gres",
         "--gres=gpu:a:1,gpu:b:1 | only one GPU type",
         "-c 999999 -n 999999 | cannot request more than",
-        "--deadline=noon | --deadline is not supported",
+        "--deadline=now+1hour -t 90 | the job cannot finish by --deadline",
+        "--uid=somebody-else | --uid=somebody-else is not supported",
+        "--gid=987654 | --gid=987654 is not supported",
         "-i in-%a | --input=in-%a is not supported",
         "--gp=1 | option --gp is ambiguous",
         "-n 1 : -n 2 | heterogeneous jobs are not supported",
@@ -281,5 +285,20 @@ class SbatchOptionsTest extends ToolTestBase {
     assertThat(submit("--signal USR1@5").err()).contains("only if the job has a time limit");
     assertThat(submit("--signal USR1@5 -t 0").err()).contains("only if the job has a time limit");
     assertThat(submit("--signal USR1@5 -t 1").err()).isEmpty();
+  }
+
+  @Test
+  void acceptsHarmlessOptionsOfTheRelease() throws IOException {
+    node.on("POST /jobs?dry_run=true", 403, "{}");
+    CliResult result =
+        submit(
+            "--mem=0 --nice=-5 --deadline=now+1hour -t 30 --uid="
+                + System.getProperty("user.name")
+                + " --gid="
+                + Files.getAttribute(Path.of("/proc/self"), "unix:gid"));
+    assertThat(result.status()).as(result.err()).isZero();
+    assertThat(result.err()).contains("--mem=0", "ignoring --nice=-5", "--deadline");
+    assertThat(JsonText.parse(node.requests().getLast().body()).members())
+        .doesNotContainKeys("exclusive", "priority");
   }
 }

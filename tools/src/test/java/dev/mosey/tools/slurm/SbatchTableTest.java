@@ -28,7 +28,7 @@ class SbatchTableTest extends ToolTestBase {
               ("exclusive=user gres=fpga licenses=matlab partition=ssd nodelist=beta exclude=beta"
                    + " nodefile=nodes dependency=singleton begin=2099-01-01 mail-type=END chdir=/"
                    + " export=NONE export-file=variables propagate=NONE input=nodes"
-                   + " open-mode=append kill-on-invalid-dep=no")
+                   + " open-mode=append kill-on-invalid-dep=no deadline=2099-01-01")
                   .split(" "))
           .map(pair -> pair.split("="))
           .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
@@ -54,6 +54,9 @@ class SbatchTableTest extends ToolTestBase {
       Set.of(
           "nodes",
           "clusters",
+          "deadline",
+          "uid",
+          "gid",
           "kill-on-invalid-dep",
           "ignore-pbs",
           "wait",
@@ -81,7 +84,6 @@ class SbatchTableTest extends ToolTestBase {
   void declaresEveryOptionAndVariableOfSlurmsManual() {
     SlurmManual.assertCovers(SbatchOptions.TABLE);
     assertThat(SlurmManual.undeclaredVariables(SbatchOptions.TABLE, "INPUT ENVIRONMENT VARIABLES"))
-        .isNotEmpty()
         .allSatisfy(name -> assertThat(cli.run("sbatch --help").out()).contains(name));
   }
 

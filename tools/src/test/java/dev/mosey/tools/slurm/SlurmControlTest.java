@@ -122,7 +122,7 @@ class SlurmControlTest extends SlurmQueueFixture {
           timelimit+=5;                   time_limit_seconds:900
           TimeLimit=UNLIMITED;            time_limit_seconds:0
           Name=x Comment=a=b;             name:x,slurm:{comment:a=b}
-          NumCPUs=4 MinMemoryCPU=1G;      resources:{cores:4,memory_mb:4096}
+          NumCPUs=4 MinMemoryCPU=1G; slurm:{mem_per_cpu_mb:1024},resources:{cores:4,memory_mb:4096}
           CPUsPerTask=2;                  slurm:{cpus_per_task:2},resources:{cores:2}
           Gres=;                          gpu_type:,resources:{gpu:0}
           Gres=gpu:a100:2;                gpu_type:a100,resources:{gpu:2}
@@ -183,5 +183,13 @@ class SlurmControlTest extends SlurmQueueFixture {
     CliResult result = cli.run(command + " a,n1,b");
     assertThat(result.status()).isZero();
     assertThat(result.err()).contains("no current node is named a,b;");
+  }
+
+  @Test
+  void messagesNameJobsByNumber() {
+    node.on("GET /jobs/n1.2", "{\"number\":102}");
+    node.on("POST /jobs/103/hold", "{\"warning\":\"n1.2.3 waits for n1.2, /a/n1.2 and v1.5\"}");
+    assertThat(cli.run("scontrol hold 103").err())
+        .contains("102_3 waits for 102, /a/n1.2 and v1.5");
   }
 }

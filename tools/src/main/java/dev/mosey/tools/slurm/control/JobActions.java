@@ -103,9 +103,7 @@ public final class JobActions {
         status =
             Math.max(status, failure.code().equals("away") ? Failure.UNREACHED : Failure.REFUSED);
         context.printNote("job " + job.text() + ": " + context.localizeTimes(failure.getMessage()));
-        if (failure.hint() != null) {
-          context.caller().err().println("hint: " + failure.hint());
-        }
+        context.printHint(failure);
       }
     }
   }

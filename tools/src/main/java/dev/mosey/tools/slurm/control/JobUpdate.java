@@ -116,9 +116,11 @@ public final class JobUpdate {
             }
             case "MinMemoryNode" ->
                 resources.put(Resources.MEMORY_MB, SlurmValues.megabytes(key, value));
-            case "MinMemoryCPU" ->
-                resources.put(
-                    Resources.MEMORY_MB, (double) cores(job) * SlurmValues.megabytes(key, value));
+            case "MinMemoryCPU" -> {
+              long megabytes = SlurmValues.megabytes(key, value);
+              slurm.put("mem_per_cpu_mb", megabytes);
+              resources.put(Resources.MEMORY_MB, (double) cores(job) * megabytes);
+            }
             case "Gres" -> {
               JsonValue request = translate("--gres=" + (value.isEmpty() ? "none" : value));
               job.genericResources().keySet().forEach(name -> resources.put(name, 0));
@@ -133,11 +135,12 @@ public final class JobUpdate {
           }
         });
     if (!job.json().has("slurm")) {
-      // The labels and cores carry these changes for a job that did not come from sbatch.
+      // The labels and resources carry these changes for a job that did not come from sbatch.
       slurm
           .entries()
           .keySet()
-          .removeAll(List.of("partition", "constraint", "ntasks", "cpus_per_task"));
+          .removeAll(
+              List.of("partition", "constraint", "ntasks", "cpus_per_task", "mem_per_cpu_mb"));
     }
     return body.put("slurm", slurm.entries().isEmpty() ? null : slurm)
         .put("resources", resources.entries().isEmpty() ? null : resources);

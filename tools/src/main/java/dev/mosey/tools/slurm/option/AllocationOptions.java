@@ -26,14 +26,13 @@ public final class AllocationOptions {
           optional(
                   "--exclusive",
                   "user|mcs",
-                  "Request a whole node, with all its cores. Even with 'user', your other jobs do"
-                      + " not share it.")
+                  "Request a whole node, with all its cores and GPUs. Even with 'user', your other"
+                      + " jobs do not share it.")
               .overriding("oversubscribe"),
           value(
                   "--mem",
                   "SIZE",
-                  "Request memory, in MB or with a suffix K, M, G or T. A job with size 0 gets a"
-                      + " whole node.")
+                  "Request memory, in MB or with a suffix K, M, G or T. The size 0 sets no limit.")
               .conflictingWith("mem-per-cpu", "mem-per-gpu"),
           value("--mem-per-cpu", "SIZE", "Request memory per core.")
               .conflictingWith("mem", "mem-per-gpu"),
@@ -93,6 +92,12 @@ public final class AllocationOptions {
               "-b, --begin",
               "TIME",
               "Do not start before TIME, e.g. 22:30, tomorrow or now+1hour."),
+          value(
+              "--deadline",
+              "TIME",
+              "Reject the job if it cannot finish by TIME. This is checked only at submission."),
+          value("--uid", "USER", "Run as USER, who must be you."),
+          value("--gid", "GROUP", "Run with GROUP, which must be your primary group."),
           flag("-H, --hold", "Hold the job until 'scontrol release'."),
           optional(
               "--nice",
@@ -159,11 +164,8 @@ public final class AllocationOptions {
           rejected("--container-id=", "the job must start the container itself"),
           rejected("--container-image=", "the job must start the container itself"),
           rejected("--container-mounts=", "the job must start the container itself"),
-          rejected("--deadline=", "Mosey would run the job even after the deadline"),
-          rejected("--gid=", "a job runs with its submitter's groups"),
           rejected("--resv-ports[=]", "Mosey does not reserve ports"),
-          rejected("--tres-per-task=", "use --cpus-per-task and --gpus-per-task"),
-          rejected("--uid=", "a job runs as its submitter"));
+          rejected("--tres-per-task=", "use --cpus-per-task and --gpus-per-task"));
 
   /** The options have no input variables, because their names differ between the commands. */
   public static final List<SlurmOption> ALL =

@@ -42,16 +42,25 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
     OptionValues values =
         withOneMemoryOption(options, context)
             .withoutEmpty(RECORDED_OPTIONS)
-            .withoutEmpty(List.of("job-name", "dependency", "begin", "mail-user"));
+            .withoutEmpty(List.of("job-name", "dependency", "begin", "mail-user", "deadline"));
     Allocation allocation = Allocation.of(values);
-    // A whole node is the only way to reserve all of its memory.
-    boolean isExclusive =
-        allocation.isExclusive() || (values.has("mem") && allocation.memoryMb() == 0);
+    SubmitterChecks.checkIdentity(values);
+    SubmitterChecks.checkDeadline(values, context);
+    if (values.has("mem") && allocation.memoryMb() == 0 && !allocation.isExclusive()) {
+      context.printNote(
+          values.describe("mem")
+              + " reserves no memory; add --exclusive to have the node's memory alone");
+    }
     Integer nice = nice(values);
+    if (nice != null && nice < 0 && !SubmitterChecks.mayUsePriority(priority(nice), context)) {
+      context.printNote(
+          "ignoring " + values.describe("nice") + ": only administrators may raise a priority");
+      nice = null;
+    }
     JsonValue.Members fields =
         new JsonValue.Members()
             .put("name", values.text("job-name"))
-            .put("exclusive", isExclusive ? true : null)
+            .put("exclusive", allocation.isExclusive() ? true : null)
             .put("gpu_type", allocation.gpuType())
             .put(
                 "time_limit_seconds",
@@ -179,6 +188,10 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
         values.has("ntasks") || values.has("ntasks-per-node") || allocation.tasks() > 1;
     settings.put("ntasks", hasTaskCount ? allocation.tasks() : null);
     settings.put("cpus_per_task", values.has("cpus-per-task") ? allocation.cpusPerTask() : null);
+    for (String unit : List.of("cpu", "gpu")) {
+      long megabytes = Allocation.megabytes(values, "mem-per-" + unit);
+      settings.put("mem_per_" + unit + "_mb", megabytes > 0 ? megabytes : null);
+    }
     if (values.has("signal")) {
       Matcher signal = SIGNAL.matcher(values.text("signal"));
       if (!signal.matches()) {

@@ -2,6 +2,7 @@ package dev.mosey.tools.slurm.option;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Common;
+import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Help;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
@@ -95,6 +96,12 @@ public final class SlurmCommand {
       return 0;
     }
     context.printNoteIfAny(values.notice());
-    return action.applyAsInt(context, values);
+    NumericIds ids = new NumericIds(context);
+    context.setMessageFilter(ids);
+    try {
+      return action.applyAsInt(context, values);
+    } catch (Failure failure) {
+      throw ids.translate(failure);
+    }
   }
 }

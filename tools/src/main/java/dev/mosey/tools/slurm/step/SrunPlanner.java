@@ -44,7 +44,10 @@ public final class SrunPlanner implements StepPlanner {
           "signal",
           "wckey",
           "dependency",
-          "hold");
+          "hold",
+          "deadline",
+          "uid",
+          "gid");
 
   /** Answers one request on stdin, for a step whose daemon is unreachable or incompatible. */
   public static void main(String[] arguments) throws IOException {

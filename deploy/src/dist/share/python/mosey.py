@@ -998,6 +998,17 @@ class _Call(NamedTuple):
     snapshot: _Snapshot
 
 
+def _files_home(*directories: str | None) -> str | None:
+    """Inside a job, returns its home if one of the directories is mounted from there."""
+    if "MOSEY_HOME" not in os.environ:
+        return None
+    with open("/proc/self/mountinfo", "rb") as table:
+        numbers = [line.split()[2].split(b":") for line in table if b" - fuse.mosey " in line]
+    devices = {os.makedev(int(major), int(minor)) for major, minor in numbers}
+    is_mounted = any(d and os.path.isdir(d) and os.stat(d).st_dev in devices for d in directories)
+    return os.environ["MOSEY_HOME"] if is_mounted else None
+
+
 def _exports_directory(directory: str = ".") -> bool:
     """Whether other nodes will mount this directory if they do not share it."""
     if os.environ.get("MOSEY_NODE") or os.environ.get("MOSEY_FILES") in ("local", "shared"):
@@ -1054,6 +1065,7 @@ class Executor(concurrent.futures.Executor):
         if cwd is None and not files and node is None and _exports_directory():
             cwd = "."
         self._cwd = cwd and os.path.abspath(cwd)
+        self._files_home = _files_home(self._cwd, tempfile.gettempdir())
         if cwd:
             self._fields["uses_directory"] = self._cwd
             if not os.path.isabs(cwd) and self._cwd not in ("/", "/tmp", "/var/tmp"):
@@ -1236,7 +1248,9 @@ class Executor(concurrent.futures.Executor):
             "out": [key],
             "cwd": self._folder,
         }
-        if self._node.named:  # it may be on another machine, where our folder is not
+        if self._files_home:
+            fields["files_home"] = self._files_home
+        if self._node.named or self._files_home:  # the home may not have our folder
             fields["collect"] = True
         job = self._node.submit(fields, key)
         with self._lock:
@@ -1683,7 +1697,9 @@ class _Node:
                 with socket.socket(socket.AF_UNIX) as login:
                     login.connect(path)
                     peer = login.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12)
-                    if int.from_bytes(peer[4:8], sys.byteorder) != 0:
+                    # A job's user namespace hides root's ID, but only root can write to /run.
+                    root = os.stat("/run").st_uid if path == _LOGIN else 0
+                    if int.from_bytes(peer[4:8], sys.byteorder) not in (0, root):
                         raise Error(f"cannot log in through {path}: its listener is not root")
                     login.sendall(f"{_LOGIN_SECONDS}\n".encode())
                     with login.makefile("rb") as answer:

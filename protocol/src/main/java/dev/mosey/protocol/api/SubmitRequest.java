@@ -81,6 +81,8 @@ import java.util.Map;
  *     default is true, except for Slurm jobs
  * @param taskEnv environment variables in whose values placeholders are replaced for each task
  * @param values each task's values for GNU parallel's placeholders, instead of {@code entries}
+ * @param filesHome for a submitter inside a job: the node whose files that job has mounted. That
+ *     node interprets all paths and becomes the new job's home.
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record SubmitRequest(
@@ -140,7 +142,8 @@ public record SubmitRequest(
     String gpuType,
     Boolean placeholders,
     Map<String, String> taskEnv,
-    List<List<String>> values) {
+    List<List<String>> values,
+    String filesHome) {
 
   /** Creates a request that leaves the directory check to the node's defaults. */
   public SubmitRequest(
@@ -244,7 +247,8 @@ public record SubmitRequest(
         /* gpuType= */ null,
         /* placeholders= */ null,
         /* taskEnv= */ null,
-        /* values= */ null);
+        /* values= */ null,
+        /* filesHome= */ null);
   }
 
   /**

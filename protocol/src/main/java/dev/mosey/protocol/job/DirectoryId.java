@@ -12,6 +12,9 @@ import java.util.UUID;
  * client of a network file system has its own id for a shared directory.
  */
 public final class DirectoryId {
+  /** Replaces the id of a directory that the submitter has mounted from the job's home. */
+  public static final String MOUNTED = "mounted";
+
   private static final String BOOT_ID = bootId();
 
   private DirectoryId() {}

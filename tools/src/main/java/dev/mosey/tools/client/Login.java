@@ -107,7 +107,13 @@ final class Login {
    * Requires root to own the socket. An impostor could otherwise direct the caller to another node.
    */
   private static void checkRoot(Path socket, SocketChannel channel) throws IOException {
-    boolean isOwnedByRoot = Integer.valueOf(0).equals(Files.getAttribute(socket, "unix:uid"));
+    Object owner = Files.getAttribute(socket, "unix:uid");
+    // A job's user namespace shows root and all other users under one ID. That ID is trusted only
+    // at the default path, which only root can create.
+    boolean isOwnedByRoot =
+        owner.equals(0)
+            || (socket.equals(Path.of(Pass.SOCKET))
+                && owner.equals(Files.getAttribute(Path.of("/run"), "unix:uid")));
     String peerUser = channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
     if (!isOwnedByRoot || !peerUser.equals(Files.getOwner(socket).getName())) {
       throw Failure.refused(

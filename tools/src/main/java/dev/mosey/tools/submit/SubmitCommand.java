@@ -76,7 +76,7 @@ public final class SubmitCommand {
     SubmitFiles files = new SubmitFiles(context);
     Script script =
         Script.read(context.arguments().text(SCRIPT), context).withSbatchOptions(sbatchOptions);
-    try (CommandContext mergedContext = new CommandContext(script.options(), context.caller())) {
+    try (CommandContext mergedContext = context.nested(script.options(), context.caller())) {
       Submission submission = script.withErrorLocation(mergedContext, SubmitCommand::prepare);
       script.addSlurmFields(submission.body());
       submission.body().put("script", files.upload(script.content()));
@@ -322,9 +322,9 @@ public final class SubmitCommand {
     body.put("values", tasks.values());
     body.put("template", tasks.template()).put("commands", tasks.commands());
     body.put("env", new ExportedEnvironment(context).variables());
-    describeDirectory(body);
     body.put("stdout_file", absolutePath(STDOUT));
     body.put("stderr_file", absolutePath(STDERR));
+    describeDirectory(body);
     body.put("grace_seconds", context.seconds(GRACE));
     body.put("lease_seconds", secondsAtLeastOne(LEASE));
     body.put("checkpoint_seconds", context.seconds(CHECKPOINT));
@@ -354,6 +354,7 @@ public final class SubmitCommand {
     if (arguments.has(IN) || arguments.has(OUT)) {
       WorkingDirectory.describeFiles(
           body.put("cwd", directory.toString()), context.caller(), filesValues);
+      WorkingDirectory.describeMount(body, context.caller());
     } else {
       WorkingDirectory.describe(body, context.caller(), directory, arguments.has(CWD), filesValues);
     }

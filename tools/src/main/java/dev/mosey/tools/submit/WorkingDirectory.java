@@ -5,6 +5,7 @@ import dev.mosey.protocol.job.DirectoryMarker;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.HomeMount;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Describes the caller's working directory in a submit request, so that the nodes can recognize the
@@ -60,6 +62,23 @@ public final class WorkingDirectory {
         !isExplicit || "shared".equals(mode) || isInHome(caller, directory);
     body.put("cwd", directory.toString())
         .put(ID_FIELD, requiresSameDirectory ? DirectoryId.of(directory) : null);
+    describeMount(body, caller);
+  }
+
+  /** Directs a job to the enclosing job's home if its paths refer to that node's files. */
+  static void describeMount(JsonValue.Members body, Caller caller) {
+    boolean isInMount = HomeMount.contains(Path.of(body.text("cwd")));
+    if (isInMount && body.has(ID_FIELD)) {
+      body.put(ID_FIELD, DirectoryId.MOUNTED);
+    }
+    if (isInMount
+        || Stream.concat(
+                body.texts("exports").stream(),
+                Stream.of("stdout_file", "stderr_file").filter(body::has).map(body::text))
+            .map(Path::of)
+            .anyMatch(HomeMount::contains)) {
+      body.put("files_home", HomeMount.home(caller));
+    }
   }
 
   /** Adds the fields for the values of {@link #FILES}, and returns the mode among them or null. */

@@ -6,12 +6,15 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.text.Nearest;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** Checks a job against the names, sizes and versions of the cluster's nodes. */
 final class NodeRequirements {
+  private static final int NAMED_NODES_MAX = 20;
+
   private NodeRequirements() {}
 
   /**
@@ -34,24 +37,29 @@ final class NodeRequirements {
     return spec.toBuilder().resources(spec.resources().with(Resources.NODE_CORES, cores)).build();
   }
 
-  /**
-   * Returns a warning about the first unknown node that the job names, or null. It may join later.
-   */
+  /** Returns a warning about the unknown nodes that the job names, or null. They may join later. */
   static String unknownNodeWarning(JobSpec spec, List<NodeName> knownNodes) {
-    NodeName unknown =
+    List<String> unknown =
         Stream.concat(spec.on().stream(), spec.not().stream())
             .filter(name -> !knownNodes.contains(name))
-            .findFirst()
-            .orElse(null);
-    if (unknown == null) {
+            .map(NodeName::value)
+            .distinct()
+            .toList();
+    if (unknown.isEmpty()) {
       return null;
     }
-    String hint = Nearest.hint(unknown.value(), knownNodes.stream().map(NodeName::value).toList());
+    List<String> known = knownNodes.stream().map(NodeName::value).toList();
+    List<String> items = new ArrayList<>();
+    boolean hasHint = false;
+    for (String name : unknown.subList(0, Math.min(unknown.size(), NAMED_NODES_MAX))) {
+      String hint = Nearest.hint(name, known);
+      hasHint |= hint != null;
+      items.add(hint == null ? name : name + " (" + hint + ")");
+    }
     return "no such node: "
-        + unknown
-        + " ("
-        + (hint == null ? "'mosctl status' lists the nodes" : hint)
-        + ")";
+        + String.join(", ", items)
+        + (unknown.size() > items.size() ? " and " + (unknown.size() - items.size()) + " more" : "")
+        + (hasHint ? "" : " ('mosctl status' lists the nodes)");
   }
 
   /** Rejects a job whose settings an older home would ignore. */

@@ -106,8 +106,15 @@ final class PlaceholderRules {
     return file.replace("{}", "%" + Math.max(1, spec.placeholders().indexWidth()) + "a");
   }
 
-  /** Returns a warning if the command's braces are left unchanged, or null. */
+  /** Returns a warning if the command's braces or the tasks' values are left unused, or null. */
   static String warning(JobSpec spec) {
+    if (spec.placeholders() != null
+        && spec.placeholders().source() == Source.VALUES
+        && !Marks.areIn(spec.command())
+        && !Marks.areIn(List.copyOf(spec.taskVariables().values()))
+        && !areInFiles(spec)) {
+      return "the command has no placeholder, so it does not receive 'values'; add {}";
+    }
     return spec.placeholders() != null
             && spec.placeholders().literalCommand()
             && new CommandTemplate(spec.command()).isUsed()

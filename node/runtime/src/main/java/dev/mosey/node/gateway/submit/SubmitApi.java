@@ -88,6 +88,7 @@ public final class SubmitApi {
   private final NodesApi nodes;
   private final SubmitDirectoryCheck directoryCheck;
   private final AccountCheck accountCheck;
+  private final NestedSubmissions nestedSubmissions;
   private final InstantSource clock;
   private final Executor blockingExecutor;
 
@@ -114,6 +115,7 @@ public final class SubmitApi {
     this.nodes = nodes;
     this.directoryCheck = directoryCheck;
     this.accountCheck = new AccountCheck(clusterQueries, directoryCheck.users(), blockingExecutor);
+    this.nestedSubmissions = new NestedSubmissions(clusterQueries, blobs, blockingExecutor);
     this.clock = clock;
     this.blockingExecutor = blockingExecutor;
   }
@@ -128,10 +130,14 @@ public final class SubmitApi {
             .transfer(Transfer.LARGE_SUBMIT));
     api.add(Route.localPost("local/jobs", (request, captures) -> onForwardedJob(request)));
     accountCheck.register(api);
+    nestedSubmissions.register(api, this::submit);
   }
 
   private CompletableFuture<ApiResponse> submit(ApiRequest request) {
     SubmitRequest submission = request.parseBody(SubmitRequest.class);
+    if (submission.filesHome() != null && !submission.filesHome().equals(self.value())) {
+      return nestedSubmissions.forward(request, submission, storedTaskList(request));
+    }
     return numbers
         .resolveDependencies(request, dependencies(submission))
         .map(resolvedRequest -> resolvedRequest.thenCompose(this::submit))
@@ -169,11 +175,15 @@ public final class SubmitApi {
             buildSpec(submission, request, rules.withTunes(currentTunes)),
             currentTunes.partners());
     JobSpec spec = NodeRequirements.withChargedCores(result.spec(), clusterQueries.nodes());
+    boolean isLocalJob = isHome && request.text("home").orElse(self.value()).equals(self.value());
     String warning =
         Stream.of(
                 NodeRequirements.unknownNodeWarning(spec, clusterQueries.nodeNames()),
                 accountCheck.warning(spec),
                 result.warning(),
+                isLocalJob
+                    ? OutputDirectoryCheck.warning(spec, directoryCheck.users(), self)
+                    : null,
                 PlaceholderRules.warning(spec))
             .filter(Objects::nonNull)
             .reduce((first, second) -> first + "; " + second)
@@ -204,7 +214,7 @@ public final class SubmitApi {
             : blobs.store().put(Json.bytes(validateEnvironment(submission.env())));
     Blob entries =
         isDryRun || submission.listed() < 0
-            ? request.text(TASK_LIST_PARAMETER).map(SubmitApi::parseBlobReference).orElse(null)
+            ? storedTaskList(request)
             : blobs.store().put(Json.bytes(taskList(submission)));
     TaskList list =
         request
@@ -259,9 +269,12 @@ public final class SubmitApi {
         taskList.sha256() + " " + taskList.bytes() + " " + submission.listName());
   }
 
-  private static Blob parseBlobReference(String reference) {
-    String[] fields = reference.split(" ");
-    return new Blob(fields[0], Long.parseLong(fields[1]));
+  private static Blob storedTaskList(ApiRequest request) {
+    return request
+        .text(TASK_LIST_PARAMETER)
+        .map(reference -> reference.split(" "))
+        .map(fields -> new Blob(fields[0], Long.parseLong(fields[1])))
+        .orElse(null);
   }
 
   /** Rejects input files that no host could unpack, because the job would stay pending forever. */

@@ -16,6 +16,7 @@ import dev.mosey.policy.files.FilesMode;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import dev.mosey.protocol.job.Exports;
@@ -243,7 +244,8 @@ public final class SubmitDirectoryCheck {
   private Map<NodeName, Finding> collectFindings(SubmitRequest request, JobSpec spec, String path) {
     List<NodeName> nodes = reachableNodes();
     String id = isDeputy ? null : verifier.idOf(spec.user(), path);
-    if (id != null && (request.cwdId() == null || request.cwdId().equals(id))) {
+    boolean isMounted = request.filesHome() != null && DirectoryId.MOUNTED.equals(request.cwdId());
+    if (id != null && (request.cwdId() == null || isMounted || request.cwdId().equals(id))) {
       return verifier.survey(spec.user(), path, id, nodes).join();
     }
     if (request.cwdId() == null) {

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Serves the route that changes an unfinished job. The job's home validates and stores the change.
@@ -212,6 +213,10 @@ public final class UpdateApi {
         hasUncheckedNodes
             ? Optional.of("the job uses whatever its host has under " + spec.cwd())
             : Optional.empty();
+    String nodeWarning =
+        base.on().equals(spec.on()) && base.not().equals(spec.not())
+            ? null
+            : NodeRequirements.unknownNodeWarning(spec, clusterQueries.nodeNames());
     return nodes
         .unschedulableReason(spec)
         .exceptionally(failure -> Optional.empty())
@@ -219,6 +224,10 @@ public final class UpdateApi {
             reason ->
                 reason
                     .map(text -> "no node can currently run this job: " + text)
-                    .or(() -> directoryWarning));
+                    .or(() -> directoryWarning))
+        .thenApply(
+            warning ->
+                Stream.concat(Stream.ofNullable(nodeWarning), warning.stream())
+                    .reduce((first, second) -> first + "; " + second));
   }
 }

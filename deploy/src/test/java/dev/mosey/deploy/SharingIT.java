@@ -140,6 +140,17 @@ class SharingIT {
   }
 
   @Test
+  void keyOfStoppedPersonalNodeDoesNotHideSharedNode() {
+    String script =
+        """
+        export XDG_CONFIG_HOME=$HOME/personal
+        mkdir -p ~/personal/mosey && cd ~/personal/mosey && echo other | tee token >cluster.pem
+        mosq listall
+        """;
+    assertThat(runAs(BOB, "sh", "-ec", script).ok().out()).contains(annJobId);
+  }
+
+  @Test
   void userCannotControlJobOfOtherUser() {
     for (String subcommand : List.of("cancel", "hold", "release", "advance", "retard", "retry")) {
       assertRefusedAsNotOwner("mosq", subcommand, annJobId);

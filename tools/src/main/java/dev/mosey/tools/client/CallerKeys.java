@@ -4,14 +4,17 @@ import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.key.KeyMaterial;
 import dev.mosey.protocol.key.Pass;
 import dev.mosey.protocol.key.RunNote;
+import dev.mosey.protocol.key.SystemService;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -45,12 +48,17 @@ public final class CallerKeys {
 
   /** The key directory configured in {@code mosd.service}. */
   private static final KeyDirectory SERVICE_DIRECTORY =
-      new KeyDirectory(Path.of("/var/lib/mosey/.key"));
+      new KeyDirectory(SystemService.KEY_DIRECTORY);
 
   private final Caller caller;
-  private final KeyDirectory directory;
+  private final boolean isExplicit;
+  private volatile KeyDirectory directory;
 
-  private CallerKeys(Caller caller, Path path) {
+  /** True if the key in the directory belongs to personal nodes that are not running. */
+  private volatile boolean isOwnKeyIgnored;
+
+  private CallerKeys(Caller caller, Path path, boolean isExplicit) {
+    this.isExplicit = isExplicit;
     this.caller = caller;
     this.directory = new KeyDirectory(path);
   }
@@ -59,18 +67,51 @@ public final class CallerKeys {
   public static CallerKeys of(Caller caller, String option) {
     String configuredPath = option != null ? option : caller.variable("MOSEY_KEY_DIR");
     if (configuredPath != null) {
-      return new CallerKeys(caller, caller.resolveFile(configuredPath));
+      return new CallerKeys(caller, caller.resolveFile(configuredPath), /* isExplicit= */ true);
     }
     String configHome = caller.variable("XDG_CONFIG_HOME");
     Path base =
         configHome != null && configHome.startsWith("/")
             ? Path.of(configHome)
             : caller.home().resolve(".config");
-    return new CallerKeys(caller, base.resolve("mosey"));
+    return new CallerKeys(caller, base.resolve("mosey"), /* isExplicit= */ false);
   }
 
   public KeyDirectory directory() {
     return directory;
+  }
+
+  /**
+   * Switches to the system service's key directory if the caller is root and has no personal nodes.
+   *
+   * @return whether the command acts on the service
+   */
+  public boolean selectService() {
+    if (!isExplicit && SystemService.isDefaultFor(caller.environment())) {
+      directory = SERVICE_DIRECTORY;
+    }
+    return isService();
+  }
+
+  /** True if these are the system service's keys. */
+  public boolean isService() {
+    return directory.equals(SERVICE_DIRECTORY) && SystemService.isInstalled();
+  }
+
+  /** Selects the credentials for this machine's service. Call if the caller runs no node here. */
+  void fallBackToService() {
+    if (isExplicit || caller.variable("MOSEY_TOKEN") != null) {
+      return;
+    }
+    if (Login.of(caller).isEmpty()) {
+      selectService();
+      return;
+    }
+    try {
+      isOwnKeyIgnored = directory.read().filter(key -> !isMultiUserKey(key)).isPresent();
+    } catch (IOException unusableKey) {
+      isOwnKeyIgnored = true;
+    }
   }
 
   /**
@@ -111,8 +152,18 @@ public final class CallerKeys {
     if (environmentToken != null) {
       return validateToken(environmentToken, "MOSEY_TOKEN");
     }
+    if (isOwnKeyIgnored) {
+      return null;
+    }
     Path file = directory.path().resolve("token");
     try {
+      if (directory.equals(SERVICE_DIRECTORY)) {
+        // Jobs of a single-user service can write here, and must not make root send another file.
+        try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
+          return validateToken(
+              new String(in.readAllBytes(), StandardCharsets.UTF_8), file.toString());
+        }
+      }
       return validateToken(Files.readString(file), file.toString());
     } catch (NoSuchFileException e) {
       return null;

@@ -2,6 +2,7 @@ package dev.mosey.tools.client;
 
 import dev.mosey.protocol.key.Pass;
 import dev.mosey.protocol.key.RunNote;
+import dev.mosey.protocol.key.SystemService;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.json.JsonValue;
@@ -96,7 +97,12 @@ public final class Client implements AutoCloseable {
             "use a URL such as http://127.0.0.1:7626; 'mosixd status' lists your nodes");
       }
     } else {
-      for (RunNote note : keys.runningNodes()) {
+      List<RunNote> localNodes = keys.runningNodes();
+      if (localNodes.isEmpty()) {
+        keys.fallBackToService();
+        localNodes = keys.runningNodes();
+      }
+      for (RunNote note : localNodes) {
         endpoints.add(Endpoint.parse(note.nearest(), note.name()));
       }
     }
@@ -282,8 +288,11 @@ public final class Client implements AutoCloseable {
             "you have no node running here, and the node at "
                 + current()
                 + " has a different cluster key",
-            "run 'mosixd start' to start your own node, or ask that node's owner to run 'moskey"
-                + " invite'");
+            SystemService.isInstalled()
+                ? "to open the mosd service to all users, run 'sudo moskey add --shared'; or start"
+                    + " your own node with 'mosixd start'"
+                : "run 'mosixd start' to start your own node, or ask that node's owner to run"
+                    + " 'moskey invite'");
       }
       boolean isBusy =
           (response.status() == 503 || response.status() == 429)
@@ -469,7 +478,7 @@ public final class Client implements AutoCloseable {
    * @throws Failure if the node returns an error
    */
   public InputStream openResponseStream(Request request, Duration idleTimeout) throws IOException {
-    return open().openResponseStream(request, keys.token(), idleTimeout);
+    return reuseOrOpen().openResponseStream(request, keys.token(), idleTimeout);
   }
 
   /**
@@ -478,7 +487,7 @@ public final class Client implements AutoCloseable {
    * @throws IOException if the node is unreachable; writes to the stream throw it too
    */
   public ChunkedOutput openRequestStream(Request request) throws IOException {
-    return open().openRequestStream(request, keys.token());
+    return reuseOrOpen().openRequestStream(request, keys.token());
   }
 
   /**
@@ -493,6 +502,17 @@ public final class Client implements AutoCloseable {
     try (HttpConnection uploadConnection = open()) {
       return uploadConnection.upload(request, keys.token(), timeout, body, length);
     }
+  }
+
+  private HttpConnection reuseOrOpen() throws IOException {
+    HttpConnection idle = ConnectionPool.SHARED.take(current(), keys.token());
+    if (idle != null && idle.isOpen()) {
+      return idle;
+    }
+    if (idle != null) {
+      idle.close();
+    }
+    return open();
   }
 
   private HttpConnection open() throws IOException {
@@ -561,7 +581,9 @@ public final class Client implements AutoCloseable {
         "unreached",
         "no node is reachable (" + String.join("; ", failures) + ")",
         isDefaultAddress
-            ? "run 'mosixd start' to start a node here, or use --node URL"
+            ? "run '"
+                + (SystemService.isInstalled() ? "sudo " : "")
+                + "mosixd start' to start a node here, or use --node URL"
             : "run 'mosixd status' to list your nodes on this machine" + httpsHint(current()));
   }
 

@@ -28,7 +28,7 @@ record ConfigurationWriter(CommandContext context, Path file, ImportResult impor
         for (String key : keys) {
           String source = configuration.isSet(key) ? "file" : "default";
           String variable = configuration.overridingVariable(key);
-          String text = configuration.text(key);
+          String text = configuration.effectiveText(key);
           table.row(
               List.of(key, text.isEmpty() ? "-" : text, variable == null ? source : variable));
         }
@@ -92,7 +92,10 @@ record ConfigurationWriter(CommandContext context, Path file, ImportResult impor
                 : configuration.file() + " already has these values");
         if (!runningNodes.isEmpty()) {
           context.printNote(
-              "run 'mosixd restart' to apply the settings to " + String.join(", ", runningNodes));
+              "run '"
+                  + configuration.restartCommand()
+                  + "' to apply the settings to "
+                  + String.join(", ", runningNodes));
         }
       }
     }

@@ -147,6 +147,8 @@ public final class Mosconf {
                 + " MOSD_CONFIG, and keeps the file's other contents. Nodes read their"
                 + " configuration at startup. The whole file is validated first, as by"
                 + " mos_checkconf; if there are errors, all are reported and nothing is written.",
+            "As root, mosconf configures the system service mosd if it is installed. A variable in"
+                + " /etc/default/mosd that would override the change is removed.",
             "Options given to 'mosixd start' (--host, --seed, ...) override the file. The name,"
                 + " address and ports in the file apply only where 'mosixd start' was given none.",
             "From MOSIX's queue.conf, mosconf imports X (jobs per CPU), and Z and N (jobs that"

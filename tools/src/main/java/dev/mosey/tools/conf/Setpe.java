@@ -150,7 +150,10 @@ public final class Setpe {
             .put("running", runningNodes));
     if (!runningNodes.isEmpty() && context.format().isHumanReadable()) {
       context.printNote(
-          "run 'mosixd restart' to apply the new list to " + String.join(", ", runningNodes));
+          "run '"
+              + configuration.restartCommand()
+              + "' to apply the new list to "
+              + String.join(", ", runningNodes));
     }
     List<String> nodesWithSeeds = new ArrayList<>();
     LocalNodeSettings.load(context.caller()).all().stream()

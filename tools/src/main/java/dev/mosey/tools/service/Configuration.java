@@ -1,5 +1,6 @@
 package dev.mosey.tools.service;
 
+import dev.mosey.protocol.key.SystemService;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonText;
@@ -21,6 +22,9 @@ import java.util.Map;
 public final class Configuration {
   private final CommandContext context;
   private final JsonValue response;
+
+  /** True if the overriding variables that the response names have since been updated. */
+  private boolean areVariablesReconciled;
 
   private Configuration(CommandContext context, JsonValue response) {
     this.context = context;
@@ -50,7 +54,20 @@ public final class Configuration {
       CommandContext context, Path file, Map<String, Object> values) {
     JsonValue.Members updates = new JsonValue.Members();
     values.forEach(updates::put);
-    return execute(context, file, new JsonValue.Members().put("set", updates));
+    Configuration configuration =
+        execute(context, file, new JsonValue.Members().put("set", updates));
+    if (file == null && context.keys().isService() && SystemService.isRoot()) {
+      ServiceVariables.reconcile(context, configuration, values.keySet());
+      configuration.areVariablesReconciled = true;
+    } else if (file == null
+        && SystemService.isInstalled()
+        && context.keys().runningNodes().isEmpty()) {
+      context.printNoteIfAny(
+          SystemService.isRoot()
+              ? null
+              : "configuring your personal nodes; use sudo to configure the mosd service");
+    }
+    return configuration;
   }
 
   private static Configuration execute(
@@ -58,9 +75,10 @@ public final class Configuration {
     if (file != null) {
       request.put("file", file.toString());
     }
+    boolean isService = file == null && SystemdService.isSelected(context);
     request.put("key_dir", context.keys().directory().path().toString());
     Configuration configuration =
-        new Configuration(context, runHelper(context, request.toString()));
+        new Configuration(context, runHelper(context, request.toString(), isService));
     for (JsonValue warning : configuration.response.get("warnings").items()) {
       configuration.printWithHint("warning: " + warning.text("what"), warning.text("hint"));
     }
@@ -101,12 +119,19 @@ public final class Configuration {
     }
   }
 
-  private static JsonValue runHelper(CommandContext context, String request) {
+  private static JsonValue runHelper(CommandContext context, String request, boolean isService) {
     ProcessBuilder builder = new ProcessBuilder(findHelper(context).toString());
     builder.environment().clear();
-    builder.environment().putAll(context.caller().environment());
+    builder
+        .environment()
+        .putAll(isService ? ServiceVariables.environment(context) : context.caller().environment());
     builder.directory(context.caller().directory().toFile());
     try {
+      if (isService
+          && SystemService.isRoot()
+          && !builder.environment().containsKey("MOSD_CONFIG")) {
+        runAsServiceAccount(builder);
+      }
       Process process = builder.start();
       try (OutputStream in = process.getOutputStream()) {
         in.write(request.getBytes(StandardCharsets.UTF_8));
@@ -125,6 +150,31 @@ public final class Configuration {
       Thread.currentThread().interrupt();
       throw Failure.refused("interrupted", null);
     }
+  }
+
+  /**
+   * The daemon must be able to read the file, and root must not follow links that a single-user
+   * service's jobs have put in its directory.
+   */
+  private static void runAsServiceAccount(ProcessBuilder builder) throws IOException {
+    Path stateDirectory = SystemService.KEY_DIRECTORY.getParent();
+    if (Files.exists(stateDirectory)) {
+      builder
+          .command()
+          .addAll(
+              0,
+              List.of(
+                  "setpriv",
+                  "--clear-groups",
+                  "--reuid=" + Files.getAttribute(stateDirectory, "unix:uid"),
+                  "--regid=" + Files.getAttribute(stateDirectory, "unix:gid")));
+      builder.directory(stateDirectory.toFile());
+    }
+  }
+
+  /** Returns the command that applies this configuration to running nodes. */
+  public String restartCommand() {
+    return context.keys().isService() ? "sudo mosixd restart" : "mosixd restart";
   }
 
   private static Path findHelper(CommandContext context) {
@@ -170,6 +220,11 @@ public final class Configuration {
     return value.isNull() ? "" : value.asText() == null ? value.toString() : value.asText();
   }
 
+  /** Like {@link #text}, but a variable overrides the file. */
+  public String effectiveText(String key) {
+    return entry(key).text("variable_value", text(key));
+  }
+
   /** Returns a value as a list. */
   public List<String> texts(String key) {
     JsonValue value = entry(key).get("value");
@@ -181,7 +236,7 @@ public final class Configuration {
 
   /** Returns the name of the environment variable that overrides the file, or null. */
   public String overridingVariable(String key) {
-    return entry(key).text("variable");
+    return areVariablesReconciled ? null : entry(key).text("variable");
   }
 
   /** Returns the helper's entry for a key: the value and its source. */

@@ -85,6 +85,9 @@ public final class Mosixd {
 
   public static Command<CommandContext> command() {
     return CommandContext.command("mosixd", "Start, stop and list your nodes on this machine")
+        .details(
+            "As root, mosixd controls the system service mosd if it is installed, unless root has"
+                + " created personal nodes, as with 'mosixd start --name NAME'.")
         .verbs(
             List.of(
                 CommandContext.command("start", "Start your nodes and wait until they are ready")
@@ -108,7 +111,7 @@ public final class Mosixd {
                         "mosixd start --local 3",
                         "mosixd start beta",
                         "mosixd start --host 10.0.0.5 -- --label fast")
-                    .does(ServiceCommands::start),
+                    .does(SystemServiceCommands::start),
                 CommandContext.command("status", "Show which of your nodes are running")
                     .operands(NODES)
                     .exits(
@@ -116,7 +119,7 @@ public final class Mosixd {
                         "1:a node is not up, or no node has been started",
                         "2:usage error")
                     .examples("mosixd status")
-                    .does(ServiceCommands::status),
+                    .does(SystemServiceCommands::status),
                 CommandContext.command("stop", "Drain and stop your nodes")
                     .details(
                         "Running tasks are migrated, checkpointed or terminated before the daemon"
@@ -124,12 +127,12 @@ public final class Mosixd {
                     .operands(NODES)
                     .options(TIMEOUT)
                     .examples("mosixd stop", "mosixd stop gamma")
-                    .does(ServiceCommands::stop),
+                    .does(SystemServiceCommands::stop),
                 CommandContext.command("restart", "Restart your nodes; running commands continue")
                     .operands(NODES)
                     .options(TIMEOUT)
                     .examples("mosixd restart beta")
-                    .does(RestartCommand::run)))
+                    .does(SystemServiceCommands::restart)))
         .examples("mosixd start --local 3", "mosixd status", "mosixd stop");
   }
 }

@@ -66,7 +66,7 @@ final class RestartCommand {
       restartedNodes.add(command.awaitSuccessor(pendingRestarts.remove()));
     }
     if (restartedNodes.isEmpty() && context.format() != OutputFormat.JSON) {
-      context.printNote("you have no running nodes on this machine");
+      service.printNoRunningNodes();
     }
     command.awaitMembership(restartedNodes);
     service.print(restartedNodes, Set.of(), " was restarted: ");

@@ -3,6 +3,7 @@ package dev.mosey.tools.service;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.key.RunNote;
+import dev.mosey.protocol.key.SystemService;
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.Nearest;
@@ -240,7 +241,7 @@ final class ServiceCommands {
     if (seeds.isEmpty() && !nodes.all().isEmpty()) {
       seeds = List.of(nodes.all().getFirst().address());
     }
-    String address = host == null ? defaults().host(LOOPBACK) : host;
+    String address = host == null ? defaults().host(nodes.siblingHost()) : host;
     nodes.put(
         createOptions(name, address, host != null, seeds, List.of())
             .withArguments(daemonArguments()));
@@ -261,7 +262,7 @@ final class ServiceCommands {
     String host =
         requestedHost != null
             ? requestedHost
-            : isHostExplicit ? savedOptions.host() : defaults().host(LOOPBACK);
+            : isHostExplicit ? savedOptions.host() : defaults().host(nodes.siblingHost());
     LocalNodeSettings.StartOptions options = savedOptions.withHost(host, isHostExplicit);
     return nodes.all().size() > 1
         ? options
@@ -540,10 +541,17 @@ final class ServiceCommands {
         case TABLE, WIDE -> {}
       }
       if (runningNodes.isEmpty() && context.format() != OutputFormat.JSON) {
-        context.printNote("you have no running nodes on this machine");
+        printNoRunningNodes();
       }
     }
     return 0;
+  }
+
+  void printNoRunningNodes() {
+    boolean needsSudo = SystemService.isInstalled() && !SystemService.isRoot();
+    context.printNote(
+        "you have no running nodes on this machine"
+            + (needsSudo ? "; use sudo to control the mosd service" : ""));
   }
 
   double timeoutSeconds(double defaultSeconds) {

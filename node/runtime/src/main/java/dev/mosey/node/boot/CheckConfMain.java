@@ -5,6 +5,7 @@ import dev.mosey.node.config.SettingsLoader;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.api.ProgramFault;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.key.SystemService;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
@@ -13,7 +14,12 @@ import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Parser;
 import dev.mosey.protocol.option.Values;
+import dev.mosey.protocol.text.EnvironmentFile;
+import dev.mosey.protocol.text.FileTrouble;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +53,8 @@ public final class CheckConfMain {
             "Reads a configuration file and the MOSD_* environment variables as mosd would, and"
                 + " reports each error with its location and a hint. Nothing is started or"
                 + " changed.",
+            "As root and without FILE, checks the mosd service's settings, including"
+                + " /etc/default/mosd.",
             "Checking stops at the first syntax error. Fix it and run the command again to see any"
                 + " remaining errors.",
             "Unlike MOSIX's mos_checkconf, this command checks one file rather than a directory.")
@@ -91,6 +99,9 @@ public final class CheckConfMain {
       Path file = parsed.operands().isEmpty() ? null : Path.of(parsed.operand());
       boolean quiet =
           "quiet".equals(parsed.has(Common.OUTPUT) ? parsed.text(Common.OUTPUT) : defaultFormat);
+      if (file == null && targetsService(environment)) {
+        return checker.checkService(environment, quiet);
+      }
       return checker.check(SettingsLoader.fileToRead(file, null, environment), environment, quiet);
     } catch (Failure e) {
       String hint = "see 'mos_checkconf --help'";
@@ -100,9 +111,43 @@ public final class CheckConfMain {
     }
   }
 
+  /** A caller that supplies variables itself, as systemd does, wants those checked. */
+  private static boolean targetsService(Map<String, String> environment) {
+    return environment.keySet().stream().noneMatch(name -> name.startsWith("MOSD_"))
+        && (SystemService.isDefaultFor(environment)
+            || SystemService.isRoot()
+                && SystemService.KEY_DIRECTORY.toString().equals(environment.get("MOSEY_KEY_DIR")));
+  }
+
+  private int checkService(Map<String, String> callerEnvironment, boolean quiet) {
+    ConfigProblems problems = new ConfigProblems();
+    Path variablesFile = SystemService.VARIABLES_FILE;
+    try {
+      byte[] content =
+          Files.exists(variablesFile) ? Files.readAllBytes(variablesFile) : new byte[0];
+      for (String line :
+          EnvironmentFile.ignoredLines(new String(content, StandardCharsets.UTF_8))) {
+        problems.addWarning(
+            variablesFile + ": ignoring '" + line + "'",
+            "write NAME=VALUE as plain text, without 'export'");
+      }
+      Map<String, String> environment = SystemService.environment(callerEnvironment);
+      MosdMain.load(
+          Map.of(), SettingsLoader.fileToRead(null, null, environment), environment, problems);
+    } catch (IOException e) {
+      problems.addError(
+          "cannot read " + variablesFile + ": " + FileTrouble.why(e), /* hint= */ null);
+    }
+    return report("the configuration of the mosd service", problems, quiet);
+  }
+
   private int check(Path file, Map<String, String> environment, boolean quiet) {
     ConfigProblems problems = new ConfigProblems();
     MosdMain.load(Map.of(), file, environment, problems);
+    return report(file == null ? "the environment" : file.toString(), problems, quiet);
+  }
+
+  private int report(String subject, ConfigProblems problems, boolean quiet) {
     if (json) {
       printJson(Page.of(toFaults(problems)));
     } else {
@@ -115,7 +160,7 @@ public final class CheckConfMain {
       return EXIT_INVALID;
     }
     if (!json && !quiet) {
-      out.println("mos_checkconf: " + (file == null ? "the environment" : file) + " is valid");
+      out.println("mos_checkconf: " + subject + " is valid");
     }
     return 0;
   }

@@ -45,7 +45,7 @@ import java.util.TreeMap;
  * values}, and the {@code faults} and {@code warnings} that {@code mos_checkconf} would report. For
  * each requested or updated key, {@code values} has the {@code value} according to the file, the
  * {@code default}, whether the file has {@code set} the key, and any environment {@code variable}
- * that overrides it.
+ * that overrides it, with its {@code variable_value}.
  *
  * <p>The file is replaced atomically, and only if the result is valid. Values and validation ignore
  * the {@code MOSD_...} environment variables, because they are not part of the file.
@@ -148,7 +148,7 @@ public final class ConfigureMain {
       value.put("set", settings.overrides().hasPath(key));
       String variable = SettingsLoader.variableName(key);
       if (!environment.getOrDefault(variable, "").isEmpty()) {
-        value.put("variable", variable);
+        value.put("variable", variable).put("variable_value", environment.get(variable));
       }
     }
     addProblems(response.putArray("faults"), problems.errors());

@@ -37,7 +37,7 @@ class PackageIT {
           .contains("Package: mosey\n")
           .doesNotContain("jre", "jdk");
       assertThat(mosey.run("dpkg-deb", "--info", deb, "conffiles").ok().line())
-          .isEqualTo("/etc/default/mosd\n/etc/pam.d/mosey");
+          .isEqualTo("/etc/pam.d/mosey");
       List<String> names =
           mosey
               .run("dpkg-deb", "--contents", deb)
@@ -114,7 +114,9 @@ class PackageIT {
             .containsPattern("glibc_.*orig");
       }
       assertArchiveRunsReadOnly();
-      mosey.run(Duration.ofMinutes(5), "lintian", "--fail-on", "error", deb.toString()).ok();
+      mosey
+          .run(Duration.ofMinutes(5), "lintian", "--fail-on", "error,warning", deb.toString())
+          .ok();
       String lifecycleScript = getClass().getResource("debian-systems.sh").getPath();
       String systems = mosey.root().resolve("target/systems").toString();
       mosey

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SystemdIT {
   private static final String SYSTEM_UNIT = "mosd.service";
   private static final String USER_UNIT = "user/mosd.service";
+  private static final String AWAIT_READY =
+      """
+      import socket, sys
+      server = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+      server.bind(sys.argv[1])
+      server.settimeout(120)
+      print("listening")
+      while server.recv(4096) != b"READY=1":
+          pass
+      """;
 
   @ParameterizedTest
   @ValueSource(strings = {SYSTEM_UNIT, USER_UNIT})
@@ -68,11 +79,31 @@ class SystemdIT {
         builder.environment().put(parts[0], parts[1].replace("/var/lib", mosey.folder() + "/lib"));
       }
       // The settings that an administrator would put in /etc/default/mosd.
-      builder.environment().putAll(java.util.Map.of("MOSD_PORT", "0", "MOSD_HTTP_PORT", "0"));
+      builder.environment().putAll(Map.of("MOSD_PORT", "0", "MOSD_HTTP_PORT", "0"));
       Path keyDirectory = Path.of(builder.environment().get("MOSEY_KEY_DIR"));
       mosey.environment().put("MOSEY_KEY_DIR", keyDirectory.toString());
+      Path variables = Files.writeString(mosey.folder().resolve("mosd.env"), "MOSD_LABEL=old\n");
+      Path socket = mosey.folder().resolve("notify");
+      builder
+          .environment()
+          .putAll(
+              Map.of(
+                  "MOSD_LABEL",
+                  "old",
+                  "INVOCATION_ID",
+                  "1",
+                  "MOSEY_ENVIRONMENT_FILE",
+                  variables.toString(),
+                  "NOTIFY_SOCKET",
+                  socket.toString()));
+      ProcessBuilder managerBuilder =
+          new ProcessBuilder("python3", "-uc", AWAIT_READY, socket.toString());
+      managerBuilder.environment().putAll(mosey.environment());
+      Process manager = managerBuilder.start();
+      assertThat(manager.inputReader().readLine()).isEqualTo("listening");
       Process node = builder.redirectError(mosey.folder().resolve("mosd.log").toFile()).start();
       assertThat(node.inputReader().readLine()).contains(" is up in a cluster of 1, http://");
+      assertThat(manager.waitFor()).isZero();
       Path script = mosey.folder().resolve("saves");
       Files.writeString(script, "trap 'exit 85' TERM; echo begun; while :; do sleep 0.1; done\n");
       String id =
@@ -82,17 +113,57 @@ class SystemdIT {
               .line();
       mosey.await("the job to run", () -> mosey.run("mosq", "logs", id).out(), "begun\n"::equals);
       String[] reload = adaptLine(mosey, value(unit, "ExecReload")).split(" ");
+      Files.writeString(variables, "MOSD_SLOTS=7\n");
       mosey.run(reload).ok();
+      assertThat(mosey.run("mosctl", "status", "--json").ok().out())
+          .contains("\"slots\":7")
+          .doesNotContain("\"old\"");
       assertThat(node.inputReader().readLine()).contains(" is up in a cluster of 1, http://");
       assertThat(mosey.json("mosq", "show", id).path("restarts").asInt()).isZero();
       // A stop signal that arrives during the handover must be handled by the new daemon.
-      mosey.run("sh", "-c", String.join(" ", reload) + " && kill -TERM " + node.pid()).ok();
+      mosey.run("sh", "-c", "mosctl restart && kill -TERM " + node.pid()).ok();
       long timeoutSeconds = Long.parseLong(value(unit, "TimeoutStopSec"));
       assertThat(node.waitFor(timeoutSeconds, TimeUnit.SECONDS)).isTrue();
       assertThat(node.exitValue()).isZero();
       assertThat(ProcessHandle.allProcesses())
           .noneMatch(
               process -> process.info().commandLine().orElse("").contains(script.toString()));
+    }
+  }
+
+  /** Runs on private overlays of the system directories, starting from version 0.1's layout. */
+  @Test
+  void setupInstallsAndRemovesWhatThePackageProvides() {
+    Installation.assumeRoot();
+    String script =
+        """
+        mkdir layers && mount -t tmpfs none layers
+        for directory in /etc /opt /usr/local /var/lib /var/log; do
+          layer=$PWD/layers$directory
+          mkdir -p $layer $layer.work
+          options=lowerdir=$directory,upperdir=$layer,workdir=$layer.work
+          mount -t overlay -o $options none $directory
+        done
+        mount -t tmpfs none /run
+        mkdir -p /opt/mosey-old/share/systemd /opt/mosey-new /etc/systemd/system
+        cp -r "$0/../bin" "$0/../libexec" "$0/../share" /opt/mosey-new
+        ln -sfn mosey-old /opt/mosey
+        echo old | tee /opt/mosey/share/systemd/mosd.service /etc/systemd/system/mosd.service
+        echo pam_env | tee /etc/pam.d/cron /etc/pam.d/mosey
+        echo other >/usr/local/bin/mon
+        /opt/mosey-new/libexec/setup upgrade
+        cd /usr/local
+        ls -L bin/features share/man/man1/mosq.1 share/bash-completion/completions/mosq
+        ls /etc/default/mosd lib/systemd/system/mosd.service lib/systemd/system-generators/mosey
+        test ! -e /etc/systemd/system/mosd.service
+        grep pam_limits /etc/pam.d/mosey
+        getent group mosey-admin
+        /opt/mosey/libexec/setup remove
+        test "$(find $OLDPWD/layers/usr/local -type f,l -printf %f)" = mon
+        grep other bin/mon
+        """;
+    try (Installation mosey = new Installation()) {
+      mosey.run("unshare", "-m", "sh", "-exc", script, mosey.binDirectory().toString()).ok();
     }
   }
 

@@ -87,7 +87,7 @@ with_systemd() {
   boot
   files >"$suite.before"
   inside dpkg --force-unsafe-io -i /srv/mosey.deb || fail "can't be installed"
-  await as_mosey mosctl status
+  inside mosctl status || fail "the service is not ready after the installation"
   [ "$(as_mosey 'mosq submit --wait -- sh -c "id -un" >/dev/null && mosq logs last')" = mosey ] || fail "a job is not the service's user"
   as_mosey 'mosq submit --move live -- sh -c "echo started; until [ -e resumed ]; do sleep 0.1; done; rm resumed"'
   await as_mosey 'mosq logs last | grep -q started'
@@ -104,6 +104,12 @@ with_systemd() {
   echo 'MOSD_SLOTS=7' >>"$suite/etc/default/mosd"
   job=$(as_mosey 'mosq submit -- sh -c "echo \$\$; until [ -e go ]; do sleep 0.1; done; echo \$\$ \$MOSEY_INCARNATION"')
   await as_mosey "mosq logs $job | grep -q ."
+  inside mosconf --label fast
+  inside systemctl reload mosd
+  inside mosctl status -o wide | grep '/7 .*fast' || fail "a reload did not apply the settings"
+  echo 'MOSD_SLOTS=many' >>"$suite/etc/default/mosd"
+  ! inside mos_checkconf && ! inside mosixd restart || fail "an invalid variable was accepted"
+  sed -i '$d' "$suite/etc/default/mosd"
   cp newer.deb "$suite/srv/newer.deb"
   inside dpkg --force-unsafe-io -i /srv/newer.deb || fail "can't be upgraded"
   grep -q 'MOSD_SLOTS=7' "$suite/etc/default/mosd" || fail "settings were lost by the upgrade"

@@ -2,12 +2,12 @@ package dev.mosey.tools.add;
 
 import dev.mosey.protocol.key.InvitationLine;
 import dev.mosey.protocol.key.KeyMaterial;
+import dev.mosey.protocol.key.SystemService;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.protocol.text.FileTrouble;
 import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
@@ -17,26 +17,22 @@ import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
 import dev.mosey.tools.service.JoinCommands;
+import dev.mosey.tools.service.SystemdService;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 
 /** {@code moskey add}: adds other machines to the cluster over ssh, several in parallel. */
@@ -51,6 +47,15 @@ public final class AddCommand {
           "Set the address at which the other machines reach this one (default: detected).");
   private static final Option REPLACE =
       Option.flag("--replace", "Overwrite another cluster's key on the remote machine.");
+  private static final Option SHARED =
+      Option.flag(
+          "--shared", "First switch this machine's service to multi-user mode (needs sudo).");
+  private static final Option DATA =
+      Option.value(
+          "--data",
+          "DIR",
+          "Keep each new node's data in this local directory, e.g. if home directories are on"
+              + " NFS.");
   private static final Option DRY_RUN =
       Option.flag("-n, --dry-run", "Log in and check each machine, but change nothing.");
   private static final Option TIMEOUT =
@@ -60,28 +65,18 @@ public final class AddCommand {
   private static final int MACHINES_MAX = 1000;
   private static final double DEFAULT_TIMEOUT_SECONDS = 60;
 
-  /** Added to the join timeout, to cover the remote script's other work. */
-  private static final int TIMEOUT_MARGIN_SECONDS = 60;
-
   private final CommandContext context;
-  private final Path ssh;
-  private final byte[] script;
+  private final Connector connector;
   private final LocalMachine localMachine;
   private final KeyMaterial key;
   private final double timeoutSeconds;
-
-  /** Held while ssh may prompt for a password, so that only one machine prompts at a time. */
-  private final ReentrantLock promptLock = new ReentrantLock();
 
   private String invitation;
 
   private AddCommand(CommandContext context, double timeoutSeconds) {
     this.context = context;
     this.timeoutSeconds = timeoutSeconds;
-    this.ssh = JoinCommands.findProgram(context, "ssh");
-    if (ssh == null) {
-      throw Failure.refused("cannot find ssh on the PATH", "install openssh-client");
-    }
+    Connector.findSsh(context);
     List<JsonValue> nodes =
         Pages.fetchAll(context.client(), "/nodes", Long.MAX_VALUE).get("items").items();
     Set<String> upNodes =
@@ -100,8 +95,9 @@ public final class AddCommand {
             key.fingerprint(),
             upNodes,
             context.arguments().has(REPLACE),
-            context.keys().isMultiUserKey(key));
-    this.script = buildScript(localMachine);
+            context.keys().isService() && SystemService.isRoot()
+                || context.keys().isMultiUserKey(key));
+    this.connector = new Connector(context, installation, localMachine.isShared());
   }
 
   public static Command<CommandContext> command() {
@@ -114,16 +110,16 @@ public final class AddCommand {
                 + " missing or older on a machine, this installation is copied to"
                 + " ~/.local/share/mosey there. The machine then joins the cluster and starts"
                 + " running tasks. Root access is not needed.",
-            "For a cluster shared by several users, run the command with sudo on one of its nodes,"
-                + " and log in as root or as an account with passwordless sudo. Mosey is then"
-                + " installed in /opt and runs as the systemd service mosd, which also starts at"
-                + " boot.",
+            "For a multi-user cluster, run the command with sudo on one of its nodes, with --shared"
+                + " the first time. The remote account must be root or have sudo. Mosey is then"
+                + " installed in /opt, with the same commands, manual pages and systemd service as"
+                + " the Debian package.",
             "One result line is printed per machine, and a failure does not affect the other"
                 + " machines. Fix the problem and run the same command again; machines that have"
                 + " already joined are left unchanged.",
             "Up to 8 machines are added in parallel. On a terminal, ssh may prompt for passwords,"
                 + " one machine at a time. Port 17355 must be open between the machines.")
-        .options(FILE, DRY_RUN, HOST, REPLACE, TIMEOUT)
+        .options(FILE, DRY_RUN, SHARED, DATA, HOST, REPLACE, TIMEOUT)
         .exits(
             "0:all machines are in the cluster",
             "1:at least one machine could not be added",
@@ -139,7 +135,35 @@ public final class AddCommand {
         timeoutText == null
             ? DEFAULT_TIMEOUT_SECONDS
             : Units.parseSeconds("--patience", timeoutText);
-    return new AddCommand(context, timeoutSeconds).addAll(machines);
+    String data = context.arguments().text(DATA);
+    if (data != null && !data.matches("/[^\\p{Cntrl}\\\\]+")) {
+      throw Failure.usage(
+          "invalid value '" + data + "' for --data: expected an absolute path", /* hint= */ null);
+    }
+    prepareService(context);
+    return machines.isEmpty() && context.format() != OutputFormat.JSON
+        ? 0
+        : new AddCommand(context, timeoutSeconds).addAll(machines);
+  }
+
+  private static void prepareService(CommandContext context) {
+    boolean isService = context.keys().selectService() && SystemService.isRoot();
+    if (!isService && context.arguments().has(SHARED)) {
+      throw Failure.refused(
+          "--shared needs the mosd service and root",
+          SystemService.isInstalled() && SystemService.isRoot()
+              ? "add --key-dir " + SystemService.KEY_DIRECTORY + " to select the service"
+              : "install the service (see docs/install.md), and run the command with sudo");
+    }
+    if (isService && !context.arguments().has(DRY_RUN)) {
+      // A separate context, because its client still has the address from before the restart.
+      try (CommandContext serviceContext =
+          new CommandContext(context.arguments(), context.caller())) {
+        serviceContext.keys().selectService();
+        new SystemdService(serviceContext)
+            .prepareToAddMachines(context.arguments().text(HOST), context.arguments().has(SHARED));
+      }
+    }
   }
 
   private static List<SshDestination> parseDestinations(CommandContext context) {
@@ -158,7 +182,7 @@ public final class AddCommand {
         }
       }
     }
-    if (machines.isEmpty()) {
+    if (machines.isEmpty() && !context.arguments().has(SHARED)) {
       throw Failure.usage(
           "no machines given", "name the machines to add, e.g. 'moskey add ann@pc1 ann@pc2'");
     }
@@ -174,37 +198,6 @@ public final class AddCommand {
       return SshDestination.parse(entry);
     } catch (Failure e) {
       throw Failure.usage(location + ": " + e.getMessage(), e.hint());
-    }
-  }
-
-  /**
-   * Builds the script for the remote machine. The script embeds this installation's launcher, which
-   * locates a Java runtime.
-   */
-  private static byte[] buildScript(LocalMachine localMachine) {
-    try {
-      String launcher =
-          localMachine.installation() == null ? "" : localMachine.installation().launcher();
-      String script = shellAssignment("launcher", launcher) + readResource("there.sh");
-      script =
-          localMachine.isShared()
-              ? shellAssignment("script", script + readResource("service.sh") + "main")
-                  + readResource("as-root.sh")
-              : script + "main";
-      return script.getBytes(StandardCharsets.UTF_8);
-    } catch (IOException e) {
-      throw Failure.refused(
-          "the local Mosey installation is damaged: " + FileTrouble.why(e), /* hint= */ null);
-    }
-  }
-
-  private static String shellAssignment(String name, String value) {
-    return name + "='" + value.replace("'", "'\\''") + "'\n";
-  }
-
-  private static String readResource(String resource) throws IOException {
-    try (InputStream in = AddCommand.class.getResourceAsStream(resource)) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 
@@ -256,14 +249,17 @@ public final class AddCommand {
 
   private AddResult add(SshDestination destination) {
     RemoteMachine remoteMachine = new RemoteMachine(Map.of());
-    try (SshLogin login = login(destination)) {
+    try (SshLogin login = connector.login(destination)) {
       remoteMachine = login.readFacts();
-      if (remoteMachine.facts().isEmpty()) {
-        throw connectionLost(login);
-      }
       AddStep step = AddStep.of(remoteMachine, localMachine, destination);
+      if (context.arguments().has(DATA)
+          && step.action() != AddStep.Action.STOP
+          && remoteMachine.hasRunningNode()
+          && remoteMachine.text("key").equals(key.fingerprint())) {
+        throw Failure.refused("cannot change the data directory of a running node", "omit --data");
+      }
       if (step.action() == AddStep.Action.STOP || context.arguments().has(DRY_RUN)) {
-        login.send("stop\n".getBytes(StandardCharsets.UTF_8));
+        login.stop();
         return AddResult.unchanged(destination, remoteMachine, step);
       }
       return AddResult.joined(
@@ -273,41 +269,8 @@ public final class AddCommand {
     }
   }
 
-  private SshLogin login(SshDestination destination) {
-    PrintStream terminal = context.caller().terminal().err() ? context.caller().err() : null;
-    SshLogin batchLogin = startSsh(destination, /* terminal= */ null);
-    if (batchLogin.awaitLogin()) {
-      return batchLogin;
-    }
-    List<String> diagnostics = batchLogin.diagnostics();
-    if (terminal == null || !SshErrors.needsInteractiveLogin(diagnostics)) {
-      throw SshErrors.toFailure(destination, diagnostics, /* wasInteractive= */ false);
-    }
-    promptLock.lock();
-    try {
-      SshLogin interactiveLogin = startSsh(destination, terminal);
-      if (interactiveLogin.awaitLogin()) {
-        return interactiveLogin;
-      }
-      throw SshErrors.toFailure(
-          destination, interactiveLogin.diagnostics(), /* wasInteractive= */ true);
-    } finally {
-      promptLock.unlock();
-    }
-  }
-
-  private SshLogin startSsh(SshDestination destination, PrintStream terminal) {
-    try {
-      return new SshLogin(ssh, context.caller().environment(), destination, script, terminal);
-    } catch (IOException e) {
-      throw Failure.refused("cannot start ssh: " + e.getMessage(), /* hint= */ null);
-    }
-  }
-
   /** Runs the step on the remote machine and returns the name of its node. */
   private String executeStep(SshLogin login, RemoteMachine remoteMachine, AddStep step) {
-    String directoryName =
-        step.needsCopy() ? "mosey-" + localMachine.installation().version() : "-";
     List<String> arguments = new ArrayList<>(List.of("--patience", timeoutSeconds + "s"));
     if (step.action() == AddStep.Action.JOIN) {
       if (step.node() != null) {
@@ -322,31 +285,25 @@ public final class AddCommand {
       arguments =
           List.of(
               Long.toString((long) Math.ceil(timeoutSeconds)),
-              String.join(",", InvitationLine.parse(line).seeds()));
+              String.join(",", InvitationLine.parse(line).seeds()),
+              key.fingerprint());
     }
     String action = step.action().name().toLowerCase(Locale.ROOT);
-    String instructions =
-        String.join("\n", action, directoryName, String.join(" ", arguments), line, "");
-    login.send(instructions.getBytes(StandardCharsets.UTF_8));
-    if (step.needsCopy()) {
-      login.sendInstallation(localMachine.installation());
-    }
-    RemoteMachine response =
-        login.awaitResponse(
-            Duration.ofMillis((long) (1000 * (timeoutSeconds + TIMEOUT_MARGIN_SECONDS))));
-    if (!response.text("failed").isEmpty()) {
-      throw Failure.refused(response.text("failed"), /* hint= */ null);
-    }
-    for (String part : response.text("answer").split("\t")) {
+    String answer =
+        login.execute(
+            new SshLogin.Instructions(
+                action,
+                step.needsCopy() ? localMachine.installation() : null,
+                arguments,
+                line,
+                Objects.requireNonNullElse(context.arguments().text(DATA), "")),
+            timeoutSeconds);
+    for (String part : answer.split("\t")) {
       if (part.startsWith("{")) {
         return parseNodeName(JsonText.parse(part));
       }
     }
-    if (response.text("answer").isEmpty()) {
-      throw connectionLost(login);
-    }
-    throw Failure.refused(
-        "remote error: " + RemoteMachine.firstLine(response.text("answer")), /* hint= */ null);
+    throw Failure.refused("remote error: " + RemoteMachine.firstLine(answer), /* hint= */ null);
   }
 
   private static String parseNodeName(JsonValue response) {
@@ -355,14 +312,6 @@ public final class AddCommand {
       throw Failure.refused("remote error: " + error.text("message", ""), error.text("hint"));
     }
     return response.get("items").items().getFirst().text("name", "");
-  }
-
-  private static Failure connectionLost(SshLogin login) {
-    login.close();
-    List<String> diagnostics = login.diagnostics();
-    return Failure.refused(
-        "ssh connection lost" + (diagnostics.isEmpty() ? "" : ": " + diagnostics.getLast()),
-        "run the command again; machines that have already joined are left unchanged");
   }
 
   /**

@@ -29,6 +29,8 @@ record AddStep(Action action, boolean needsCopy, String node) {
 
   private static final Pattern VERSION = Pattern.compile("\\d+(\\.\\d+)*");
 
+  private static final String GLIBC_MIN = "2.17";
+
   /** Free space required in addition to the installation, for the node's data. */
   private static final int SPARE_MB = 200;
 
@@ -79,13 +81,13 @@ record AddStep(Action action, boolean needsCopy, String node) {
    * Requires root and systemd. The key of a shared cluster allows impersonating any user, so only
    * root may receive it.
    */
-  private static void checkCanRunService(RemoteMachine remoteMachine, SshDestination destination) {
+  static void checkCanRunService(RemoteMachine remoteMachine, SshDestination destination) {
     if (!remoteMachine.text("user").equals("0")) {
       throw Failure.refused(
           "a node of a shared cluster runs as root, but this account has no passwordless sudo",
-          "add root@"
+          "log in as root@"
               + destination.host()
-              + " instead, or use an account that has passwordless sudo");
+              + " instead, or run the command on a terminal to enter the sudo password");
     }
     if (remoteMachine.text("systemd").isEmpty()) {
       throw Failure.refused(
@@ -124,8 +126,15 @@ record AddStep(Action action, boolean needsCopy, String node) {
     return false;
   }
 
-  private static void checkCanCopy(RemoteMachine remoteMachine, Installation installation) {
-    if (!remoteMachine.text("package").isEmpty()) {
+  /** True if the machine has a later version than the installation. */
+  static boolean isNewer(RemoteMachine remoteMachine, Installation installation) {
+    Matcher version = VERSION.matcher(installation.version());
+    return version.find() && isOlder(version.group(), remoteMachine.text("version"));
+  }
+
+  static void checkCanCopy(RemoteMachine remoteMachine, Installation installation) {
+    boolean hasPackage = !remoteMachine.text("package").isEmpty();
+    if (hasPackage && (installation == null || !installation.canBuildPackage())) {
       throw Failure.refused(
           "the machine's Mosey package is older than the local version",
           "upgrade the package on that machine");
@@ -147,13 +156,23 @@ record AddStep(Action action, boolean needsCopy, String node) {
       throw Failure.refused(
           "Mosey requires glibc, but the machine has a different C library", /* hint= */ null);
     }
+    Matcher libcVersion = VERSION.matcher(remoteMachine.text("libc"));
+    if (libcVersion.find() && isOlder(libcVersion.group(), GLIBC_MIN)) {
+      throw Failure.refused(
+          "Mosey requires glibc "
+              + GLIBC_MIN
+              + " or later, but the machine has "
+              + libcVersion.group(),
+          /* hint= */ null);
+    }
     if (!installation.hasJava() && !remoteMachine.text("java").isEmpty()) {
       throw Failure.refused(
           "cannot run Mosey on that machine: "
               + RemoteMachine.firstLine(remoteMachine.text("java")),
           RemoteMachine.hint(remoteMachine.text("java")));
     }
-    long requiredMb = installation.sizeMb() + SPARE_MB;
+    // dpkg needs space for both the package file and its contents.
+    long requiredMb = (hasPackage ? 2 : 1) * installation.sizeMb() + SPARE_MB;
     if (remoteMachine.megabytes("free_kb") < requiredMb) {
       throw Failure.refused(
           "not enough disk space: %s has %d MB free, but Mosey needs %d MB"

@@ -14,8 +14,12 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
@@ -27,6 +31,9 @@ import java.util.zip.GZIPOutputStream;
 final class Installation {
   private static final int BYTES_PER_MB = 1 << 20;
   private static final int BUFFER_BYTES = 1 << 16;
+  private static final int BUILD_BYTES = 6;
+  private static final Pattern OWN_CODE =
+      Pattern.compile("lib/((node/)?mosey-[^/]*\\.jar|node/native/mosd-[^/]*)");
 
   private final Path home;
   private final String version;
@@ -53,6 +60,29 @@ final class Installation {
 
   String version() {
     return version;
+  }
+
+  /** Returns a checksum that distinguishes builds of one version, as {@code there.sh} does. */
+  String build() {
+    try {
+      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      try (Stream<Path> files = Files.walk(home.resolve("lib"))) {
+        for (Path file : files.sorted().toList()) {
+          if (OWN_CODE.matcher(home.relativize(file).toString()).matches()) {
+            digest.update(Files.readAllBytes(file));
+          }
+        }
+      }
+      return HexFormat.of().formatHex(digest.digest(), 0, BUILD_BYTES);
+    } catch (IOException | NoSuchAlgorithmException e) {
+      throw Failure.refused(
+          "cannot read the local Mosey installation: " + e.getMessage(), /* hint= */ null);
+    }
+  }
+
+  /** True if a Debian package can be built from this installation. */
+  boolean canBuildPackage() {
+    return Files.exists(home.resolve("share/debian/control"));
   }
 
   /** Returns the platform in the format of {@code uname -s -m}. */

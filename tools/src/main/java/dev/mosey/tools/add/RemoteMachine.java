@@ -1,5 +1,6 @@
 package dev.mosey.tools.add;
 
+import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.util.List;
@@ -33,6 +34,23 @@ record RemoteMachine(Map<String, String> facts) {
       return JsonText.parse(text("nodes")).get("items").items();
     } catch (IllegalArgumentException missingOrInvalid) {
       return List.of();
+    }
+  }
+
+  List<String> nodeNames() {
+    return nodes().stream().map(node -> node.text("name", "")).toList();
+  }
+
+  boolean hasRunningNode() {
+    return nodes().stream().anyMatch(node -> node.has("pid"));
+  }
+
+  /** Fails unless the account on the machine has this cluster's key. */
+  void checkMember(String fingerprint) {
+    if (!text("key").equals(fingerprint)) {
+      throw Failure.refused(
+          "found no node of this cluster on that machine",
+          "check the user and host name; use sudo if the nodes are system services");
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.mosey.tools.add;
 
+import dev.mosey.protocol.option.Failure;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -7,7 +8,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 
 /**
  * An ssh session that runs {@code there.sh} and sends it instructions. The session uses the user's
@@ -25,6 +26,10 @@ import java.util.concurrent.TimeUnit;
  */
 final class SshLogin implements AutoCloseable {
   private static final String START_MARKER = "mosey-add 1";
+  private static final String SUDO_MARKER = "mosey-sudo 1";
+
+  /** Added to the node's timeout, to cover installing and stopping on a slow machine. */
+  private static final Duration TIMEOUT_MARGIN = Duration.ofMinutes(10);
 
   /** Only the last diagnostic lines are kept; earlier ones may be a login banner. */
   private static final int DIAGNOSTIC_LINES_MAX = 50;
@@ -43,30 +48,13 @@ final class SshLogin implements AutoCloseable {
   /**
    * Starts ssh and sends the script.
    *
-   * @param program the path of ssh
+   * @param shell the command that runs its last argument in a shell on the machine
    * @param environment the caller's environment
    * @param terminal receives ssh's messages during an interactive login; null disables prompts
    */
-  SshLogin(
-      Path program,
-      Map<String, String> environment,
-      SshDestination destination,
-      byte[] script,
-      PrintStream terminal)
+  SshLogin(List<String> shell, Map<String, String> environment, byte[] script, PrintStream terminal)
       throws IOException {
-    List<String> command = new ArrayList<>(List.of(program.toString(), "-T", "-a", "-x"));
-    for (String option :
-        List.of(
-            "BatchMode=" + (terminal == null ? "yes" : "no"),
-            "ConnectTimeout=15",
-            "ServerAliveInterval=15",
-            "ServerAliveCountMax=4",
-            "LogLevel=ERROR",
-            "ClearAllForwardings=yes",
-            "RemoteCommand=none")) {
-      command.addAll(List.of("-o", option));
-    }
-    command.addAll(destination.sshArguments());
+    List<String> command = new ArrayList<>(shell);
     // dd reads the script from standard input byte by byte, which leaves the remaining input for
     // the script. The quoting works in any login shell.
     command.add("exec sh -c 'eval \"$(dd bs=1 count=%d 2>/dev/null)\"'".formatted(script.length));
@@ -109,19 +97,29 @@ final class SshLogin implements AutoCloseable {
     }
   }
 
-  /** Waits until the remote script has started. Returns false if ssh exits or times out first. */
-  boolean awaitLogin() {
+  /**
+   * Waits until the remote script has started. Returns false if ssh exits or times out first.
+   *
+   * @param sudoPassword given the number of failed attempts, returns a password, or "" to give up
+   */
+  boolean awaitLogin(IntFunction<String> sudoPassword) {
     // An interactive login is limited only by the server's own timeout.
     String line = terminal == null ? nextLine(PROBE_TIMEOUT) : nextLine(null);
-    while (line != null && !line.equals(START_MARKER)) {
-      addDiagnostic(line);
+    int attempts = 0;
+    // A shell's startup file may print text without a final newline.
+    while (line != null && !line.endsWith(START_MARKER)) {
+      if (line.endsWith(SUDO_MARKER)) {
+        send((sudoPassword.apply(attempts++) + "\n").getBytes(StandardCharsets.UTF_8));
+      } else {
+        addDiagnostic(line);
+      }
       line = nextLine(PROBE_TIMEOUT);
     }
     terminal = null;
     return line != null;
   }
 
-  /** Reads the facts that the remote script reports. They are empty if the connection was lost. */
+  /** Reads the facts that the remote script reports. */
   RemoteMachine readFacts() {
     Map<String, String> facts = new HashMap<>();
     String line = nextLine(PROBE_TIMEOUT);
@@ -129,7 +127,67 @@ final class SshLogin implements AutoCloseable {
       parseFact(facts, line);
       line = nextLine(PROBE_TIMEOUT);
     }
-    return new RemoteMachine(line == null ? Map.of() : Map.copyOf(facts));
+    if (line == null) {
+      throw connectionLost();
+    }
+    return new RemoteMachine(Map.copyOf(facts));
+  }
+
+  /**
+   * The input of the script's {@code main}.
+   *
+   * @param installation the installation to copy first, or null
+   */
+  record Instructions(
+      String action,
+      Installation installation,
+      List<String> arguments,
+      String invitation,
+      String dataDirectory) {
+    static Instructions of(String action, Installation installation, String... arguments) {
+      return new Instructions(action, installation, List.of(arguments), "", "");
+    }
+  }
+
+  /** Ends the script without a change. */
+  void stop() {
+    send("stop\n".getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Runs the instructions and returns the script's answer. */
+  String execute(Instructions instructions, double timeoutSeconds) {
+    Installation installation = instructions.installation();
+    send(
+        String.join(
+                "\n",
+                instructions.action(),
+                installation == null
+                    ? "-"
+                    : "mosey-" + installation.version() + "-" + installation.build(),
+                String.join(" ", instructions.arguments()),
+                instructions.invitation(),
+                instructions.dataDirectory(),
+                "")
+            .getBytes(StandardCharsets.UTF_8));
+    if (installation != null) {
+      sendInstallation(installation);
+    }
+    RemoteMachine response = awaitResponse(TIMEOUT_MARGIN.plusSeconds((long) timeoutSeconds));
+    if (!response.text("failed").isEmpty()) {
+      throw Failure.refused(response.text("failed"), /* hint= */ null);
+    }
+    if (response.text("answer").isEmpty()) {
+      throw connectionLost();
+    }
+    return response.text("answer");
+  }
+
+  private Failure connectionLost() {
+    close();
+    List<String> diagnostics = diagnostics();
+    return Failure.refused(
+        "ssh connection lost" + (diagnostics.isEmpty() ? "" : ": " + diagnostics.getLast()),
+        "run the command again");
   }
 
   private static void parseFact(Map<String, String> facts, String line) {
@@ -140,7 +198,7 @@ final class SshLogin implements AutoCloseable {
   }
 
   /** Writes to the remote script. A closed connection is detected when the response is read. */
-  void send(byte[] text) {
+  private void send(byte[] text) {
     try {
       stdin.write(text);
       stdin.flush();
@@ -149,7 +207,7 @@ final class SshLogin implements AutoCloseable {
     }
   }
 
-  void sendInstallation(Installation installation) {
+  private void sendInstallation(Installation installation) {
     try {
       installation.copyTo(stdin);
     } catch (IOException e) {
@@ -161,7 +219,7 @@ final class SshLogin implements AutoCloseable {
    * Closes the script's input and reads its response, which has the key {@code answer} or {@code
    * failed}, or neither if the connection was lost.
    */
-  RemoteMachine awaitResponse(Duration timeout) {
+  private RemoteMachine awaitResponse(Duration timeout) {
     try {
       stdin.close();
     } catch (IOException e) {

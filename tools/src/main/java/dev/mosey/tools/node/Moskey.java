@@ -12,6 +12,8 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.protocol.text.FileTrouble;
 import dev.mosey.tools.add.AddCommand;
+import dev.mosey.tools.add.RemoveCommand;
+import dev.mosey.tools.add.UpgradeCommand;
 import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
@@ -47,6 +49,12 @@ public final class Moskey {
   private static final Option NAME =
       Option.value(
           "--name", "NAME", "Set the name of the new node (default: this machine's name).");
+  private static final Option DATA =
+      Option.value(
+              "--data",
+              "DIR",
+              "Keep the node's data in this local directory, e.g. if your home is on NFS.")
+          .of(Values.DIRECTORY);
   private static final Option REPLACE =
       Option.flag("--replace", "Overwrite an existing key from another cluster.");
   private static final Option NO_START =
@@ -91,10 +99,12 @@ public final class Moskey {
                     .details(
                         "Saves the cluster key and starts a node. If the cluster refuses the node"
                             + " or does not respond within --patience, these changes are undone.")
-                    .options(NAME, HOST, REPLACE, NO_START, TIMEOUT)
+                    .options(NAME, HOST, DATA, REPLACE, NO_START, TIMEOUT)
                     .examples("moskey join mosey1-...", "moskey join < invitation")
                     .does(Moskey::join),
                 AddCommand.command(),
+                UpgradeCommand.command(),
+                RemoveCommand.command(),
                 CommandContext.command("show", "Show the key's fingerprint, location and expiry")
                     .options(TOKEN)
                     .examples(
@@ -128,7 +138,11 @@ public final class Moskey {
   private static int invite(CommandContext context) {
     if (context.arguments().has(SEED)) {
       context.reportIgnored("--seed sets the addresses in the invitation", HOST);
+    } else {
+      // Creating the client selects the key of the cluster that supplies the seeds.
+      context.client();
     }
+    context.keys().selectService();
     KeyMaterial key = context.keys().material();
     List<String> seeds =
         context.arguments().has(SEED)
@@ -178,7 +192,16 @@ public final class Moskey {
                 ? DEFAULT_TIMEOUT_SECONDS
                 : Units.parseSeconds("--patience", timeoutText);
         JoinCommands.join(
-            context, context.arguments().text(NAME), host, invitation.seeds(), timeoutSeconds);
+            context,
+            context.arguments().text(NAME),
+            host,
+            invitation.seeds(),
+            timeoutSeconds,
+            context.arguments().has(DATA)
+                ? List.of(
+                    "--data",
+                    context.caller().resolveFile(context.arguments().text(DATA)).toString())
+                : List.of());
         hasJoined = true;
       } finally {
         if (!hasJoined) {
@@ -186,7 +209,7 @@ public final class Moskey {
         }
       }
     } else {
-      context.reportIgnored("no node is started", NAME, HOST, TIMEOUT);
+      context.reportIgnored("no node is started", NAME, HOST, DATA, TIMEOUT);
       print(context, invitation);
     }
     if (context.format().isHumanReadable()) {
@@ -247,13 +270,14 @@ public final class Moskey {
     }
   }
 
-  /** Returns this machine's address on the route to the first seed. */
+  /** Returns {@code auto}, unless the route to the first seed is over loopback. */
   private static String localAddress(List<String> seeds) {
     NodeAddress seed = NodeAddress.parse(seeds.getFirst());
     try {
-      return JoinCommands.formatAddress(
+      InetAddress address =
           JoinCommands.sourceAddressFor(
-              new InetSocketAddress(InetAddress.getByName(seed.host()), seed.port())));
+              new InetSocketAddress(InetAddress.getByName(seed.host()), seed.port()));
+      return address.isLoopbackAddress() ? JoinCommands.formatAddress(address) : "auto";
     } catch (IOException | java.io.UncheckedIOException e) {
       throw Failure.refused(
           "cannot reach " + seed.host() + ": " + e.getMessage(),
@@ -360,6 +384,7 @@ public final class Moskey {
       }
       return 0;
     }
+    context.keys().selectService();
     KeyMaterial key = context.keys().material();
     String path = context.keys().effectiveDirectory().path().toString();
     String validUntil = key.x509().getNotAfter().toInstant().toString();

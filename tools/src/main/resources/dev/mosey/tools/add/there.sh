@@ -4,17 +4,19 @@
 set -uf
 LC_ALL=C PATH=$PATH:/usr/local/bin:/usr/bin:/bin
 export LC_ALL PATH
+keys=${MOSEY_KEY_DIR:-${XDG_CONFIG_HOME:-$HOME/.config}/mosey}
+state=${XDG_STATE_HOME:-$HOME/.local/state}/mosey
 place=${XDG_DATA_HOME:-$HOME/.local/share}/mosey
 link=$HOME/.local/lib/mosey
 commands=$HOME/.local/bin
 disk=$HOME disk_name="the home directory"
 package=
-new=
+new= key= nodes=
 
 say() { printf '%s %s\n' "$1" "$(printf %s "$2" | tr '\n' '\t')"; }
 
 # Whatever ends this, half a copy does not stay.
-finish() { [ -z "$new" ] || rm -rf "$new"; }
+finish() { [ -z "$new" ] || rm -rf "$new" "$new.deb"; }
 
 fail() {
   finish
@@ -37,6 +39,35 @@ find_mosey() {
   bin=
 }
 
+# Runs the command after $1, and fails with $1 and the command's error.
+must() {
+  what=$1
+  shift
+  said=$("$@" 2>&1 </dev/null) || fail "$what: $(printf %s "$said" | tail -n 2 | sed -e 's/^hint:/;/' -e 's/^[a-z_]*: //' | tr -d '\n')"
+}
+
+# Must agree with Installation.build().
+build() (
+  set +f
+  cd "$(installation)" && cat lib/mosey-*.jar lib/node/mosey-*.jar lib/node/native/mosd-* 2>/dev/null | sha256sum | cut -c 1-12
+)
+
+installation() { readlink -f "$bin/moskey" | sed 's,/bin/[^/]*$,,'; }
+
+daemon_pids() { printf %s "$nodes" | grep -o '"pid":[0-9]*' | cut -d : -f 2; }
+
+# Prints the system property $2 of the daemon with PID $1.
+property() { tr '\0' '\n' <"/proc/$1/cmdline" | sed -n "s/^-D$2=//p"; }
+
+# Succeeds if a daemon runs other files than the installed ones.
+is_stale() {
+  for pid in $(daemon_pids); do
+    [ "$(property "$pid" mosey.home)" = "$(installation)" ] || return 0
+    ! grep -q '/lib/node/native/.* (deleted)$' "/proc/$pid/maps" || return 0
+  done
+  return 1
+}
+
 tell() {
   say mosey-add 1
   say system "$(uname -s) $(uname -m)"
@@ -53,8 +84,12 @@ tell() {
   say package "$package"
   if [ -n "$bin" ]; then
     say version "$("$bin/moskey" --version 2>&1 </dev/null)"
-    say key "$("$bin/moskey" show -o quiet 2>/dev/null </dev/null)"
-    say nodes "$("$bin/mosixd" status -o json 2>/dev/null </dev/null)"
+    key=$("$bin/moskey" show --key-dir "$keys" -o quiet 2>/dev/null </dev/null)
+    nodes=$("$bin/mosixd" status --key-dir "$keys" -o json 2>/dev/null </dev/null)
+    say key "$key"
+    say nodes "$nodes"
+    say build "$(build)"
+    ! is_stale || say stale yes
   fi
   say end .
 }
@@ -66,28 +101,79 @@ take() {
   new=$place/.new-$$
   rm -rf "$new"
   said=$(mkdir "$new" 2>&1 && tar -xzof - --no-same-permissions -C "$new" 2>&1) || fail "cannot copy Mosey: $(printf %s "$said" | sed -n '/^tar: Exiting\|^tar: Child\|^$/!p' | tail -n 1)"
+  said=$("$new/bin/moskey" --version 2>&1 </dev/null) || fail "Mosey was copied but does not run on that machine: $(printf %s "$said" | head -n 1)"
+  [ "$action" != upgrade ] || must "the new version rejects the node's settings" check_settings "$new/bin"
+  if [ -n "$package" ]; then
+    upgrade_package
+    return
+  fi
   # Another machine with the same home directory may have been quicker.
   if ! works "$to/bin"; then
     rm -rf "$to"
     mv -T "$new" "$to" 2>/dev/null || works "$to/bin" || fail "cannot write to $to"
   fi
   bin=$to/bin
-  said=$("$bin/moskey" --version 2>&1 </dev/null) || fail "Mosey was copied but does not run on that machine: $(printf %s "$said" | head -n 1)"
+  activate
+}
+
+check_settings() { MOSEY_KEY_DIR=$keys "$1/mos_checkconf"; }
+
+# Makes $to the installation in use.
+activate() {
   if [ -L "$link" ] || [ ! -e "$link" ]; then
     ln -sfn "$to" "$link"
     bin=$link/bin
   fi
   set +f
-  for program in "$link"/bin/mos*; do
+  for program in "$link"/bin/*; do
     name=${program##*/}
+    case $name in mos*) ;; *) ! command -v "$name" >/dev/null || continue ;; esac
     # A command that is there already is the user's own.
     case $name:$(readlink "$commands/$name") in
-      mosey-front:*) ;;
+      mosey-front:* | launch:*) ;;
       *:"$program") ;;
       *:) [ -e "$commands/$name" ] || ln -s "$program" "$commands/$name" ;;
     esac
   done
+  mkdir -p "${place%/*}/man/man1" "${place%/*}/bash-completion/completions"
+  ln -s "$link"/share/man/man1/* "${place%/*}/man/man1" 2>/dev/null
+  ln -s "$link"/share/completions/bash/mos* "${place%/*}/bash-completion/completions" 2>/dev/null
   set -f
+}
+
+# A daemon restarts through the path that started it, so only a link can lead to a new version.
+check_launchers() {
+  for pid in $(daemon_pids); do
+    case $(property "$pid" mosey.launcher) in
+      "$link"/* | "$commands"/*) [ ! -L "$link" ] || continue ;;
+    esac
+    fail "the node runs from $(property "$pid" mosey.home), which 'moskey add' did not install; upgrade that installation, then run 'mosixd restart' there"
+  done
+}
+
+upgrade() {
+  if is_stale; then must "cannot restart the node" "$bin/mosixd" restart "$@"; fi
+  ! is_stale || fail "the node still runs another installation than $(installation); drain it, then stop and start it"
+  answer=done
+}
+
+delete_key() { rm -rf "$keys/cluster.pem" "$keys/token" "$keys/changing"; }
+
+uninstall() {
+  must "cannot stop the node" "$bin/mosixd" stop
+  if [ "$(find "$state" -maxdepth 1 -name 'nodes*.json' 2>/dev/null | wc -l)" -gt 1 ]; then
+    answer="Mosey and the key remain, because other machines share the home directory"
+    return
+  fi
+  delete_key
+  answer="job history and output remain in the node's data directory"
+  case $(readlink "$link") in
+    "$place"/*)
+      find "$commands" "${place%/*}/man/man1" "${place%/*}/bash-completion/completions" -maxdepth 1 -lname "$link/*" -delete 2>/dev/null
+      must "cannot delete Mosey" find "$place" -maxdepth 1 -name 'mosey-*' -exec rm -rf "$link" {} +
+      ;;
+    *) answer="$answer; $(installation) remains, because 'moskey add' did not install it" ;;
+  esac
 }
 
 join() {
@@ -103,17 +189,26 @@ main() {
   read -r folder
   read -r words
   IFS= read -r invitation
+  IFS= read -r data
+  [ "$action" != upgrade ] || [ "$folder" = - ] || check_launchers
   [ "$folder" = - ] || take "$folder"
   # The daemon is started by the link, which leads to the next version after an upgrade.
   PATH=${bin:?}:$PATH
+  # Without this, root's personal commands would act on the machine's service.
+  export MOSEY_KEY_DIR="$keys"
   case $action in
     start) answer=$("$bin/mosixd" start -o json $words 2>&1 </dev/null) ;;
-    join) answer=$(join -o json $words) ;;
+    join) answer=$(join -o json $words ${data:+--data "$data"}) ;;
     serve) serve $words ;;
+    upgrade) upgrade $words ;;
+    remove) uninstall ;;
   esac
+  # A node that 'moskey remove' took out is still drained.
+  case $key:$answer in :*'"state":"up"'*) MOSEY_NO_SERVER=1 "$bin/mosctl" undrain >/dev/null 2>&1 </dev/null ;; esac
+  finish
   say answer "$answer"
   # Caches belong to the Java that is there.
-  if [ "$folder" != - ] && [ ! -d "$bin/../lib/cache" ]; then
+  if [ "$folder" != - ] && [ ! -d "$bin/../lib/cache" ] && [ ! -d "$bin/../lib/java" ]; then
     setsid nice "$bin/../libexec/make-caches" >/dev/null 2>&1 </dev/null &
   fi
 }

@@ -51,6 +51,8 @@ class AddCommandTest extends ToolTestBase {
     writeScript("mosey/bin/moskey", MOSKEY);
     writeScript(
         "mosey/bin/mosixd", "#!/bin/sh\n[ $1 != status ] || cat \"$HOME/nodes\" 2>/dev/null\n");
+    writeScript("mosey/bin/mos_checkconf", "#!/bin/sh\n! cat \"$HOME/invalid\" 2>/dev/null\n");
+    writeScript("mosey/bin/features", "#!/bin/sh\n");
     writeScript("mosey/lib/java/bin/java", "#!/bin/sh\n");
     Files.createDirectories(directory.resolve("mosey/lib/cache"));
     Path launcher = Path.of(System.getProperty("mosey.root"), "deploy/src/dist/bin/launch");
@@ -161,6 +163,7 @@ class AddCommandTest extends ToolTestBase {
         "uname | case $1 in -s) echo Linux ;; *) echo aarch64 ;; esac | cannot copy Mosey: the"
             + " local build is for Linux x86_64, not Linux aarch64; install a Mosey package",
         "getconf | exit 1 | Mosey requires glibc, but the machine has a different C library",
+        "getconf | echo glibc 2.12 | Mosey requires glibc 2.17 or later, but the machine has 2.12",
         "df | echo /dev/sda1 9000000 8900000 102400 99% / | not enough disk space: the home"
             + " directory has 100 MB free, but Mosey needs 200 MB; free up space on that machine",
         "tar | echo 'tar: a: Cannot write: No space left on device' >&2; exit 2 | cannot copy"
@@ -199,6 +202,85 @@ class AddCommandTest extends ToolTestBase {
     assertThat(cli.run("moskey add pc7"))
         .isEqualTo(new CliResult(0, "pc7  already a node: 8 cores, 31 GB\n", ""));
     assertThat(directory.resolve("pc7/invitation")).doesNotExist();
+  }
+
+  @Test
+  void passesDataDirectoryAndLinksShortCommands() throws IOException {
+    createMachine("pc1");
+    assertThat(cli.run("moskey add pc1 --data /scratch/ann").status()).isZero();
+    assertThat(readFile("pc1/words")).endsWith(" --data /scratch/ann");
+    assertThat(directory.resolve("pc1/.local/bin/features")).isExecutable();
+  }
+
+  private void createMember(String host) throws IOException {
+    createMachine(host);
+    cli.run("moskey add " + host);
+    Files.writeString(directory.resolve(host + "/key"), KEY.fingerprint());
+    Files.writeString(
+        directory.resolve(host + "/nodes"),
+        "{\"items\":[{\"name\":\"" + host + "\",\"state\":\"up\"}]}");
+  }
+
+  @Test
+  void upgradeStopsAtFirstFailureAndResumes() throws IOException {
+    createMember("alpha");
+    createMember("pc7");
+    writeScript("mosey/lib/mosey-tools.jar", "new tools");
+    writeScript("mosey/lib/node/native/mosd-keeper", "new keeper");
+    Files.writeString(directory.resolve("alpha/invalid"), "no such setting");
+    assertThat(cli.run("moskey upgrade"))
+        .isEqualTo(
+            new CliResult(
+                1,
+                """
+                alpha  failed: the new version rejects the node's settings: no such setting
+                pc7  skipped: an earlier machine failed
+                """,
+                ""));
+    assertThat(directory.resolve("alpha/.local/lib/mosey/lib/mosey-tools.jar")).doesNotExist();
+
+    Files.delete(directory.resolve("alpha/invalid"));
+    assertThat(cli.run("moskey upgrade -n pc7").out()).startsWith("pc7  would be upgraded");
+    assertThat(cli.run("moskey upgrade alpha").status()).isZero();
+    assertThat(cli.run("moskey upgrade").out()).startsWith("alpha  up to date\npc7  upgraded to ");
+    assertThat(readFile("pc7/.local/lib/mosey/lib/mosey-tools.jar")).isEqualTo("new tools");
+  }
+
+  @Test
+  void upgradeAndRemoveRejectMachineOfAnotherCluster() throws IOException {
+    createMember("pc7");
+    Files.writeString(directory.resolve("pc7/key"), "another");
+    for (String command : List.of("moskey upgrade pc7", "moskey remove --force pc7")) {
+      assertThat(cli.run(command).out()).startsWith("pc7  failed: found no node of this cluster");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "{\"id\":\"pc7.1\"} | jobs submitted on pc7 are unfinished: pc7.1",
+        "'' | pc7 is still running 1 task"
+      })
+  void removeRefusesToLoseWork(String jobs, String reason) throws IOException {
+    createMember("pc7");
+    node.on("GET /status", "{\"node\":\"alpha\"}");
+    node.on("GET /jobs?scope=cluster&home=pc7&limit=5", "{\"items\":[" + jobs + "]}");
+    node.on(
+        "POST /nodes/pc7/drain",
+        "{\"message\":\"pc7 is still running 1 task\",\"left\":[\"alpha.1\"]}");
+    assertThat(cli.run("moskey remove pc7").out()).startsWith("pc7  failed: " + reason);
+    assertThat(directory.resolve("pc7/.local/bin/moskey")).exists();
+  }
+
+  @Test
+  void removeNeedsForceForUnreachableNode() throws IOException {
+    createMember("pc1");
+    node.on("GET /status", "{\"node\":\"alpha\"}");
+    assertThat(cli.run("moskey remove pc1").out()).contains("cannot check for unfinished jobs");
+    assertThat(cli.run("moskey remove --force pc1").out()).startsWith("pc1  removed; ");
+    assertThat(directory.resolve("pc1/.local/bin")).isEmptyDirectory();
+    assertThat(directory.resolve("pc1/.local/share/mosey")).isEmptyDirectory();
   }
 
   @Test
@@ -270,7 +352,7 @@ class AddCommandTest extends ToolTestBase {
       asking) [ -z "$silent" ] || no 'ann@asking: Permission denied (publickey,password).' ;;
     esac
     cd %1$s/$host || exit 1
-    echo 'Welcome! Today is a good day.'
+    printf 'Welcome! Today is a good day.'
     unset XDG_DATA_HOME
     export HOME=$PWD PATH=$PWD/bin:/usr/bin:/bin SSH_CONNECTION='192.0.2.1 5 192.0.2.2 22'
     exec ${SHELL:-sh} -c "$3"

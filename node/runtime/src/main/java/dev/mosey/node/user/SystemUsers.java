@@ -3,9 +3,11 @@ package dev.mosey.node.user;
 import dev.mosey.protocol.image.Trees;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
@@ -158,9 +160,21 @@ public final class SystemUsers implements Users {
   @Override
   public boolean hasDirectory(String user, Path directory) {
     try {
-      return threads.callAs(account(user), SHORT_TIMEOUT_NANOS, () -> Files.isDirectory(directory));
+      return threads.callAs(account(user), SHORT_TIMEOUT_NANOS, () -> mayBeDirectory(directory));
     } catch (IOException e) {
       return false;
+    }
+  }
+
+  /**
+   * Starting a {@link FileHelper} could exceed the short timeout, so the later access decides in
+   * that case.
+   */
+  private static boolean mayBeDirectory(Path path) throws IOException {
+    try {
+      return Files.readAttributes(path, BasicFileAttributes.class).isDirectory();
+    } catch (AccessDeniedException e) {
+      return UserThreads.currentHelper().isNeeded();
     }
   }
 

@@ -16,7 +16,8 @@ import java.util.List;
  * threads.
  *
  * <p>A thread with a user's credentials has none of root's capabilities, so it cannot even exceed a
- * quota. Its real and effective IDs remain root's, so the user can neither signal nor trace it.
+ * quota. Its real and effective user IDs remain root's, so the user can neither signal nor trace
+ * it. Its real group ID is the user's, which keeps it out of root's private FUSE mounts.
  */
 final class ThreadCredentials {
   private static final int CAPABILITY_VERSION = 0x20080522;
@@ -77,6 +78,7 @@ final class ThreadCredentials {
   static void assume(int uid, int gid, List<Integer> groups) throws IOException {
     boolean succeeded =
         setGroups(groups)
+            && setRealGroup(gid)
             && setFsId(SETFSGID, gid)
             && setFsId(SETFSUID, uid)
             && setCapabilities(uid == 0);
@@ -92,8 +94,50 @@ final class ThreadCredentials {
   static boolean restore() {
     return setCapabilities(true)
         && setFsId(SETFSUID, 0)
+        && setRealGroup(0)
         && setFsId(SETFSGID, 0)
         && setGroups(List.of());
+  }
+
+  /** Permanently switches all threads of this process to a user, who then may signal it. */
+  static void dropProcessPrivileges(int uid, int gid, List<Integer> groups) throws IOException {
+    boolean succeeded;
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment groupIds =
+          arena.allocateFrom(
+              ValueLayout.JAVA_INT, groups.stream().mapToInt(Integer::intValue).toArray());
+      succeeded =
+          (int)
+                      linkFunction("setgroups", ValueLayout.JAVA_LONG, ValueLayout.ADDRESS)
+                          .invokeExact((long) groups.size(), groupIds)
+                  == 0
+              && (int) linkFunction("setgid", ValueLayout.JAVA_INT).invokeExact(gid) == 0
+              && (int) linkFunction("setuid", ValueLayout.JAVA_INT).invokeExact(uid) == 0;
+    } catch (Throwable e) {
+      throw new IllegalStateException(e);
+    }
+    if (!succeeded) {
+      throw new IOException("cannot switch to user ID " + uid);
+    }
+  }
+
+  /** Calls {@code setregid(gid, -1)}, which also resets the file system group ID. */
+  private static boolean setRealGroup(int gid) {
+    long syscallNumber =
+        switch (System.getProperty("os.arch")) {
+          case "amd64" -> 114;
+          case "aarch64", "riscv64" -> 143;
+          case "ppc64le" -> 71;
+          case "s390x" -> 204;
+          default -> 0;
+        };
+    try {
+      return syscallNumber != 0
+          && (long) SYSCALL.invokeExact(syscallNumber, (long) gid, MemorySegment.ofAddress(-1))
+              == 0;
+    } catch (Throwable e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   private static boolean setGroups(List<Integer> groups) {

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -37,8 +38,20 @@ final class UserThreads {
   private final ExecutorService executor = Executors.newCachedThreadPool(WorkerThread::new);
   private final Map<Integer, UserLimiter> limiters = new ConcurrentHashMap<>();
 
+  private final Map<Account, FileHelper> helpers = new ConcurrentHashMap<>();
+  private final ScheduledThreadPoolExecutor rootThread =
+      new ScheduledThreadPoolExecutor(
+          1, Thread.ofPlatform().daemon().name("user-helpers").factory());
+
   UserThreads(Duration timeout) {
     this.timeoutNanos = timeout.toNanos();
+    // A thread that was started on demand would inherit a user's credentials.
+    rootThread.prestartCoreThread();
+  }
+
+  /** Returns the helper of the user for whom this thread acts, or null if it acts for none. */
+  static FileHelper currentHelper() {
+    return Thread.currentThread() instanceof WorkerThread worker ? worker.helper : null;
   }
 
   /**
@@ -50,6 +63,7 @@ final class UserThreads {
   /** A pool thread and the account whose credentials it currently has. */
   private static final class WorkerThread extends Thread {
     private Account account;
+    private FileHelper helper;
 
     WorkerThread(Runnable operation) {
       super(operation, "user-files");
@@ -107,13 +121,14 @@ final class UserThreads {
     }
   }
 
-  private static <T> void runOperation(
+  private <T> void runOperation(
       Account account,
       FileOperation<T> operation,
       CompletableFuture<WorkerThread> workerFuture,
       CompletableFuture<T> resultFuture) {
     WorkerThread worker = (WorkerThread) Thread.currentThread();
     worker.account = account;
+    worker.helper = helpers.computeIfAbsent(account, key -> new FileHelper(key, this, rootThread));
     workerFuture.complete(worker);
     T result = null;
     Throwable failure = null;
@@ -125,6 +140,7 @@ final class UserThreads {
     }
     boolean isRestored = ThreadCredentials.restore();
     worker.account = null;
+    worker.helper = null;
     if (failure == null) {
       resultFuture.complete(result);
     } else {

@@ -57,8 +57,8 @@ public interface Users {
   <T> T callAs(String user, FileOperation<T> operation) throws IOException;
 
   /**
-   * Returns true if the path is a directory that is visible to the user. Returns false if the check
-   * times out.
+   * Returns true if the path is a directory that is visible to the user, or may be on the user's
+   * private FUSE mount. Returns false if the check times out.
    */
   boolean hasDirectory(String user, Path directory);
 

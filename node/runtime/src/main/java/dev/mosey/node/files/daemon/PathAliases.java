@@ -1,5 +1,6 @@
 package dev.mosey.node.files.daemon;
 
+import dev.mosey.node.user.UserPath;
 import dev.mosey.policy.files.ExportRules;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +35,7 @@ final class PathAliases {
     }
     SortedMap<String, String> candidates = new TreeMap<>();
     for (String path : namedPaths) {
-      List<String> forms = forms(Path.of(path));
+      List<String> forms = forms(UserPath.of(path));
       if (!forms.isEmpty() && directories.contains(forms.getLast())) {
         forms.forEach(form -> candidates.put(form, forms.getLast()));
       }

@@ -1,6 +1,7 @@
 package dev.mosey.node.gateway.jobs;
 
 import dev.mosey.node.gateway.route.OutputPart;
+import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,20 +56,21 @@ record MatchingFiles(Users users, String user, Path directory, List<String> patt
 
   private void find(Instant since, List<FileEntry> entries, int[] remainingVisits)
       throws IOException {
-    if (!patterns.isEmpty() && Files.isDirectory(directory)) {
+    Path root = UserPath.of(directory);
+    if (!patterns.isEmpty() && Files.isDirectory(root)) {
       Files.walkFileTree(
-          directory,
+          root,
           new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult preVisitDirectory(Path path, BasicFileAttributes attributes) {
-              return path.equals(directory) || mayContainMatch(directory.relativize(path))
+              return path.equals(root) || mayContainMatch(root.relativize(path))
                   ? FileVisitResult.CONTINUE
                   : FileVisitResult.SKIP_SUBTREE;
             }
 
             @Override
             public FileVisitResult visitFile(Path path, BasicFileAttributes attributes) {
-              Path name = directory.relativize(path);
+              Path name = root.relativize(path);
               Instant modified = attributes.lastModifiedTime().toInstant();
               if (attributes.isRegularFile() && matches(name) && !modified.isBefore(since)) {
                 entries.add(new FileEntry(name.toString(), attributes.size(), modified));
@@ -127,11 +129,12 @@ record MatchingFiles(Users users, String user, Path directory, List<String> patt
   }
 
   private Optional<OutputPart> read(String name, long offset, int maxBytes) throws IOException {
-    Path path = directory.resolve(name).normalize();
-    if (!path.startsWith(directory)
-        || !matches(directory.relativize(path))
+    Path root = UserPath.of(directory);
+    Path path = root.resolve(name).normalize();
+    if (!path.startsWith(root)
+        || !matches(root.relativize(path))
         || !Files.isRegularFile(path)
-        || !path.toRealPath().startsWith(directory.toRealPath())) {
+        || !path.toRealPath().startsWith(root.toRealPath())) {
       return Optional.empty();
     }
     try (SeekableByteChannel file = Files.newByteChannel(path)) {

@@ -27,7 +27,9 @@ final class Groups {
       process.getOutputStream().close();
       String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       boolean hasExited = process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-      return hasExited && process.exitValue() == 0 && List.of(output.split("\0")).contains(group);
+      // If a group has no name, id prints its number and exits with 1. For an unknown user, it
+      // prints nothing.
+      return hasExited && List.of(output.split("\0")).contains(group);
     } catch (IOException e) {
       LOG.warn("event=groups-unknown user={} reason=\"{}\"", user, e.getMessage());
       return false;

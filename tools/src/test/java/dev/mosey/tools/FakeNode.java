@@ -105,6 +105,10 @@ public final class FakeNode implements AutoCloseable {
       clients.add(exchange.getRemoteAddress());
       String target = exchange.getRequestURI().toString().replaceFirst("^/mosey/v1", "");
       String line = exchange.getRequestMethod() + " " + target;
+      if (line.startsWith("HEAD /nodes/") && !responses.containsKey(line)) {
+        exchange.sendResponseHeaders(200, -1); // Every node in an ID exists, unless stubbed.
+        return;
+      }
       Map<String, String> headers = new HashMap<>();
       exchange.getRequestHeaders().forEach((name, values) -> headers.put(name, values.getFirst()));
       byte[] body = exchange.getRequestBody().readAllBytes();

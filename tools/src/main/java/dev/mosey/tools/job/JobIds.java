@@ -10,6 +10,7 @@ import dev.mosey.tools.command.CommandContext;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -170,6 +171,9 @@ public final class JobIds {
     if (ids.isEmpty() && mayBeName(context, text)) {
       ids = rule.select(names, text).stream().map(JobText::id).toList();
     }
+    if (ids.isEmpty()) {
+      ids = resolveNamedTasks(context, text, keepTaskRanges);
+    }
     if (ids.isEmpty() && prefersName && !context.arguments().has(BY_NAME)) {
       ids = resolveSlurmId(context, text, keepTaskRanges);
     }
@@ -187,6 +191,38 @@ public final class JobIds {
       names.requireAllHomes(text);
       throw text.matches("[1-9]\\d{0,5}") ? withNodeHint(context, text, invalidId) : invalidId;
     }
+  }
+
+  /**
+   * Resolves {@code NAME.3} or {@code NAME.3-9} to tasks of the newest array with that name, unless
+   * NAME is a node.
+   */
+  private static List<String> resolveNamedTasks(
+      CommandContext context, String text, boolean keepTaskRanges) {
+    if (!text.matches(".+\\.\\d+(-\\d+)?")) {
+      return List.of();
+    }
+    String name = text.substring(0, text.lastIndexOf('.'));
+    if (!mayBeName(context, name)
+        || (isNodeName(name) && !context.arguments().has(BY_NAME) && mayBeNode(context, name))) {
+      return List.of();
+    }
+    return new JobNames(context)
+        .current(name, /* onlyNewest= */ true).stream()
+            .filter(JobText::isArray)
+            .flatMap(
+                job -> parse(job.id() + text.substring(name.length())).ids(keepTaskRanges).stream())
+            .toList();
+  }
+
+  /** The caller's own nodes need no request, so ordinary IDs stay fast. */
+  private static boolean mayBeNode(CommandContext context, String name) {
+    return context.client().endpoints().stream().anyMatch(endpoint -> name.equals(endpoint.node()))
+        || context
+                .client()
+                .execute(Request.raw("HEAD", "/nodes/" + name, Map.of(), /* body= */ null))
+                .status()
+            != NOT_FOUND;
   }
 
   private static Failure withNodeHint(CommandContext context, String number, Failure failure) {

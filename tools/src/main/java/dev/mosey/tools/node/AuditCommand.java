@@ -53,7 +53,11 @@ final class AuditCommand {
     if (isWide) {
       table.column("FROM").column("JOB");
     }
-    table.column("REQUEST").column("OUTCOME");
+    table.column("REQUEST").column("ACTION");
+    if (!isWide) {
+      table.column("JOB");
+    }
+    table.column("OUTCOME");
     for (JsonValue item : items) {
       String user = item.text("user") + (item.isTrue("key") ? " (key)" : "");
       List<String> cells =
@@ -63,6 +67,10 @@ final class AuditCommand {
         cells.add(item.text("job"));
       }
       cells.add(item.text("request"));
+      cells.add(item.text("action"));
+      if (!isWide) {
+        cells.add(item.text("job"));
+      }
       cells.add(item.text("outcome"));
       table.row(cells);
     }

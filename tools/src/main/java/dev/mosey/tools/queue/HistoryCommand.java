@@ -34,6 +34,7 @@ final class HistoryCommand {
           "--sum",
           "KEY,..",
           "Print totals grouped by user, month, day, state, home, host or name.");
+  static final Option NAME = Option.value("--name", "NAME", "List only jobs with this name.");
   static final Option EXPORT = Option.flag("--export", "Print all rows as CSV.");
 
   private static final List<String> GROUP_KEYS =
@@ -111,6 +112,7 @@ final class HistoryCommand {
   private static String requestPath(CommandContext context, String keys) {
     StringBuilder query = new StringBuilder("/history?");
     Pages.addParameter(query, "sum", keys);
+    Pages.addParameter(query, "name", keys == null ? context.arguments().text(NAME) : null);
     Pages.addParameter(query, "since", parseTime(context, SINCE));
     Pages.addParameter(query, "until", parseTime(context, UNTIL));
     Pages.addParameter(query, "user", context.arguments().text(ListCommands.USER));
@@ -184,12 +186,16 @@ final class HistoryCommand {
   }
 
   private static void printTotals(CommandContext context, List<String> keys) {
-    JsonValue totals =
-        context.client().execute(Request.get(requestPath(context, String.join(",", keys)))).json();
+    // Nodes cannot filter totals by name, but can group them by it.
+    String name = context.arguments().text(NAME);
+    String nodeKeys = String.join(",", keys) + (name == null ? "" : ",name");
+    JsonValue totals = context.client().execute(Request.get(requestPath(context, nodeKeys))).json();
     Map<List<String>, JsonValue> totalsByGroup = new TreeMap<>(HistoryCommand::compare);
     for (JsonValue total : totals.get("items").items()) {
       JsonValue groupValues = total.get("keys");
-      totalsByGroup.put(keys.stream().map(key -> groupValues.text(key, "-")).toList(), total);
+      if (name == null || name.equals(groupValues.text("name"))) {
+        totalsByGroup.put(keys.stream().map(key -> groupValues.text(key, "-")).toList(), total);
+      }
     }
     switch (context.format()) {
       case JSON -> {

@@ -2,6 +2,7 @@ package dev.mosey.tools.queue;
 
 import static dev.mosey.tools.job.JobNames.UNFINISHED_QUERY;
 
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.client.Request;
@@ -160,7 +161,12 @@ final class JobControlCommands {
           context
               .client()
               .execute(Request.json("POST", "/jobs/" + id + "/" + action, bodyForId.apply(id)));
-      if (response.isOk()) {
+      if (response.isOk() && action.equals("retry") && wasCancelledAgain(response.json())) {
+        failures.add(
+            Failure.refused(
+                id + " was cancelled again: " + response.json().text("reason"),
+                "retry the job that it depends on, with --dependents"));
+      } else if (response.isOk()) {
         responses.add(response.json());
         printResult(context, id, action, response.json());
       } else {
@@ -178,6 +184,12 @@ final class JobControlCommands {
       return 0;
     }
     return context.reportResults(responses, failures);
+  }
+
+  private static boolean wasCancelledAgain(JsonValue job) {
+    return job.number("changed") > 0
+        && new JobText(job).isFinished()
+        && Cause.DEPENDENCY_FAILED.word().equals(job.text("cause"));
   }
 
   private static void printResult(

@@ -236,6 +236,7 @@ public final class Mosq {
         .options(
             HistoryCommand.SINCE,
             HistoryCommand.UNTIL,
+            HistoryCommand.NAME,
             ListCommands.USER,
             ListCommands.STATE,
             ListCommands.LIMIT,

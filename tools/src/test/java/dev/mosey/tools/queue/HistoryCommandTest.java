@@ -49,4 +49,17 @@ class HistoryCommandTest extends ToolTestBase {
         .startsWith("id,name,user,state,")
         .contains("alpha.3,,ann,failed,,,,,2030-01-05T00:00:00Z,30.0,,,7,,false\n");
   }
+
+  @Test
+  void filtersRowsAndTotalsByName() {
+    node.on("GET /history?name=fit&limit=100", "{\"items\":[{\"id\":\"alpha.1\"}]}");
+    node.on(
+        "GET /history?sum=user%2Cname",
+        """
+        {"items": [{"keys": {"user": "ann", "name": "fit"}},
+                   {"keys": {"user": "bob", "name": "other"}}]}
+        """);
+    assertThat(cli.run("mosq history --name fit -o quiet").out()).isEqualTo("alpha.1\n");
+    assertThat(cli.run("mosq history --name fit --sum user -o quiet").out()).isEqualTo("ann\n");
+  }
 }

@@ -144,4 +144,18 @@ class ListCommandsTest extends ToolTestBase {
         .isEqualTo("beta.1.7\n");
     assertThat(cli.run("mosq ls beta.1 -u bob -o quiet")).isEqualTo(new CliResult(0, "", ""));
   }
+
+  @Test
+  void selectsTaskOfNamedArray() {
+    node.on("HEAD /nodes/fit", 404, "");
+    node.on(
+        "GET /jobs?mine=true*",
+        """
+        {"items": [{"id": "alpha.4", "name": "fit", "state": "running", "array": "1-2",
+                    "tasks": {"running": 2}}]}
+        """);
+    node.on("GET /history*", "{\"items\":[]}");
+    node.on("GET /jobs?ids=alpha.4.1&*", "{\"items\":[{\"id\":\"alpha.4.1\"}]}");
+    assertThat(cli.run("mosq ls --tasks fit.1 -o quiet").out()).isEqualTo("alpha.4.1\n");
+  }
 }

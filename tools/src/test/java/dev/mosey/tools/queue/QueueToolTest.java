@@ -470,4 +470,17 @@ class QueueToolTest extends ToolTestBase {
         .contains("\"running\":4")
         .contains("\"stderr\":\"no such thing\"");
   }
+
+  @Test
+  void retryFailsIfTheJobIsCancelledAgainForItsDependency() {
+    node.on(
+        "POST /jobs/alpha.2/retry",
+        """
+        {"id": "alpha.2", "state": "cancelled", "changed": 1, "cause": "dependency_failed",
+         "reason": "it waited for alpha.1"}
+        """);
+    CliResult result = cli.run("mosq retry alpha.2");
+    assertThat(result.err()).contains("alpha.1", "--dependents");
+    assertThat(result.status()).isEqualTo(1);
+  }
 }

@@ -16,6 +16,8 @@ import java.time.Instant;
  * @param job the job that the request addressed or created
  * @param status the HTTP status of the response
  * @param outcome {@code done}, or the reason for the failure
+ * @param action the operation, such as {@code submit}, {@code exec}, {@code show} or {@code
+ *     cancel}; absent in older entries
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record AuditView(
@@ -27,4 +29,19 @@ public record AuditView(
     String request,
     String job,
     int status,
-    String outcome) {}
+    String outcome,
+    String action) {
+  /** Creates an entry without an action. */
+  public AuditView(
+      Instant at,
+      String node,
+      String user,
+      Boolean key,
+      String from,
+      String request,
+      String job,
+      int status,
+      String outcome) {
+    this(at, node, user, key, from, request, job, status, outcome, /* action= */ null);
+  }
+}

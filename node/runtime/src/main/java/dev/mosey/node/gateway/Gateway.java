@@ -378,6 +378,11 @@ public final class Gateway {
             Duration.ZERO, UPKEEP_INTERVAL, this::upkeep, system.executionContext());
   }
 
+  /** Publishes the API's URL after this node's address has changed. */
+  public void onUrlChanged(String url, BooksId books) {
+    nodes.onOpened(url, books);
+  }
+
   /**
    * Binds the port, and fails if it is in use. {@code tls} is called for each connection; null
    * means plain HTTP.

@@ -8,6 +8,7 @@ import dev.mosey.node.gateway.auth.AccessCheck;
 import dev.mosey.node.gateway.auth.AuditLog;
 import dev.mosey.node.gateway.auth.Authenticator;
 import dev.mosey.node.gateway.auth.IdentityApi;
+import dev.mosey.node.gateway.auth.PublicViews;
 import dev.mosey.node.gateway.events.ClusterFeed;
 import dev.mosey.node.gateway.events.EventStream;
 import dev.mosey.node.gateway.http.AttachedApi;
@@ -88,7 +89,8 @@ final class HttpRoutes {
             createAttachedApi(queries, dependencies, clusterQueries, jobs, api),
             endpoint -> endpoint.serve(health, metrics),
             new WebPage(),
-            stream::open,
+            (principal, lastId) ->
+                stream.open(lastId, event -> PublicViews.eventFor(principal, event)),
             new ManagementRoutes(system, dependencies.cluster()::system)));
   }
 

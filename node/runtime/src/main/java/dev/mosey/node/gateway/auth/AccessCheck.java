@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /**
@@ -38,12 +39,6 @@ import java.util.function.Function;
  * it; calls between nodes are already authorized.
  */
 public final class AccessCheck {
-
-  /**
-   * Job fields hidden from other users. In addition, the command is reduced to the program name.
-   */
-  private static final List<String> PRIVATE_FIELDS =
-      List.of("cwd", "progress", "files", "notify", "out", "stdout_file", "stderr_file");
 
   /** Node actions that the owner of a machine may always perform on it. */
   private static final Set<String> MACHINE_OWNER_ACTIONS = Set.of("block", "noblock", "expel");
@@ -87,19 +82,72 @@ public final class AccessCheck {
 
   /** Authorizes, handles and audits a request, and redacts the response for the requester. */
   public CompletableFuture<ApiResponse> handle(Requester requester, ApiRequest request) {
-    if (requester.principal().hasClusterKey()) {
-      return api.handle(request)
-          .thenCompose(response -> audit.logIfRelevant(requester, request, response));
+    Principal principal = requester.principal();
+    if (principal.hasClusterKey() && !audit.isEnabled()) {
+      return api.handle(request);
     }
-    Optional<Route> route = api.findRoute(request);
-    if (route.isPresent() && route.get().accessRule() == AccessRule.OWN_LAST_JOB) {
-      return new LastJobLookup(api::handle, request, requester.principal().user()).find();
+    Route route = api.findRoute(request).orElse(null);
+    if (route != null
+        && route.accessRule() == AccessRule.OWN_LAST_JOB
+        && !principal.hasClusterKey()) {
+      return new LastJobLookup(api::handle, request, principal.user()).find();
     }
-    boolean redactsJobs = route.isPresent() && route.get().redactsJobs();
-    return api.handle(request, resolvedRequest -> authorize(requester, resolvedRequest))
-        .thenCompose(response -> audit.logIfRelevant(requester, request, response))
-        .thenApply(
-            response -> redactsJobs ? redactResponse(requester.principal(), response) : response);
+    AtomicReference<ApiRequest> resolved = new AtomicReference<>(request);
+    return api.handle(
+            request,
+            resolvedRequest -> {
+              resolved.set(resolvedRequest);
+              return authorize(requester, resolvedRequest);
+            })
+        .thenCompose(response -> audit(requester, route, resolved.get(), response))
+        .thenCompose(
+            response ->
+                route == null || principal.isAdministrator()
+                    ? CompletableFuture.completedFuture(response)
+                    : new ResponseRedactor(principal.user(), jobLookup)
+                        .redact(route, resolved.get(), response));
+  }
+
+  /**
+   * Logs changes, denials and reads of other users' private data. The route is null if there is
+   * none.
+   */
+  private CompletableFuture<ApiResponse> audit(
+      Requester requester, Route route, ApiRequest request, ApiResponse response) {
+    if (!audit.isEnabled()) {
+      return CompletableFuture.completedFuture(response);
+    }
+    if (!request.method().equals("GET") || response.status() == 403) {
+      return audit.write(requester, request, response).thenApply(ignored -> response);
+    }
+    if (route == null
+        || response.status() != 200
+        || !requester.principal().isAdministrator()
+        || audit.hasLoggedRead(requester, request)) {
+      return CompletableFuture.completedFuture(response);
+    }
+    return readsForeignJob(requester.principal().user(), route, request, response)
+        .thenCompose(
+            isForeign ->
+                isForeign
+                    ? audit.writeRead(requester, request)
+                    : CompletableFuture.completedFuture(null))
+        .thenApply(ignored -> response);
+  }
+
+  private CompletableFuture<Boolean> readsForeignJob(
+      String user, Route route, ApiRequest request, ApiResponse response) {
+    if (route.redactsJobs()) {
+      return CompletableFuture.completedFuture(
+          !ResponseRedactor.foreignJobs(user, Json.parse(response.body(), JsonNode.class))
+              .isEmpty());
+    }
+    if (route.permission() != OWNER && !route.name().equals("GET jobs/*/why")) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return CompletableFuture.completedFuture(request.path().get(1))
+        .thenCompose(this::requireJob)
+        .handle((job, failure) -> job == null || !user.equals(job.user()));
   }
 
   /**
@@ -117,8 +165,7 @@ public final class AccessCheck {
                       : null;
               ApiResponse response =
                   apiError == null ? ApiResponse.ok(Map.of()) : ApiResponse.of(apiError);
-              return audit
-                  .logIfRelevant(requester, request, response)
+              return audit(requester, api.findRoute(request).orElse(null), request, response)
                   .thenCompose(
                       ignored ->
                           failure == null
@@ -182,11 +229,7 @@ public final class AccessCheck {
                   route.accessRule() == AccessRule.MIGRATION && job.host() != null;
               boolean isAllowed =
                   AccessPolicy.checkPermission(principal, permission, id, owners).isEmpty();
-              if (isAllowed && startsReadingForeignJob(principal, request, owners)) {
-                return audit
-                    .write(requester, request, ApiResponse.ok(Map.of()))
-                    .thenApply(ignored -> request);
-              }
+
               if (isAllowed
                   || !isMigrationFromHost
                   || !EVICTION_TARGETS.contains(
@@ -203,14 +246,6 @@ public final class AccessCheck {
                               id,
                               AccessPolicy.owners(job.user(), hostOwner)));
             });
-  }
-
-  /** Returns true if the request starts reading the data of another user's job. */
-  private static boolean startsReadingForeignJob(
-      Principal principal, ApiRequest request, List<String> owners) {
-    return request.method().equals("GET")
-        && !owners.contains(principal.user())
-        && request.text("offset").orElse("0").equals("0");
   }
 
   /**
@@ -292,34 +327,6 @@ public final class AccessCheck {
                         authorizedRequest,
                         targetTask.toString(),
                         AccessPolicy.owners(job.user())));
-  }
-
-  private static ApiResponse redactResponse(Principal principal, ApiResponse response) {
-    if (response.status() != 200 || principal.isAdministrator()) {
-      return response;
-    }
-    JsonNode body = Json.parse(response.body(), JsonNode.class);
-    if (body.has("items")) {
-      body.path("items").forEach(job -> redactJob(principal, job));
-    } else {
-      redactJob(principal, body);
-    }
-    return ApiResponse.ok(body);
-  }
-
-  /** Removes the private fields of a job unless it belongs to the principal. */
-  static void redactJob(Principal principal, JsonNode job) {
-    if (!(job instanceof ObjectNode fields) || principal.user().equals(job.path("user").asText())) {
-      return;
-    }
-    fields.remove(PRIVATE_FIELDS);
-    if (job.path("slurm") instanceof ObjectNode slurm) {
-      slurm.remove(List.of("script", "input", "comment"));
-    }
-    String program = job.path("command").path(0).asText();
-    if (!program.isEmpty()) {
-      fields.putArray("command").add(program.substring(program.lastIndexOf('/') + 1));
-    }
   }
 
   private static void deny(String reason) {

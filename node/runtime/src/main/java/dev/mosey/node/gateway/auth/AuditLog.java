@@ -2,8 +2,8 @@ package dev.mosey.node.gateway.auth;
 
 import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.NodeLists;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
@@ -24,12 +24,17 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +52,17 @@ public final class AuditLog {
   private static final int LINES_MAX = 1_000;
   private static final int TEXT_LENGTH_MAX = 200;
 
+  /** The web page and {@code mon} poll, so a repeated read is logged only once in this interval. */
+  private static final Duration READ_INTERVAL = Duration.ofMinutes(10);
+
+  private static final int RECENT_READS_MAX = 10_000;
+
+  private record Read(Requester requester, List<String> path, String ids) {
+    Read(Requester requester, ApiRequest request) {
+      this(requester, request.path(), request.query().get("ids"));
+    }
+  }
+
   /**
    * Log rotation limits.
    *
@@ -62,6 +78,7 @@ public final class AuditLog {
   private final Retention retention;
   private final InstantSource clock;
   private final Executor blockingExecutor;
+  private final Map<Read, Instant> recentReads = new ConcurrentHashMap<>();
 
   /**
    * Creates the log. No file is created until the first entry is written.
@@ -93,7 +110,7 @@ public final class AuditLog {
     api.add(
         Route.localGet(
             "local/audit",
-            (request, captures) -> readNewest(LINES_PER_CALL).thenApply(ApiResponse::ok)));
+            (request, captures) -> NodeLists.servePage(request, LINES_PER_CALL, this::readNewest)));
   }
 
   private CompletableFuture<ApiResponse> listClusterEntries(
@@ -104,8 +121,9 @@ public final class AuditLog {
       return CompletableFuture.completedFuture(
           ApiResponse.ok(new Page<>(List.of(), null, null, notes)));
     }
-    return clusterQueries
-        .gather("/local/audit", request.user(), readNewest(limit), AuditView[].class)
+    return new NodeLists<>(
+            clusterQueries, ApiRequest.get("/local/audit"), AuditView[].class, LINES_PER_CALL)
+        .gather(limit, readNewest(limit))
         .thenApply(
             page ->
                 ApiResponse.ok(
@@ -119,20 +137,29 @@ public final class AuditLog {
                         page.notes())));
   }
 
-  /** Logs the request if it is not a GET or was denied, then completes with the response. */
-  CompletableFuture<ApiResponse> logIfRelevant(
-      Requester requester, ApiRequest request, ApiResponse response) {
-    boolean isMutation = !request.method().equals("GET");
-    return isMutation || response.status() == 403
-        ? write(requester, request, response).thenApply(ignored -> response)
-        : CompletableFuture.completedFuture(response);
+  boolean isEnabled() {
+    return directory != null;
+  }
+
+  /** Returns true if the log has a recent entry for the same read. */
+  boolean hasLoggedRead(Requester requester, ApiRequest request) {
+    Instant loggedAt = recentReads.get(new Read(requester, request));
+    return loggedAt != null
+        && Duration.between(loggedAt, clock.instant()).abs().compareTo(READ_INTERVAL) < 0;
+  }
+
+  /** Appends an entry for a successful read of another user's data. */
+  CompletableFuture<Void> writeRead(Requester requester, ApiRequest request) {
+    if (recentReads.size() >= RECENT_READS_MAX) {
+      recentReads.clear();
+    }
+    recentReads.put(new Read(requester, request), clock.instant());
+    return write(requester, request, ApiResponse.ok(Map.of()));
   }
 
   /** Appends an entry for the request and its outcome. */
   CompletableFuture<Void> write(Requester requester, ApiRequest request, ApiResponse response) {
-    if (directory == null) {
-      return CompletableFuture.completedFuture(null);
-    }
+    AuditSubject subject = AuditSubject.of(request, response);
     AuditView line =
         new AuditView(
             clock.instant(),
@@ -141,27 +168,27 @@ public final class AuditLog {
             requester.principal().hasClusterKey() ? true : null,
             requester.address(),
             truncate(request.method() + " " + String.join("/", request.path())),
-            jobIdOf(request, response),
+            truncate(subject.job()),
             response.status(),
-            response.status() < 400
-                ? "done"
-                : truncate(Json.parse(response.body(), JsonNode.class).path("title").asText()));
+            truncate(outcomeOf(response)),
+            truncate(subject.action()));
     return CompletableFuture.runAsync(() -> append(line), blockingExecutor);
   }
 
-  private static String jobIdOf(ApiRequest request, ApiResponse response) {
-    boolean hasId = request.path().size() > 1;
-    if (hasId) {
-      boolean isJob = Set.of("jobs", "processes").contains(request.path().getFirst());
-      return isJob ? truncate(request.path().get(1)) : null;
+  private static String outcomeOf(ApiResponse response) {
+    if (response.status() == ApiResponse.TEMPORARY_REDIRECT) {
+      return "redirected to " + AuditSubject.field(response.body(), "/home");
     }
-    return response.status() == 201
-        ? Json.parse(response.body(), JsonNode.class).path("id").asText()
-        : null;
+    if (response.status() >= 400) {
+      return Objects.requireNonNullElse(AuditSubject.field(response.body(), "/title"), "failed");
+    }
+    return "false".equals(AuditSubject.field(response.body(), "/moved")) ? "not migrated" : "done";
   }
 
   private static String truncate(String text) {
-    return text.length() <= TEXT_LENGTH_MAX ? text : text.substring(0, TEXT_LENGTH_MAX) + "...";
+    return text == null || text.length() <= TEXT_LENGTH_MAX
+        ? text
+        : text.substring(0, TEXT_LENGTH_MAX) + "...";
   }
 
   private Path file(int generation) {

@@ -2,6 +2,8 @@ package dev.mosey.node.gateway.auth;
 
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.policy.right.Principal;
+import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -14,8 +16,7 @@ import java.util.function.Predicate;
  *
  * @param principalLookup maps a token to its principal, or to empty if the token is invalid
  * @param shared whether this is a multi-user cluster
- * @param allowedHosts the host names and addresses, without ports, for which this node accepts
- *     requests
+ * @param allowedHosts the accepted hosts, without ports, in addition to the machine's own names
  * @param isAnonymousPath tests whether a path may be read without a token
  */
 public record Authenticator(
@@ -36,15 +37,18 @@ public record Authenticator(
    */
   public Optional<Principal> authenticate(
       String method, String path, String authorization, String host, String origin) {
-    if (host != null && !allowedHosts.contains(withoutPort(host))) {
+    if (host != null && !isOwnHost(withoutPort(host))) {
       throw new ApiException(
           403,
           "forbidden",
           "this node does not accept requests for host name '" + withoutPort(host) + "'",
-          "connect to the node by its IP address");
+          "use the node's IP address or host name, or add this name to the machine's line in its"
+              + " /etc/hosts");
     }
+    String originHost = origin == null ? null : origin.replaceFirst("^https?://", "");
     if (origin != null
-        && !allowedHosts.contains(withoutPort(origin.replaceFirst("^https?://", "")))) {
+        && !originHost.equalsIgnoreCase(host)
+        && !allowedHosts.contains(withoutPort(originHost))) {
       throw new ApiException(
           403,
           "forbidden",
@@ -72,6 +76,17 @@ public record Authenticator(
                 : "authentication failed: wrong cluster key or token",
             "run 'moskey invite' on a cluster node for a command that installs the key; with curl,"
                 + " add -H \"Authorization: Bearer $(moskey show --token)\"");
+  }
+
+  /** Accepts every IP address, because addresses change, and DNS rebinding needs a name. */
+  private boolean isOwnHost(String host) {
+    if (allowedHosts.contains(host)) {
+      return true;
+    }
+    String name = host.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
+    return name.matches("\\d+(\\.\\d+){3}|[\\da-f]*:[\\da-f:.]+(%.+)?")
+        || allowedHosts.stream().anyMatch(name::equalsIgnoreCase)
+        || new MachineNames(Path.of("/")).contains(name);
   }
 
   private boolean isPublic(String method, String path) {

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -121,9 +122,10 @@ public final class EventStream {
    * Opens a stream.
    *
    * @param lastId the ID of the last event that the client received, or null
+   * @param redactor returns an event as this client may see it
    * @throws ApiException 503 if too many clients are connected
    */
-  public CompletionStage<HttpResponse> open(String lastId) {
+  public CompletionStage<HttpResponse> open(String lastId, UnaryOperator<EventView> redactor) {
     if (watchers.get() >= settings.watchersMax()) {
       throw ApiException.busy(
           "too many event stream clients: " + watchers.get() + " are already connected",
@@ -138,13 +140,16 @@ public final class EventStream {
                     .addHeader(RawHeader.create("X-Accel-Buffering", "no"))
                     .withEntity(
                         HttpEntities.create(
-                            MediaTypes.TEXT_EVENT_STREAM.toContentType(), stream(cursor))));
+                            MediaTypes.TEXT_EVENT_STREAM.toContentType(),
+                            stream(cursor, redactor))));
   }
 
   /** Returns the response body for one client, starting after the given cursor. */
-  Source<ByteString, NotUsed> stream(String cursor) {
+  Source<ByteString, NotUsed> stream(String cursor, UnaryOperator<EventView> redactor) {
     return Source.single(ByteString.fromString("retry: 2000\n\n"))
-        .concat(Source.unfoldAsync(new ClientState(cursor, Phase.STARTING), this::nextChunk))
+        .concat(
+            Source.unfoldAsync(
+                new ClientState(cursor, Phase.STARTING), client -> nextChunk(client, redactor)))
         .backpressureTimeout(settings.stallTimeout())
         .watchTermination(
             (notUsed, termination) -> {
@@ -160,7 +165,8 @@ public final class EventStream {
             });
   }
 
-  private CompletionStage<Optional<Pair<ClientState, ByteString>>> nextChunk(ClientState client) {
+  private CompletionStage<Optional<Pair<ClientState, ByteString>>> nextChunk(
+      ClientState client, UnaryOperator<EventView> redactor) {
     if (client.phase() == Phase.DROPPED) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
@@ -169,10 +175,11 @@ public final class EventStream {
     Duration timeout =
         client.phase() == Phase.FOLLOWING ? settings.heartbeatInterval() : Duration.ZERO;
     return log.readAfter(client.cursor(), BATCH_SIZE, timeout)
-        .thenApply(batch -> Optional.of(encodeBatch(client, batch)));
+        .thenApply(batch -> Optional.of(encodeBatch(client, batch, redactor)));
   }
 
-  private Pair<ClientState, ByteString> encodeBatch(ClientState client, EventLog.Batch batch) {
+  private Pair<ClientState, ByteString> encodeBatch(
+      ClientState client, EventLog.Batch batch, UnaryOperator<EventView> redactor) {
     StringBuilder text = new StringBuilder();
     if (batch.gapReason() != null) {
       EventView reread = EventView.reread(/* time= */ null, /* node= */ null, batch.gapReason());
@@ -184,7 +191,10 @@ public final class EventStream {
       return Pair.create(
           new ClientState(batch.cursor(), next), ByteString.fromString(text.toString()));
     }
-    batch.items().forEach(entry -> append(text, log.cursorOf(entry.sequence()), entry.view()));
+    batch
+        .items()
+        .forEach(
+            entry -> append(text, log.cursorOf(entry.sequence()), redactor.apply(entry.view())));
     if (text.isEmpty()) {
       text.append(client.phase() == Phase.FOLLOWING ? ":\n\n" : "id: " + client.cursor() + "\n\n");
     }

@@ -32,6 +32,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -108,7 +109,7 @@ public final class HttpServer {
       AttachedApi attachedApi,
       Function<MonitoringEndpoint, CompletionStage<HttpResponse>> monitoring,
       WebPage webPage,
-      Function<String, CompletionStage<HttpResponse>> events,
+      BiFunction<Principal, String, CompletionStage<HttpResponse>> events,
       Function<HttpRequest, CompletionStage<HttpResponse>> management) {}
 
   private final ActorSystem<?> system;
@@ -226,7 +227,7 @@ public final class HttpServer {
     Transfer transfer = transferOf(request.method().value(), segments);
     if (transfer == Transfer.EVENT_STREAM) {
       request.discardEntityBytes(system);
-      return routes.events().apply(header(request, "Last-Event-ID"));
+      return routes.events().apply(requester.principal(), header(request, "Last-Event-ID"));
     }
     if (transfer == Transfer.ATTACHED_STREAM) {
       return routes

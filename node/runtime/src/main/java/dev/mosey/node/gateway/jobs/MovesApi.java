@@ -2,20 +2,16 @@ package dev.mosey.node.gateway.jobs;
 
 import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 
-import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.NodeLists;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.protocol.api.MoveView;
-import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.id.ProcessId;
-import dev.mosey.protocol.json.Json;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -51,59 +47,35 @@ public final class MovesApi {
             .response(MOVES_RESPONSE));
     api.add(
         Route.localGet(
-            "local/moves", (request, captures) -> localMoves(request).thenApply(ApiResponse::ok)));
+            "local/moves",
+            (request, captures) ->
+                NodeLists.servePage(
+                    request,
+                    (int) request.number("limit", ROWS_PER_CALL, 1, LIMIT_MAX),
+                    count -> localMoves(request, count))));
   }
 
   private CompletableFuture<ApiResponse> listMoves(ApiRequest request) {
     int limit = (int) request.number("limit", 100, 1, LIMIT_MAX);
-    List<CompletableFuture<NodeResult>> futures = new ArrayList<>();
-    for (MembershipView.Node node : clusterQueries.nodes()) {
-      String name = node.name().value();
-      if (clusterQueries.isSelf(node.name())) {
-        futures.add(localMoves(request).thenApply(moves -> new NodeResult(moves, null)));
-      } else if (node.reachable()) {
-        ApiRequest peerRequest =
-            ApiRequest.get("/local/moves")
-                .withUser(request.user())
-                .withParameter("limit", Integer.toString(Math.min(limit, ROWS_PER_CALL)))
-                .withParameter("id", request.text("id").orElse(""));
-        futures.add(
-            clusterQueries
-                .forward(node.name(), peerRequest, Duration.ZERO)
-                .thenApply(
-                    response ->
-                        new NodeResult(
-                            List.of(Json.parse(response.body(), MoveView[].class)), null))
-                .exceptionally(failure -> new NodeResult(List.of(), name)));
-      } else {
-        futures.add(CompletableFuture.completedFuture(new NodeResult(List.of(), name)));
-      }
-    }
-    return ClusterQueries.allOf(futures)
-        .thenApply(results -> ApiResponse.ok(merge(results, limit)));
+    int pageSize = Math.min(limit, ROWS_PER_CALL);
+    ApiRequest peerRequest =
+        ApiRequest.get("/local/moves")
+            .withUser(request.user())
+            .withParameter("limit", Integer.toString(pageSize))
+            .withParameter("id", request.text("id").orElse(""));
+    return new NodeLists<>(clusterQueries, peerRequest, MoveView[].class, pageSize)
+        .gather(limit, localMoves(request, limit))
+        .thenApply(page -> ApiResponse.ok(page.withItems(newest(page.items(), limit))));
   }
 
-  private record NodeResult(List<MoveView> moves, String missingNode) {}
-
-  private static Page<MoveView> merge(List<NodeResult> results, int limit) {
-    List<MoveView> moves =
-        results.stream()
-            .flatMap(result -> result.moves().stream())
-            .sorted(
-                Comparator.comparing(MoveView::at, Comparator.nullsLast(Comparator.reverseOrder())))
-            .limit(limit)
-            .toList();
-    List<String> missingNodes =
-        results.stream().map(NodeResult::missingNode).filter(java.util.Objects::nonNull).toList();
-    return new Page<>(
-        moves,
-        null,
-        missingNodes,
-        missingNodes.stream().map(node -> "node " + node + " is not responding").toList());
+  private static List<MoveView> newest(List<MoveView> moves, int limit) {
+    return moves.stream()
+        .sorted(Comparator.comparing(MoveView::at, Comparator.nullsLast(Comparator.reverseOrder())))
+        .limit(limit)
+        .toList();
   }
 
-  private CompletableFuture<List<MoveView>> localMoves(ApiRequest request) {
-    int limit = (int) request.number("limit", 100, 1, LIMIT_MAX);
+  private CompletableFuture<List<MoveView>> localMoves(ApiRequest request, int limit) {
     ProcessId id = request.text("id").map(ProcessId::parse).orElse(null);
     return queries.queryScheduler(view -> view.moves(id, limit));
   }

@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -151,12 +153,19 @@ public final class Health {
   }
 
   private void checkEnvironment(List<Finding> findings) {
-    for (NodeName node : sources.cluster().get().unreachable()) {
+    // A dead node soon stops being a member, but remains a problem until it is forgotten.
+    MembershipView cluster = sources.cluster().get();
+    Set<NodeName> unreachable = new TreeSet<>(cluster.unreachable());
+    unreachable.addAll(cluster.formerMembers());
+    unreachable.remove(sources.self());
+    for (NodeName node : unreachable) {
       findings.add(
           new Finding(
               "unreachable",
               "node " + node + " is unreachable",
-              "run 'mosctl status' for details",
+              "run 'mosctl status' for details, or 'mosctl forget "
+                  + node
+                  + "' if it will not return",
               true));
     }
     if (!sources.hasDiskSpace().get()) {

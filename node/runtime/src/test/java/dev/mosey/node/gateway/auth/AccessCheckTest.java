@@ -12,6 +12,7 @@ import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Requester;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.policy.right.Principal;
+import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -50,6 +51,7 @@ class AccessCheckTest {
   private final List<ApiRequest> handledRequests = new ArrayList<>();
   private final Api api = new Api();
   private AuditLog audit;
+  private ApiResponse stubbedResponse;
   private AccessCheck access;
 
   @BeforeEach
@@ -80,6 +82,9 @@ class AccessCheckTest {
   private CompletableFuture<ApiResponse> handleRequest(
       ApiRequest request, List<String> pathParameters) {
     handledRequests.add(request);
+    if (stubbedResponse != null) {
+      return CompletableFuture.completedFuture(stubbedResponse);
+    }
     return CompletableFuture.completedFuture(
         ApiResponse.ok(
             request.method().equals("GET")
@@ -297,7 +302,97 @@ class AccessCheckTest {
         .put("comment", "secret")
         .put("input", "/secret/in")
         .put("qos", "low");
-    AccessCheck.redactJob(new Principal("bob", false, false), job);
+    PublicViews.redactJob(job);
     assertThat(job.toString()).contains("low").doesNotContain("secret");
+  }
+
+  private static byte[] json(String text) {
+    return text.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+  }
+
+  private String bodySeenBy(Requester requester, ApiRequest request) {
+    return new String(access.handle(requester, request).join().body(), StandardCharsets.UTF_8);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "/jobs/alpha.1"
+            + " {'id':'alpha.1','user':'ann','reason':'secret','cause':'output_failed',"
+            + "'exit':{'why':'secret'},"
+            + " 'note':'secret','exports':['secret'],'newer':'secret',"
+            + " 'attempts':[{'cause':'lease_expired','reason':'expired; secret'}]}",
+        "/history {'items':[{'id':'alpha.1','user':'ann','kind':'java','command':['secret']}]}",
+        "/jobs/alpha.1/why {'id':'alpha.1','summary':'secret', 'stays':{'sentence':'secret'},"
+            + " 'nodes':[{'why':'secret','cause':'no_directory'}]}",
+        "/why {'summary':'secret','homes':[{'id':'alpha.1','summary':'secret'}],"
+            + " 'nodes':[{'why':'secret'}]}",
+        "/moves {'items':[{'id':'alpha.1','outcome':'secret is open'}]}"
+      })
+  void showsPrivateTextsOnlyToOwnerAndAdministrators(String pathAndBody) {
+    String[] parts = pathAndBody.split(" ", 2);
+    stubbedResponse = new ApiResponse(200, json(parts[1]));
+    ApiRequest request = ApiRequest.get(parts[0]);
+    assertThat(bodySeenBy(BOB, request)).contains("alpha.1").doesNotContain("secret");
+    assertThat(bodySeenBy(ANN, request)).contains("secret");
+    assertThat(bodySeenBy(ADMIN, request)).contains("secret");
+  }
+
+  @Test
+  void hidesFailuresInNodeListsAndFromTheEvictingMachineOwner() {
+    stubbedResponse =
+        new ApiResponse(200, json("{'items':[{'left_out':'3 failed; last failure: secret'}]}"));
+    assertThat(bodySeenBy(BOB, ApiRequest.get("/nodes")))
+        .contains("3 failed")
+        .doesNotContain("secret");
+    stubbedResponse = new ApiResponse(422, json("{'title':'secret is open'}"));
+    ApiRequest evict =
+        ApiRequest.post("/processes/alpha.1/migrate").withBody(json("{'target':'out'}"));
+    assertThat(bodySeenBy(BOB, evict)).doesNotContain("secret");
+    assertThat(bodySeenBy(ANN, evict)).contains("secret");
+  }
+
+  @Test
+  void keepsHistoryTotals() {
+    stubbedResponse = new ApiResponse(200, json("{'items':[{'keys':{'user':'ann'},'jobs':3}]}"));
+    assertThat(bodySeenBy(BOB, ApiRequest.get("/history"))).contains("ann", "jobs");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'job-ended','exit':{'why':'secret'}",
+        "'job-requeued','reason':'secret'",
+        "'job-changed','reason':'held: secret'",
+        "'move','state':'secret'"
+      })
+  void hidesPrivateTextsInEvents(String fields) {
+    EventView event =
+        Json.parse(json("{'job':'alpha.1','user':'ann','event':" + fields + "}"), EventView.class);
+    assertThat(PublicViews.eventFor(BOB.principal(), event).toString()).doesNotContain("secret");
+    assertThat(PublicViews.eventFor(ANN.principal(), event)).isEqualTo(event);
+  }
+
+  @Test
+  void auditsActionJobAndResult() {
+    statusOf(BOB, "GET", "/jobs/alpha.1", null);
+    statusOf(ADMIN, "GET", "/jobs/alpha.1", null);
+    statusOf(ADMIN, "GET", "/jobs/alpha.1", null);
+    statusOf(
+        new Requester(Principal.withClusterKey("root"), "::1"),
+        "GET",
+        "/jobs/alpha.1/output?offset=7",
+        null);
+    statusOf(BOB, "POST", "/jobs", "{\"attached\":{\"now\":true,\"beside\":\"alpha.1\"}}");
+    stubbedResponse = ApiResponse.created(Map.of("id", "alpha.2"));
+    statusOf(ANN, "POST", "/jobs", "{}");
+    assertThat(audit.readNewest(9).join().reversed())
+        .extracting(
+            line -> line.user() + " " + line.action() + " " + line.job() + " " + line.status())
+        .containsExactly(
+            "head show alpha.1 200",
+            "root output alpha.1 200",
+            "bob exec alpha.1 403",
+            "ann submit alpha.2 201");
   }
 }

@@ -58,7 +58,7 @@ class EventStreamTest {
 
   private static Client subscribe(EventStream stream, String cursor) {
     return new Client(
-        stream.stream(cursor)
+        stream.stream(cursor, event -> event)
             .runWith(
                 Sink.<ByteString>queue().withAttributes(Attributes.inputBuffer(1, 1)),
                 KIT.system()));
@@ -178,7 +178,7 @@ class EventStreamTest {
       EventStream events) {
     return request -> {
       request.discardEntityBytes(KIT.system());
-      return events.open(null);
+      return events.open(null, event -> event);
     };
   }
 
@@ -226,14 +226,16 @@ class EventStreamTest {
     Client secondClient = subscribe(events, log.latestCursor());
     firstClient.next("id: ");
     secondClient.next("id: ");
-    ApiException error = catchThrowableOfType(ApiException.class, () -> events.open(null));
+    ApiException error =
+        catchThrowableOfType(ApiException.class, () -> events.open(null, event -> event));
     assertThat(error.problem().status()).isEqualTo(503);
     firstClient.cancel();
     Await.until(
         TIMEOUT,
         "the first watcher is removed",
         () -> events.metrics().get("mosey_event_watchers") == 1);
-    assertThat(events.open(null).toCompletableFuture().join().status().intValue()).isEqualTo(200);
+    assertThat(events.open(null, event -> event).toCompletableFuture().join().status().intValue())
+        .isEqualTo(200);
     secondClient.cancel();
   }
 }

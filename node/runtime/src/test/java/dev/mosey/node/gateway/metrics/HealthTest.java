@@ -20,6 +20,7 @@ class HealthTest {
   private String membership = "up";
   private CompletableFuture<Home.Status> homeStatus = completedStatus(true, false);
   private boolean betaReachable = true;
+  private boolean betaIsMember = true;
   private boolean hasDiskSpace = true;
 
   private final Health health =
@@ -39,7 +40,7 @@ class HealthTest {
             ALPHA, new MembershipView.Node(ALPHA, "a:1", true, true, 0, null, true, Resources.NONE),
             BETA,
                 new MembershipView.Node(
-                    BETA, "b:1", true, betaReachable, 0, null, true, Resources.NONE)));
+                    BETA, "b:1", betaIsMember, betaReachable, 0, null, true, Resources.NONE)));
   }
 
   private String statusAndProblemCodes() {
@@ -89,5 +90,12 @@ class HealthTest {
     assertThat(health.ready().join().status()).isEqualTo(200);
     assertThat(health.health().join().status()).isEqualTo(200);
     assertThat(statusAndProblemCodes()).isEqualTo("degraded[unreachable, disk_full]");
+  }
+
+  @Test
+  void keepsReportingDeadNodeAfterItsRemovalFromTheMembership() {
+    betaReachable = false;
+    betaIsMember = false;
+    assertThat(statusAndProblemCodes()).isEqualTo("degraded[unreachable]");
   }
 }

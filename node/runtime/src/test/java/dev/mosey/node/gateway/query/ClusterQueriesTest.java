@@ -11,6 +11,7 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.OutputPart;
+import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.home.history.HomeQuery;
 import dev.mosey.node.store.table.HistoryKey;
 import dev.mosey.policy.home.books.TaskRangeSet;
@@ -38,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -363,5 +365,43 @@ class ClusterQueriesTest {
         JobId job, int taskIndex, OutputQuery query) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
+  }
+
+  private Page<String> gatherEntries(boolean betaIsOlder) {
+    List<String> entries =
+        IntStream.range(0, 120)
+            .mapToObj(index -> index + "x".repeat(betaIsOlder ? 1 : 2_000))
+            .toList();
+    beta.add(
+        Route.localGet(
+            "local/entries",
+            (request, captures) ->
+                NodeLists.servePage(
+                    betaIsOlder ? request.withParameter("skip", "0") : request,
+                    50,
+                    count ->
+                        CompletableFuture.completedFuture(
+                            entries.stream().limit(count).toList()))));
+    return new NodeLists<>(
+            new ClusterQueries(ALPHA, this::cluster, peerGateways, null),
+            ApiRequest.get("/local/entries"),
+            String[].class,
+            50)
+        .gather(1_000, CompletableFuture.completedFuture(List.of()))
+        .join();
+  }
+
+  @Test
+  void readsAllPagesOfAnotherNodesList() {
+    Page<String> page = gatherEntries(/* betaIsOlder= */ false);
+    assertThat(page.items()).hasSize(120);
+    assertThat(page.incomplete()).isEmpty();
+  }
+
+  @Test
+  void reportsThatAnOlderNodeTruncatedItsList() {
+    Page<String> page = gatherEntries(/* betaIsOlder= */ true);
+    assertThat(page.items()).hasSize(50);
+    assertThat(page.incomplete()).containsExactly("beta");
   }
 }

@@ -184,6 +184,7 @@ class JsonIT {
     check("mosctl rstatus beta");
     check("bestnode");
     check("bestnode -p 2 -v");
+    check("mosctl doctor");
     check("features");
     check("features alpha");
     check("mon");

@@ -10,6 +10,8 @@ import dev.mosey.node.files.SubmitterFiles;
 import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.files.daemon.Resumption;
 import dev.mosey.node.gateway.auth.KeyApi;
+import dev.mosey.node.gateway.doctor.DoctorApi;
+import dev.mosey.node.gateway.doctor.FactCollector;
 import dev.mosey.node.gateway.events.Events;
 import dev.mosey.node.gateway.http.HttpServer;
 import dev.mosey.node.gateway.jobs.DependencyApi;
@@ -298,10 +300,21 @@ public final class Gateway {
             clusterQueries,
             () ->
                 CompletableFuture.supplyAsync(
-                    () ->
-                        FeaturesApi.withMounts(
-                            dependencies.features(), dependencies.files().mountCapability()),
-                    blockingExecutor))
+                        () ->
+                            FeaturesApi.withMounts(
+                                dependencies.features(), dependencies.files().mountCapability()),
+                        blockingExecutor)
+                    .thenCompose(node -> FeaturesApi.withSleep(node, queries)))
+        .register(api);
+    FactCollector facts =
+        new FactCollector(
+            queries,
+            dependencies.users(),
+            guestsDirectory,
+            dependencies.hasDiskSpace(),
+            dependencies.files()::mountCapability);
+    new DoctorApi(
+            clusterQueries, facts, directories.verifier(), dependencies.clock(), blockingExecutor)
         .register(api);
     new KeyApi(
             dependencies.key(),

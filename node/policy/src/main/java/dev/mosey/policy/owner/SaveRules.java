@@ -1,5 +1,6 @@
 package dev.mosey.policy.owner;
 
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 
 /**
@@ -36,7 +37,11 @@ public final class SaveRules {
   }
 
   /** Returns the next step, given the number of attempts to save the running task so far. */
-  public static Step next(MoveMode mode, Stage stage, int attempts, boolean isHomeReachable) {
+  public static Step next(JobSpec spec, Stage stage, int attempts, boolean isHomeReachable) {
+    if (!isHomeReachable && (spec.exports() != null || spec.attached() != null)) {
+      return Step.GIVE_UP; // A checkpoint would block on the home's files or the client's streams.
+    }
+    MoveMode mode = spec.movesBy();
     return switch (stage) {
       case STARTING -> isHomeReachable ? Step.FREEZE : Step.GIVE_UP;
       case SAVING -> mode.saves() || isHomeReachable ? Step.WAIT : Step.GIVE_UP;
@@ -54,7 +59,10 @@ public final class SaveRules {
   }
 
   /** Explains why a task is still on the host when the host stops waiting. */
-  public static String explain(MoveMode mode, Stage stage) {
+  public static String explain(MoveMode mode, Stage stage, boolean isHomeReachable) {
+    if (!isHomeReachable && mode.moves() && stage != Stage.SENDING) {
+      return "its home was unreachable";
+    }
     return switch (stage) {
       case STARTING -> "it was still starting";
       case SAVING -> "its checkpoint or migration did not finish in time";

@@ -8,7 +8,6 @@ import dev.mosey.policy.owner.SaveRules.Step;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.FrozenBy;
-import dev.mosey.protocol.job.MoveMode;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedMap;
@@ -61,11 +60,11 @@ final class PowerEvacuation {
       if (!SaveRules.isAtRisk(request.event(), id.home().equals(self))) {
         continue;
       }
-      MoveMode mode = guest.spec().movesBy();
+      boolean isHomeReachable = cluster.isReachable(id.home());
       Stage stage = stageOf(guest, migrations.isMigrating(id));
-      unsavedTasks.put(id, SaveRules.explain(mode, stage));
+      unsavedTasks.put(id, SaveRules.explain(guest.spec().movesBy(), stage, isHomeReachable));
       Step step =
-          SaveRules.next(mode, stage, attempts.getOrDefault(id, 0), cluster.isReachable(id.home()));
+          SaveRules.next(guest.spec(), stage, attempts.getOrDefault(id, 0), isHomeReachable);
       boolean isTooSoon =
           stage == Stage.RUNNING && nowMillis < retryAtMillis.getOrDefault(id, Long.MIN_VALUE);
       if (step == Step.WAIT || isTooSoon || nowMillis >= deadlineMillis) {

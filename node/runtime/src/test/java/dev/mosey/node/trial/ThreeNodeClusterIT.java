@@ -270,7 +270,10 @@ final class ThreeNodeClusterIT {
         assertThat(beta.migrate(id, "beta").status()).isEqualTo(200);
       }
     }
-    assertThat(remainingIds(alpha.controlNode("beta", "expel"))).containsExactly(pinnedJob);
+    String pinnedGuest =
+        alpha.submit(executionLog.countingJob(40, 0.02, "drained").move("never").on("beta"));
+    alpha.awaitRunning(pinnedGuest);
+    assertThat(remainingIds(alpha.controlNode("beta", "expel"))).containsExactly(pinnedGuest);
     List<String> movableTasks =
         List.of(arrayJob + ".1", arrayJob + ".2", arrayJob + ".3", arrayJob + ".4", restartableJob);
     for (String id : movableTasks) {
@@ -284,7 +287,7 @@ final class ThreeNodeClusterIT {
     for (String id : movableTasks) {
       assertThat(alpha.awaitRunning(id)).isNotEqualTo("gamma");
     }
-    assertThat(remainingIds(beta.drain("beta", 1))).containsExactly(pinnedJob);
+    assertThat(remainingIds(beta.drain("beta", 1))).containsExactly(pinnedGuest, pinnedJob);
     for (String id : movableTasks) {
       assertThat(alpha.awaitRunning(id)).isEqualTo("alpha");
     }
@@ -296,6 +299,7 @@ final class ThreeNodeClusterIT {
       assertThat(executionLog.events(id, "ended")).hasSize(1);
     }
     assertThat(alpha.awaitFinished(pinnedJob).path("moves")).isEmpty();
+    alpha.awaitFinished(pinnedGuest);
     assertThat(executionLog.concurrentRuns()).isEmpty();
     alpha.controlNode("gamma", "undrain");
     alpha.controlNode("beta", "undrain");

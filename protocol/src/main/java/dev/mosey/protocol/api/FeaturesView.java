@@ -41,6 +41,7 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
    * @param memoryWhy why the kernel cannot enforce memory limits
    * @param files whether the node can mount other nodes' files and, if not, the reason and the fix
    * @param sleep whether tasks are saved before the machine sleeps or shuts down and, if not, why
+   * @param cgroupFix how to let the kernel enforce memory limits and CPU shares, if known
    */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record OfNode(
@@ -63,8 +64,9 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
       String memory,
       String memoryWhy,
       String files,
-      String sleep) {
-    /** Creates a view without the {@code sleep} field. */
+      String sleep,
+      String cgroupFix) {
+    /** Creates a view without the {@code sleep} and {@code cgroupFix} fields. */
     public OfNode(
         String node,
         String version,
@@ -105,7 +107,8 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
           memory,
           memoryWhy,
           files,
-          /* sleep= */ null);
+          /* sleep= */ null,
+          /* cgroupFix= */ null);
     }
 
     /** Creates a view without the {@code files} field. */
@@ -172,7 +175,8 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
           memory,
           memoryWhy,
           text,
-          sleep);
+          sleep,
+          cgroupFix);
     }
 
     /** Returns a copy with another value of {@code sleep}. */
@@ -197,7 +201,8 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
           memory,
           memoryWhy,
           files,
-          text);
+          text,
+          cgroupFix);
     }
   }
 

@@ -64,6 +64,12 @@ public record Finding(
     return new Finding(check, severity, otherNodes, message, fix);
   }
 
+  /** Reasons from other parts of the node carry their fix, if they have one, after a semicolon. */
+  Finding withEmbeddedFix() {
+    String[] parts = message.split("; (fix: )?", 2);
+    return parts.length == 1 ? this : new Finding(check, severity, nodes, parts[0], parts[1]);
+  }
+
   Finding errorIf(boolean isError) {
     return isError ? new Finding(check, Severity.ERROR, nodes, message, fix) : this;
   }

@@ -56,9 +56,11 @@ final class MachineChecks {
           Check.CGROUPS.warning(
               node.name(),
               "memory limits are only polled: " + features.memoryWhy(),
-              "v2".equals(features.cgroup())
-                  ? "run the node as a systemd service with Delegate=yes"
-                  : "boot with the kernel parameter systemd.unified_cgroup_hierarchy=1"));
+              Objects.requireNonNullElse(
+                  features.cgroupFix(), "run the node as a systemd service with Delegate=yes")));
+    } else if (features.cgroupFix() != null) {
+      findings.add(
+          Check.CGROUPS.warning(node.name(), "CPU shares are not enforced", features.cgroupFix()));
     }
     fuse(node, nodes, findings);
     gpus(node, findings);
@@ -105,28 +107,29 @@ final class MachineChecks {
         /* toPartners= */ false);
   }
 
-  /** An obstacle carries its fix, if one is known, after a semicolon. */
   private static Finding cannotMount(NodeSurvey host, String homes, String obstacle) {
-    String[] parts = obstacle.split("; (fix: )?", 2);
-    return Check.FUSE.warning(
-        host.name(),
-        "cannot mount the files of " + homes + ": " + parts[0],
-        parts.length > 1
-            ? parts[1]
-            : "copy the files of jobs with --in and --out, or use a shared directory");
+    return Check.FUSE
+        .warning(
+            host.name(),
+            "cannot mount the files of " + homes + ": " + obstacle,
+            "copy the files of jobs with --in and --out, or use a shared directory")
+        .withEmbeddedFix();
   }
 
   private static void gpus(NodeSurvey node, List<Finding> findings) {
     NodeFacts.Gpus gpus = node.facts().gpus();
     Map<String, Double> resources = node.features().resources();
     long offered = resources == null ? 0 : Math.round(resources.getOrDefault(Resources.GPU, 0.0));
-    if (gpus.withoutDriver() > 0) {
+    if (gpus == null) {
       findings.add(
-          Check.GPUS.warning(
+          Check.GPUS.unchecked(
               node.name(),
-              "an NVIDIA card is not using NVIDIA's driver",
-              "install the driver and reboot, then check with 'nvidia-smi'"));
+              "the GPU driver did not answer in time",
+              "check it with 'nvidia-smi' or 'rocminfo'"));
+      return;
     }
+    gpus.fixesByProblem()
+        .forEach((problem, fix) -> findings.add(Check.GPUS.warning(node.name(), problem, fix)));
     if (offered > gpus.detected() || (offered == 0 && gpus.detected() > 0)) {
       findings.add(
           Check.GPUS.warning(

@@ -66,10 +66,12 @@ final class NetworkChecks {
     sources.forEach((failure, names) -> findings.add(blockedPort(failure, names)));
     for (String problem : joinProblems) {
       findings.add(
-          Check.NODES.error(
-              surveys.getFirst().name(),
-              problem,
-              "give all nodes the same key, and open their cluster ports in both directions"));
+          Check.NODES
+              .error(
+                  surveys.getFirst().name(),
+                  problem,
+                  "run 'mosctl doctor' on the other machine, and read that node's log")
+              .withEmbeddedFix());
     }
   }
 

@@ -17,6 +17,7 @@ import java.util.Set;
  * @param networkPaths the state of each path at which any node mounts a network file system
  * @param noexecDirectory the mount point that holds the tasks' work directories if it is mounted
  *     noexec; otherwise null
+ * @param gpus null if the driver did not answer in time
  * @param unsavedTasks some of the tasks that were not saved before the last sleep, with the reasons
  */
 public record NodeFacts(
@@ -58,10 +59,10 @@ public record NodeFacts(
   /**
    * The machine's GPUs.
    *
-   * @param withoutDriver the number of NVIDIA cards that NVIDIA's driver does not control
+   * @param fixesByProblem the problems with drivers and device files
    * @param deniedUsers the users who cannot open the driver's control device
    */
-  public record Gpus(int detected, int withoutDriver, List<String> deniedUsers) {}
+  public record Gpus(int detected, Map<String, String> fixesByProblem, List<String> deniedUsers) {}
 
   /** The machine's handling of sleep. NetworkManager disconnects too early without Mosey's hook. */
   public record Sleep(InhibitorStatus inhibitor, boolean lacksNetworkHook) {}

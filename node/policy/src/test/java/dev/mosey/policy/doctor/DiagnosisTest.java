@@ -44,7 +44,7 @@ class DiagnosisTest {
     String noexec;
     String architecture = "amd64";
     String mountObstacle;
-    NodeFacts.Gpus gpus = new NodeFacts.Gpus(0, 0, List.of());
+    NodeFacts.Gpus gpus = new NodeFacts.Gpus(0, Map.of(), List.of());
     InhibitorStatus inhibitor = new InhibitorStatus(InhibitorStatus.State.HELD, 30_000, null);
 
     Machine(String name) {
@@ -194,9 +194,9 @@ class DiagnosisTest {
   @Test
   void comparesOfferedGpusWithUsableOnes() {
     alpha.features.put("resources", Map.of("gpu", 1));
-    alpha.gpus = new NodeFacts.Gpus(2, 0, List.of("ann"));
+    alpha.gpus = new NodeFacts.Gpus(2, Map.of(), List.of("ann"));
     beta.features.put("resources", Map.of("gpu", 1));
-    gamma.gpus = new NodeFacts.Gpus(0, 1, List.of());
+    gamma.gpus = new NodeFacts.Gpus(0, Map.of("no driver", "install it"), List.of());
     assertFindings("ERROR GPUS [alpha]", "WARNING GPUS [beta]", "WARNING GPUS [gamma]");
   }
 }

@@ -52,7 +52,10 @@ final class NodeFeatures {
             : liveProbe.isSupported() ? "any program moves here" : liveProbe.failure(),
         liveProbe == null ? null : liveProbe.fix(),
         !isHost ? null : cgroups.unavailableReason() == null ? "kernel" : "watched",
-        isHost ? cgroups.unavailableReason() : null);
+        isHost ? cgroups.unavailableReason() : null,
+        /* files= */ null,
+        /* sleep= */ null,
+        isHost ? cgroups.fix() : null);
   }
 
   /** Returns "v1" or "v2", or null if cgroups are not mounted. */

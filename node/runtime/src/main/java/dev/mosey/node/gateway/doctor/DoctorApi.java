@@ -112,8 +112,7 @@ public final class DoctorApi {
   }
 
   private Diagnosis diagnose(ApiRequest request) {
-    List<Diagnosis.Directory> directories =
-        request.text("directory").map(path -> compare(request.user(), path)).stream().toList();
+
     List<MembershipView.Node> nodes = new ArrayList<>(peers());
     nodes.addFirst(clusterQueries.node(clusterQueries.self()));
     Set<String> networkPaths = new ConcurrentSkipListSet<>();
@@ -128,10 +127,11 @@ public final class DoctorApi {
                 .toList();
     FactCollector.Query query =
         new FactCollector.Query(users, networkPaths.stream().limit(SUBJECTS_MAX).toList());
-    return Diagnosis.of(
-        inParallel(overviews, node -> addFacts(node, query)),
-        directories,
-        clusterQueries.connectivityProblems());
+    List<NodeSurvey> surveys = inParallel(overviews, node -> addFacts(node, query));
+    // This comparison has a short timeout, so it comes after the nodes have cached the account.
+    List<Diagnosis.Directory> directories =
+        request.text("directory").map(path -> compare(request.user(), path)).stream().toList();
+    return Diagnosis.of(surveys, directories, clusterQueries.connectivityProblems());
   }
 
   private <T> List<NodeSurvey> inParallel(List<T> nodes, Function<T, NodeSurvey> step) {

@@ -110,11 +110,17 @@ public final class FactCollector {
         machine.noexecMount(guestsDirectory),
         !hasDiskSpace.get(),
         mountCapability.get(),
-        machine.gpus(accounts),
+        probeGpus(accounts),
         new NodeFacts.Sleep(
             queries.queryScheduler(SchedulerView::inhibitorStatus).join(),
             machine.lacksNetworkHook()),
         unsavedTasks);
+  }
+
+  private NodeFacts.Gpus probeGpus(List<Account> accounts) {
+    return CompletableFuture.supplyAsync(() -> machine.gpus(accounts), Thread::startVirtualThread)
+        .completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .join();
   }
 
   private CompletableFuture<PathState> probePath(String path) {

@@ -4,7 +4,6 @@ import dev.mosey.node.load.GpuProbe;
 import dev.mosey.node.user.Account;
 import dev.mosey.policy.doctor.NodeFacts;
 import dev.mosey.policy.doctor.NodeFacts.PathState;
-import dev.mosey.protocol.id.UserName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -18,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -131,7 +131,7 @@ final class MachineFiles {
                 Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 8))));
   }
 
-  /** Examines the GPUs, and whether the daemon and the accounts may use them. */
+  /** Examines the GPUs, and whether the accounts may use them. */
   NodeFacts.Gpus gpus(List<Account> accounts) {
     List<String> denied = new ArrayList<>();
     Path device =
@@ -141,14 +141,15 @@ final class MachineFiles {
             .findFirst()
             .orElse(null);
     if (device != null) {
-      if (!Files.isWritable(device)) {
-        denied.add(UserName.ofThisProcess());
-      }
+
       accounts.stream()
           .filter(account -> !mayOpen(account, device))
           .forEach(account -> denied.add(account.name()));
     }
-    return new NodeFacts.Gpus(GpuProbe.of(root).names().size(), countCardsWithoutDriver(), denied);
+    int detected = GpuProbe.of(root).names().size();
+    Map<String, String> fixes = new TreeMap<>();
+    GpuProbe.problems(root).forEach(problem -> fixes.put(problem.text(), problem.fix()));
+    return new NodeFacts.Gpus(detected, fixes, denied);
   }
 
   private static boolean mayOpen(Account account, Path device) {
@@ -159,22 +160,6 @@ final class MachineFiles {
       return (((int) attributes.get("mode") >> shift) & READ_WRITE) == READ_WRITE;
     } catch (IOException e) {
       return false;
-    }
-  }
-
-  /** Counts NVIDIA's display controllers, except for those reserved for virtual machines. */
-  private int countCardsWithoutDriver() {
-    try (Stream<Path> devices = Files.list(root.resolve("sys/bus/pci/devices"))) {
-      return (int)
-          devices
-              .map(device -> read(device.resolve("uevent")))
-              .filter(device -> device.contains("PCI_ID=10DE:") && device.contains("PCI_CLASS=30"))
-              .filter(
-                  device ->
-                      !device.contains("DRIVER=nvidia\n") && !device.contains("DRIVER=vfio-pci\n"))
-              .count();
-    } catch (IOException noPciBus) {
-      return 0;
     }
   }
 

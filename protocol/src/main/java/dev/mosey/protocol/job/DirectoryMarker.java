@@ -37,6 +37,10 @@ public final class DirectoryMarker {
 
   /** Deletes a marker. A marker that cannot be deleted is harmless, so errors are ignored. */
   public static void delete(Path directory, String name) {
-    directory.resolve(name).toFile().delete();
+    try {
+      Files.deleteIfExists(directory.resolve(name));
+    } catch (IOException e) {
+      // No later check uses this name.
+    }
   }
 }

@@ -1,11 +1,13 @@
 package dev.mosey.node.files;
 
+import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.protocol.job.DirectoryMarker;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,7 +90,7 @@ public final class DirectoryInspector {
 
   /** Returns the directory's id on this node, or null if the user cannot reach it. */
   public String idOf(String user, String path) throws IOException {
-    return users.callAs(user, () -> ids.apply(Path.of(path)));
+    return users.callAs(user, () -> ids.apply(UserPath.of(path)));
   }
 
   /** Compares this node's directory with the evidence. */
@@ -122,8 +124,9 @@ public final class DirectoryInspector {
     return users.callAs(
         user,
         () -> {
-          String marker = DirectoryMarker.create(Path.of(path));
-          return new Evidence(user, path, id, marker, marker == null ? stamp(Path.of(path)) : null);
+          String marker = DirectoryMarker.create(UserPath.of(path));
+          return new Evidence(
+              user, path, id, marker, marker == null ? stamp(UserPath.of(path)) : null);
         });
   }
 
@@ -131,12 +134,12 @@ public final class DirectoryInspector {
     if (evidence.marker() != null) {
       users.runAs(
           evidence.user(),
-          () -> DirectoryMarker.delete(Path.of(evidence.path()), evidence.marker()));
+          () -> DirectoryMarker.delete(UserPath.of(evidence.path()), evidence.marker()));
     }
   }
 
   private static Verdict examine(Evidence evidence) throws IOException {
-    Path directory = Path.of(evidence.path());
+    Path directory = UserPath.of(evidence.path());
     if (evidence.marker() != null) {
       return DirectoryMarker.exists(directory, evidence.marker())
           ? Verdict.SAME
@@ -151,8 +154,14 @@ public final class DirectoryInspector {
     try (DirectoryStream<Path> _ = Files.newDirectoryStream(directory)) {
       attributes = Files.readAttributes(directory, "unix:ino,ctime");
     }
-    return new Stamp(
-        attributes.get("ino") + " " + attributes.get("ctime"),
-        NETWORK_FILE_SYSTEMS.matcher(Files.getFileStore(directory).type()).matches());
+    return new Stamp(attributes.get("ino") + " " + attributes.get("ctime"), isOnNetwork(directory));
+  }
+
+  private static boolean isOnNetwork(Path directory) throws IOException {
+    try {
+      return NETWORK_FILE_SYSTEMS.matcher(Files.getFileStore(directory).type()).matches();
+    } catch (AccessDeniedException e) {
+      return true; // Only a user's private FUSE mount denies this for a readable directory.
+    }
   }
 }

@@ -3,6 +3,7 @@ package dev.mosey.node.files.daemon;
 import com.sun.security.auth.module.UnixSystem;
 import dev.mosey.node.config.FilesSettings;
 import dev.mosey.node.user.Account;
+import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.ExportScope;
@@ -87,7 +88,7 @@ public final class ExportPlanner {
                   ExportScope.isWithin(realPath, hiddenPath)
                       || ExportScope.isWithin(path, hiddenPath))
           .forEach(revealedPaths::add);
-      if (Files.isDirectory(Path.of(realPath))) {
+      if (Files.isDirectory(UserPath.of(realPath))) {
         directories.add(realPath);
       } else if (realHome == null || !ExportScope.isWithin(realPath, realHome)) {
         throw new IllegalArgumentException(path + " is not a directory");
@@ -127,7 +128,7 @@ public final class ExportPlanner {
       throw new IllegalArgumentException(
           path + " is a system directory, and each node uses its own");
     }
-    if (Files.isDirectory(Path.of(realPath)) && !Files.isExecutable(Path.of(realPath))) {
+    if (Files.isDirectory(UserPath.of(realPath)) && !Files.isExecutable(UserPath.of(realPath))) {
       throw new IllegalArgumentException("cannot enter " + path + ": permission denied");
     }
     return realPath;
@@ -164,7 +165,7 @@ public final class ExportPlanner {
   /** Returns null if the path does not exist or cannot be reached. */
   private static String realPath(Path path) {
     try {
-      return path.toRealPath().toString();
+      return UserPath.of(path).toRealPath().toString();
     } catch (IOException missing) {
       return null;
     }

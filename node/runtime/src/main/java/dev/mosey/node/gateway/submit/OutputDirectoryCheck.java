@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.submit;
 
+import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
@@ -7,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -50,7 +50,9 @@ final class OutputDirectoryCheck {
     try {
       return !users.callAs(
           user,
-          () -> Files.readAttributes(Path.of(directory), BasicFileAttributes.class).isDirectory());
+          () ->
+              Files.readAttributes(UserPath.of(directory), BasicFileAttributes.class)
+                  .isDirectory());
     } catch (IOException | InvalidPathException e) {
       return e instanceof NoSuchFileException;
     }

@@ -1,6 +1,7 @@
 package dev.mosey.node.home.output;
 
 import dev.mosey.node.store.output.OutputStore;
+import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.id.ProcessId;
 import java.io.IOException;
@@ -111,7 +112,7 @@ final class AppendedFile {
 
   /** Restores the position that a previous daemon saved, if any. */
   private void restoreProgress() throws IOException {
-    try (InputStream in = Files.newInputStream(progressFile)) {
+    try (InputStream in = Files.newInputStream(UserPath.of(progressFile))) {
       Progress progress = Progress.parse(in.readNBytes(Progress.BYTES));
       if (progress != null) {
         hasProgressFile = true;
@@ -125,7 +126,7 @@ final class AppendedFile {
 
   private boolean isChunkInFile(Progress progress) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(progress.length);
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+    try (FileChannel channel = FileChannel.open(UserPath.of(file), StandardOpenOption.READ)) {
       while (bytes.hasRemaining()
           && channel.read(bytes, progress.fileOffset + bytes.position()) > 0) {}
     } catch (NoSuchFileException e) {
@@ -169,7 +170,7 @@ final class AppendedFile {
 
   /** Compares the file with the stream. A line that only begins alike is another writer's. */
   private long writtenBytes() throws IOException {
-    try (InputStream in = users.callAs(user, () -> Files.newInputStream(file))) {
+    try (InputStream in = users.callAs(user, () -> Files.newInputStream(UserPath.of(file)))) {
       long offset = 0;
       while (true) {
         byte[] expected = output.read(id, stream, offset, CHUNK_BYTES).bytes();
@@ -188,7 +189,7 @@ final class AppendedFile {
 
   /** Makes the next append repeat the whole stream if the file was removed or emptied. */
   void rewindIfLost(FileChannel channel) throws IOException {
-    if (isTruncateMode && channel.size() == 0) {
+    if (isTruncateMode && streamOffset > 0 && users.callAs(user, channel::size) == 0) {
       streamOffset = 0;
     }
   }
@@ -220,7 +221,7 @@ final class AppendedFile {
       if (chunk.incarnation() < firstIncarnation) {
         return false;
       }
-      if (chunk.from() < streamOffset && isExactCopy(channel)) {
+      if (chunk.from() < streamOffset && users.callAs(user, () -> isExactCopy(channel))) {
         users.callAs(user, () -> channel.truncate(chunk.from()));
         streamOffset = chunk.from();
       }
@@ -266,7 +267,8 @@ final class AppendedFile {
   private void saveProgress(Progress progress) {
     hasProgressFile = true;
     try (FileChannel channel =
-        FileChannel.open(progressFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        FileChannel.open(
+            UserPath.of(progressFile), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       channel.write(progress.toBuffer(), 0);
     } catch (IOException e) {
       // The user can write to the output file but not to its directory. A restart may then
@@ -277,7 +279,7 @@ final class AppendedFile {
   /** Deletes the progress file. Call only after the end of the output is durably recorded. */
   void deleteProgressFile() throws IOException {
     if (hasProgressFile) {
-      users.callAs(user, () -> Files.deleteIfExists(progressFile));
+      users.callAs(user, () -> Files.deleteIfExists(UserPath.of(progressFile)));
       hasProgressFile = false;
     }
   }

@@ -3,6 +3,7 @@ package dev.mosey.node.home.output;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.stream.BlobSource;
+import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.image.DirectoryImage;
@@ -162,7 +163,8 @@ public final class EarlyResults {
       deliveredFiles.addAll(EarlyResults.this.fileNames(files));
       try (InputStream image = blobs.open(files.sha256())) {
         String tempSuffix = start.id() + "." + start.incarnation();
-        users.runAs(user(), () -> DirectoryImage.unpackOver(image, directory, tempSuffix));
+        users.runAs(
+            user(), () -> DirectoryImage.unpackOver(image, UserPath.of(directory), tempSuffix));
       }
       lastImage = files;
     }
@@ -175,7 +177,7 @@ public final class EarlyResults {
       try {
         deliveredFiles.removeAll(EarlyResults.this.fileNames(finalResults));
         for (String name : deliveredFiles) {
-          users.callAs(user(), () -> Files.deleteIfExists(directory.resolve(name)));
+          users.callAs(user(), () -> Files.deleteIfExists(UserPath.of(directory.resolve(name))));
         }
       } catch (IOException | RuntimeException e) {
         LOG.debug("event=results-not-settled process={} why=\"{}\"", start.id(), e.toString());

@@ -6,6 +6,7 @@ import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.user.Account;
+import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
@@ -170,10 +171,11 @@ public final class OutputCopies {
       users.runAs(
           request.user(),
           () -> {
-            if (!Files.isDirectory(directory)) {
+            Path destination = UserPath.of(directory);
+            if (!Files.isDirectory(destination)) {
               throw new NoSuchFileException(request.resultDirectory());
             }
-            DirectoryImage.unpackOver(image, directory, request.id().toString());
+            DirectoryImage.unpackOver(image, destination, request.id().toString());
           });
       return null;
     } catch (IOException | RuntimeException e) {
@@ -268,7 +270,7 @@ public final class OutputCopies {
   private Destination resolveDestination(String user, Path name, ProcessId id, Integer umask)
       throws IOException {
     Path target = resolveFile(user, name);
-    return target.equals(DEV_NULL)
+    return target.endsWith(DEV_NULL)
         ? null
         : new Destination(
             target,
@@ -307,8 +309,8 @@ public final class OutputCopies {
    * else.
    */
   private Path resolveFile(String user, Path name) throws IOException {
-    Path target = followLinks(user, name);
-    if (exists(target) && !Files.isRegularFile(target) && !target.equals(DEV_NULL)) {
+    Path target = followLinks(user, UserPath.of(name));
+    if (exists(target) && !Files.isRegularFile(target) && !target.endsWith(DEV_NULL)) {
       // A pipe without a reader would block history writes for all users.
       String problem = Files.isDirectory(target) ? "is a directory" : "not a regular file";
       throw new FileSystemException(name.toString(), null, problem);
@@ -344,7 +346,7 @@ public final class OutputCopies {
         user,
         () -> {
           Path target = resolveFile(user, name);
-          if (target.equals(DEV_NULL)) {
+          if (target.endsWith(DEV_NULL)) {
             return null;
           }
           Integer mode = exists(target) ? null : modeOf(target, umask);

@@ -31,13 +31,15 @@ final class HomeOutage {
       context.printNote(response.failure().getMessage() + "; waiting and retrying");
       hasWarned = true;
     }
+    pause();
+return true; }
+
+static void pause() {
     try {
       // sleeps because there is no notification when the home is reachable again
       Thread.sleep(RETRY_DELAY_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw Failure.refused("interrupted", /* hint= */ null);
-    }
-    return true;
-  }
+    } }
 }

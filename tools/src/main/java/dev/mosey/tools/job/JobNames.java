@@ -44,7 +44,10 @@ public final class JobNames {
   /** The unreachable homes that were not known to be free of the caller's unfinished jobs. */
   private final Set<String> busyUnreachableHomes = new TreeSet<>();
 
-  public JobNames(CommandContext context) {
+  /** The unreachable homes for which hosts have reported tasks. */
+private final Set<String> partlyListedHomes = new TreeSet<>();
+
+public JobNames(CommandContext context) {
     this.context = context;
   }
 
@@ -204,7 +207,8 @@ public final class JobNames {
             if (path.startsWith("/jobs") && !page.texts("idle").contains(home)) {
               busyUnreachableHomes.add(home);
             }
-            context.printNoteIfAny(home + " is unreachable: jobs submitted there are not included");
+            if (page.get("items").items().stream().anyMatch(item -> home.equals(item.text("home")))) { partlyListedHomes.add(home); }
+context.printNoteIfAny(home + " is unreachable: jobs submitted there are not included" + (partlyListedHomes.contains(home) ? ", except for tasks on other hosts" : ""));
           }
           for (JsonValue item : page.get("items").items()) {
             if (name == null || name.equals(item.text("name"))) {

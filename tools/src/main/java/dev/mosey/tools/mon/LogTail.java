@@ -1,5 +1,6 @@
 package dev.mosey.tools.mon;
 
+import dev.mosey.tools.client.Response;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;
@@ -19,9 +20,13 @@ final class LogTail {
   static List<String> fetch(Client client, String id, String stream, int width) {
     String path = "/jobs/" + id + "/output?stream=" + stream;
     try {
-      long size =
-          client.execute(Request.get(path + "&limit=1")).orFail().longHeader("mosey-size", 0);
-      long offset = Math.max(0, size - TAIL_BYTES);
+      Response head = client.execute(Request.get(path + "&limit=1"));
+if (head.isHomeUnreachable()) {
+  path += "&partial=true";
+  Response fromHost = client.execute(Request.get(path + "&limit=1"));
+  head = fromHost.isOk() ? fromHost : head;
+}
+long offset = Math.max(head.orFail().longHeader("mosey-offset", 0), head.longHeader("mosey-size", 0) - TAIL_BYTES);
       byte[] bytes = client.execute(Request.get(path + "&offset=" + offset)).orFail().body();
       String text = new String(bytes, StandardCharsets.UTF_8);
       if (offset > 0) {

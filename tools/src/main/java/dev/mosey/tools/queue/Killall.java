@@ -1,5 +1,6 @@
 package dev.mosey.tools.queue;
 
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
@@ -116,7 +117,8 @@ public final class Killall {
       // Cancel pending tasks first, or they would start in the slots that the signal frees.
       List<JobText> remainingJobs = new ArrayList<>();
       for (JobText job : jobs) {
-        JobText updatedJob = TERMINATING_SIGNALS.contains(signal) ? cancelPending(job) : job;
+        boolean isHomeReachable = !Cause.HOME_UNREACHABLE.word().equals(job.json().text("cause"));
+JobText updatedJob = isHomeReachable && TERMINATING_SIGNALS.contains(signal) ? cancelPending(job) : job;
         if (updatedJob != null) {
           remainingJobs.add(updatedJob);
         }

@@ -1,5 +1,7 @@
 package dev.mosey.node.gateway;
 
+import dev.mosey.node.gateway.guests.HostFallback;
+import dev.mosey.node.gateway.guests.LocalGuestsApi;
 import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.Transport;
@@ -182,7 +184,7 @@ public final class Gateway {
             reader,
             clusterQueries,
             historyTotals,
-            new FileAccessExplainer(clusterQueries, dependencies.files().mounts()));
+            new FileAccessExplainer(clusterQueries, dependencies.files().mounts()), new HostFallback(clusterQueries, api));
     this.numberAllocator = createNumberAllocator(dependencies.dataDirectory());
     JobNumbers numbers = registerNumbers();
     ForgetNodeApi forgetNodeApi =
@@ -250,7 +252,7 @@ public final class Gateway {
 
   private JobNumbers registerNumbers() {
     NumberDirectory directory =
-        new NumberDirectory(clusterQueries, numberAllocator, reader::jobAtOrBelow);
+        new NumberDirectory(clusterQueries, numberAllocator, reader::jobAtOrBelow, jobs.hostFallback()::findNumber);
     directory.register(api);
     JobNumbers numbers = new JobNumbers(clusterQueries::nodeNames, jobs::find, directory);
     api.setIdResolver(numbers::resolve);
@@ -278,6 +280,7 @@ public final class Gateway {
     new MovesApi(queries, clusterQueries).register(api);
     new SharesApi(queries, clusterQueries).register(api);
     new TunesApi(queries).register(api);
+new LocalGuestsApi(queries, self, dependencies.clock()).register(api);
     new PartnersApi(queries, self).register(api);
     TaskUsageHistories usage =
         new TaskUsageHistories(dependencies.clock(), dependencies.dataDirectory().resolve("usage"));

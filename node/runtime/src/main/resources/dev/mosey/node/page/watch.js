@@ -97,15 +97,15 @@ export class Watch {
 
   async #read(name) {
     const written = this.written[name];
-    const path = "/jobs/" + this.id + "/output?stream=" + name;
+    const path = "/jobs/" + this.id + "/output?partial=true&stream=" + name;
     if (written.offset === null) {
-      const { size } = await output(path + "&limit=1");
-      written.offset = written.skipped = Math.max(0, size - TAIL_BYTES);
+      const { offset, size } = await output(path + "&limit=1");
+      written.offset = written.skipped = Math.max(offset, size - TAIL_BYTES);
     }
     while (!this.#ended) {
       const seen = written.seen === null ? "" : "&seen=" + written.seen;
       const part = await output(path + "&offset=" + written.offset + seen);
-      if (part.offset < written.offset) {
+      if (part.offset !== written.offset) {
         // It went on from a checkpoint or began again: some of what was read does not count any more.
         this.written[name] = nothing();
         return this.#read(name);

@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.http;
 
+import java.util.function.BiPredicate;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.node.gateway.auth.AccessCheck;
 import dev.mosey.node.gateway.auth.Authenticator;
@@ -100,6 +101,7 @@ public final class HttpServer {
    * @param webPage the web page
    * @param events opens an event stream after the client's last event ID, which may be null
    * @param management the Pekko Management routes
+ * @param isRetryFutile tests whether a 503 response must not invite the client to retry
    */
   public record Routes(
       Api api,
@@ -110,7 +112,7 @@ public final class HttpServer {
       Function<MonitoringEndpoint, CompletionStage<HttpResponse>> monitoring,
       WebPage webPage,
       BiFunction<Principal, String, CompletionStage<HttpResponse>> events,
-      Function<HttpRequest, CompletionStage<HttpResponse>> management) {}
+      Function<HttpRequest, CompletionStage<HttpResponse>> management, BiPredicate<ApiRequest, ApiResponse> isRetryFutile) {}
 
   private final ActorSystem<?> system;
   private final Settings settings;
@@ -401,10 +403,9 @@ public final class HttpServer {
     routes.api().checkQuery(request);
     return handle(requester, request)
         .thenApply(
-            response ->
-                isRawOutput && response.status() == 200
-                    ? outputResponse(response)
-                    : jsonResponse(response));
+            response -> {
+if (routes.isRetryFutile().test(request, response)) { return jsonResponse(response).removeHeader("Retry-After"); }
+return isRawOutput && response.status() == 200 ? outputResponse(response) : jsonResponse(response); });
   }
 
   private CompletableFuture<ApiResponse> handle(Requester requester, ApiRequest request) {

@@ -51,48 +51,16 @@ public final class FileAccessExplainer {
     return mount == null ? List.of() : List.of(mount.usage());
   }
 
-  /**
-   * Wraps a handler so that, while a task's home is unreachable, the error includes the host's
-   * report.
-   */
-  Route.Handler withHostFallback(Route.Handler delegate) {
-    return (request, captures) -> {
-      ProcessId id = TaskSelection.parse(captures.getFirst()).processId();
-      MembershipView.Node home =
-          clusterQueries.isSelf(id.home()) ? null : clusterQueries.node(id.home());
-      if (home == null || home.reachable()) {
-        return delegate.handle(request, captures);
-      }
-      return clusterQueries
-          .gather(
-              "/local/mounts/" + id,
-              request.user(),
-              CompletableFuture.completedFuture(localUsage(id)),
-              TaskMount.Usage[].class)
-          .thenCompose(
-              usages -> {
-                if (usages.items().isEmpty()) {
-                  return delegate.handle(request, captures);
-                }
-                String usage = describeUsage(usages.items().getFirst(), id.home());
-                throw ApiException.unavailable(
-                    clusterQueries.unreachableNote(home)
-                        + "; "
-                        + id
-                        + " is still running ("
-                        + usage
-                        + ")",
-                    "it continues if " + id.home() + " is back before its lease expires");
-              });
-    };
-  }
-
   /** Returns no remark if the task uses no mount, or if its host does not answer. */
   CompletableFuture<Optional<String>> remark(JobView job) {
     if (job.exports() == null || job.host() == null || job.ended() != null) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    ApiRequest request = ApiRequest.get("/local/mounts/" + job.id());
+    if (clusterQueries.isSelf(NodeName.of(job.host()))) {
+ProcessId id = ProcessId.parse(job.id());
+return CompletableFuture.completedFuture(localUsage(id).stream().findAny().map(usage -> describeUsage(usage, id.home())));
+}
+ApiRequest request = ApiRequest.get("/local/mounts/" + job.id());
     return CompletableFuture.completedFuture(NodeName.of(job.host()))
         .thenCompose(host -> clusterQueries.forward(host, request, Duration.ZERO))
         .thenApply(

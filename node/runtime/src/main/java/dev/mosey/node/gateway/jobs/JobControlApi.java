@@ -124,10 +124,9 @@ final class JobControlApi {
   }
 
   void register(Api api) {
-    api.add(
-        Route.delete("jobs/{id}", OWNER, jobs.routeToHome(this::cancel))
-            .response(ControlReplies.SCHEMA));
-    api.add(action("cancel", OWNER, this::cancel).request(CANCEL_REQUEST));
+    Route.Handler cancel = jobs.hostFallback().cancel(jobs.routeToHome(this::cancel), JobControlApi::filterOnHosts);
+api.add(Route.delete("jobs/{id}", OWNER, cancel).response(ControlReplies.SCHEMA));
+api.add(Route.post("jobs/{id}/cancel", OWNER, cancel).request(CANCEL_REQUEST).response(ControlReplies.SCHEMA));
     api.add(
         action(
             "hold",
@@ -179,10 +178,7 @@ final class JobControlApi {
   }
 
   private CompletableFuture<ApiResponse> cancel(ApiRequest request, TaskSelection id) {
-    CancelRequest body =
-        request.body().length > 0
-            ? request.parseBody(CancelRequest.class)
-            : new CancelRequest(/* waitingOnly= */ false, /* state= */ null, /* host= */ null);
+    CancelRequest body = parseCancel(request);
     TaskFilter filter = parseFilter(body.state(), body.host());
     boolean waitingOnly = Boolean.TRUE.equals(body.waitingOnly());
     return execute(
@@ -191,7 +187,14 @@ final class JobControlApi {
         ControlReplies::cancelled);
   }
 
-  private static TaskFilter parseFilter(String states, String hosts) {
+  private static CancelRequest parseCancel(ApiRequest request) {
+return request.body().length > 0 ? request.parseBody(CancelRequest.class) : new CancelRequest(/* waitingOnly= */ false, /* state= */ null, /* host= */ null); }
+
+private static TaskFilter filterOnHosts(ApiRequest request) {
+CancelRequest body = parseCancel(request);
+return Boolean.TRUE.equals(body.waitingOnly()) ? null : parseFilter(body.state(), body.host()); }
+
+private static TaskFilter parseFilter(String states, String hosts) {
     return new TaskFilter(
         parseList(states, JobControlApi::parseState), parseList(hosts, NodeName::of));
   }

@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.jobs;
 
+import dev.mosey.node.gateway.guests.HostFallback;
 import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 import static dev.mosey.policy.right.Permission.OWNER;
 
@@ -46,7 +47,7 @@ import java.util.function.BiFunction;
 public final class JobsApi {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
-  private static final int OUTPUT_BYTES_MAX = 32 * 1024;
+  
 
   /** The query parameters that job listings accept. */
   private static final String[] LIST_PARAMETERS = {
@@ -120,13 +121,15 @@ public final class JobsApi {
   private final HistoryTotalsApi historyTotals;
   private final MigrationExplainer migrationExplainer;
   private final FileAccessExplainer fileAccessExplainer;
+private final HostFallback hostFallback;
 
   public JobsApi(
       ActorQueries queries,
       JobReader reader,
       ClusterQueries clusterQueries,
       HistoryTotalsApi historyTotals,
-      FileAccessExplainer fileAccessExplainer) {
+      FileAccessExplainer fileAccessExplainer, HostFallback hostFallback) {
+this.hostFallback = hostFallback;
     this.historyTotals = historyTotals;
     this.queries = queries;
     this.follower = new ProcessFollower(queries);
@@ -187,7 +190,7 @@ public final class JobsApi {
             .accessRule(AccessRule.OWN_LAST_JOB)
             .redactJobs());
     api.add(
-        Route.get("jobs/{id}", AUTHENTICATED, routeToHome((request, id) -> show(id)))
+        Route.get("jobs/{id}", AUTHENTICATED, hostFallback.show(routeToHome((request, id) -> show(id))))
             .response(JOB)
             .redactJobs());
     api.add(
@@ -197,23 +200,25 @@ public final class JobsApi {
             .redactJobs()
             .longRunning());
     api.add(
-        Route.get("jobs/{id}/elements", AUTHENTICATED, routeToHome(this::listTaskRanges))
+        Route.get("jobs/{id}/elements", AUTHENTICATED, hostFallback.listTaskRanges(routeToHome(this::listTaskRanges)))
             .query("after")
             .response(ELEMENTS_RESPONSE));
     api.add(
         Route.get(
                 "jobs/{id}/why",
                 AUTHENTICATED,
-                fileAccessExplainer.withHostFallback(routeToHome(this::explain)))
+                hostFallback.explain(routeToHome(this::explain), fileAccessExplainer::remark))
             .query("node")
             .response(Schema.published("why")));
     api.add(
-        Route.get("jobs/{id}/output", OWNER, routeToHome(this::readOutput))
-            .query("stream", "offset", "seen", "limit", "attempt", "wait")
+        Route.get("jobs/{id}/output", OWNER, hostFallback.readOutput(routeToHome(this::readOutput)))
+            .query("stream", "offset", "seen", "limit", "attempt", "wait", "partial")
             .transfer(Transfer.RAW_OUTPUT));
   }
 
-  /** Returns a handler that runs at the home of the job in the path. */
+  public HostFallback hostFallback() { return hostFallback; }
+
+/** Returns a handler that runs at the home of the job in the path. */
   public Route.Handler routeToHome(
       BiFunction<ApiRequest, TaskSelection, CompletableFuture<ApiResponse>> localHandler) {
     return (request, captures) -> {
@@ -295,14 +300,15 @@ public final class JobsApi {
 
   private CompletableFuture<Page<JobView>> listDetailed(ApiRequest request) {
     if (request.text("ids").isPresent()) {
-      return clusterQueries.findByIds(request, this::findById);
+      return clusterQueries.findByIds(request, this::findById).thenCompose(page -> hostFallback.complete(page, List.of(request.text("ids").orElseThrow().split(","))));
     }
     HomeQuery query = JobQueries.parse(request);
     boolean historyOnly = request.flag("history");
     if (JobQueries.oneOf(request, "scope", "cluster", "local").equals("local")) {
       return reader.list(query, historyOnly);
     }
-    return clusterQueries.list(request, query, reader);
+    CompletableFuture<Page<JobView>> fromHomes = clusterQueries.list(request, query, reader);
+return historyOnly ? fromHomes : fromHomes.thenCompose(page -> hostFallback.complete(page, query));
   }
 
   /** Looks up a task at its home, local or remote. Fails if the home does not respond. */
@@ -468,22 +474,7 @@ public final class JobsApi {
   }
 
   private CompletableFuture<ApiResponse> readOutput(ApiRequest request, TaskSelection id) {
-    int stream =
-        switch (request.text("stream").orElse("stdout")) {
-          case "stdout", "1" -> 1;
-          case "stderr", "2" -> 2;
-          default ->
-              throw ApiException.badRequest(
-                  "unknown stream '" + request.query().get("stream") + "'", "use stdout or stderr");
-        };
-    long offset = request.number("offset", 0, 0, Long.MAX_VALUE);
-    int lastSeenAttempt = (int) request.number("seen", Integer.MAX_VALUE, 0, Integer.MAX_VALUE);
-    int max =
-        (int)
-            Math.min(
-                OUTPUT_BYTES_MAX, request.number("limit", OUTPUT_BYTES_MAX, 1, Integer.MAX_VALUE));
-    int attempt = (int) request.number("attempt", 0, 0, Integer.MAX_VALUE);
-    OutputQuery query = new OutputQuery(stream, offset, lastSeenAttempt, max, attempt);
+    OutputQuery query = OutputQuery.parse(request);
     long deadline = System.nanoTime() + Duration.ofSeconds(seconds(request, "wait")).toNanos();
     return follower
         .await(

@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.number;
 
+import java.util.function.BiFunction;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobNumbers;
 import dev.mosey.node.gateway.route.Api;
@@ -25,11 +26,13 @@ public final class NumberDirectory implements JobNumbers.Assigned {
   private final ClusterQueries cluster;
   private final NumberAllocator allocator;
   private final IntFunction<CompletableFuture<Optional<NumberedJob>>> jobAtOrBelow;
+private final BiFunction<NodeName, Integer, CompletableFuture<List<ProcessId>>> findOnHosts;
 
   public NumberDirectory(
       ClusterQueries cluster,
       NumberAllocator allocator,
-      IntFunction<CompletableFuture<Optional<NumberedJob>>> jobAtOrBelow) {
+      IntFunction<CompletableFuture<Optional<NumberedJob>>> jobAtOrBelow, BiFunction<NodeName, Integer, CompletableFuture<List<ProcessId>>> findOnHosts) {
+this.findOnHosts = findOnHosts;
     this.cluster = cluster;
     this.allocator = allocator;
     this.jobAtOrBelow = jobAtOrBelow;
@@ -66,11 +69,7 @@ public final class NumberDirectory implements JobNumbers.Assigned {
                 node ->
                     CompletableFuture.completedFuture(node.name())
                         .thenCompose(home -> findAt(home, number))
-                        .exceptionally(
-                            failure -> {
-                              failures.put(node.name(), failure);
-                              return List.of();
-                            }))
+                        .exceptionallyCompose(failure -> findOnHosts.apply(node.name(), number).thenApply(ids -> { if (ids.isEmpty()) { failures.put(node.name(), failure); } return ids; })))
             .toList();
     return ClusterQueries.allOf(lookups)
         .thenApply(

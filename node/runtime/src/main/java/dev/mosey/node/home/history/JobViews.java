@@ -138,7 +138,7 @@ public final class JobViews {
     if (recordedExit != null) {
       builder.exit(recordedExit.exit(), recordedExit.incarnation());
     } else if (startMillis > 0) {
-      builder.runMillis(view.runMillis(job, position, now));
+      builder.runMillis(Math.min(view.runMillis(job, position, now), finalRunMillis(taskState, guest)));
       builder.completing(view.isCompleting(job, position, now) ? 1 : 0);
       if (isSuspended) {
         builder.frozenBy(FrozenBy.OWNER);
@@ -158,7 +158,14 @@ public final class JobViews {
     return builder.build();
   }
 
-  /** True if the task is suspended because the owner of its host is active. */
+  /** Returns the run time of a task that has exited, perhaps while its home was down; otherwise the maximum value. */
+private static long finalRunMillis(TaskState task, Report.Guest guest) {
+  return guest != null && guest.state() instanceof Report.GuestState.Ended ended && ended.startedAtMillis() != 0
+      ? task.hostSinceMillis() - task.sinceMillis() + ended.endedAtMillis() - ended.startedAtMillis()
+      : Long.MAX_VALUE;
+}
+
+/** True if the task is suspended because the owner of its host is active. */
   private static boolean isSuspendedForOwner(Report.Guest guest) {
     return guest != null
         && guest.state() instanceof Report.GuestState.Running running

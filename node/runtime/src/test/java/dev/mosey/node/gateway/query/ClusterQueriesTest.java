@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.query;
 
+import dev.mosey.node.gateway.guests.HostFallback;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.cluster.MembershipView;
@@ -76,12 +77,13 @@ class ClusterQueriesTest {
     FakeJobReader jobReader = new FakeJobReader(self, () -> command);
     ActorQueries actorQueries = new ActorQueries(null, null, Duration.ZERO);
     Api api = new Api();
+api.add(Route.localGet("local/guests", (request, captures) -> CompletableFuture.completedFuture(ApiResponse.ok(List.of()))));
     new JobsApi(
             actorQueries,
             jobReader,
             clusterQueries,
             new HistoryTotalsApi(jobReader, clusterQueries, peerGateways),
-            new FileAccessExplainer(clusterQueries, null))
+            new FileAccessExplainer(clusterQueries, null), new HostFallback(clusterQueries, api))
         .register(api);
     return api;
   }

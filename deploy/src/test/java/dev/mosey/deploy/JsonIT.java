@@ -226,6 +226,8 @@ class JsonIT {
         .environment()
         .merge("PATH", mosey.folder() + "/off:", (path, stubDirectory) -> stubDirectory + path);
     checkFailure("moskey add ann@pc1");
+    checkFailure("moskey upgrade ann@pc1");
+    checkFailure("moskey remove ann@pc1");
     check("moskey rotate");
     check("setcl");
     check("setcl bio --nodes bio1..bio38 --priority 45");

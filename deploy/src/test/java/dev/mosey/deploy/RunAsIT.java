@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
@@ -21,6 +24,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * list in docs/sharing.md. Needs root, as the daemon does.
  */
 @ResourceLock(Installation.USERS_LOCK)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RunAsIT {
   private static final String ANN = "mosey-own-a";
   private static final String BOB = "mosey-own-b";
@@ -277,5 +281,91 @@ class RunAsIT {
     assertThat(mosey.run("stat", "-c", "%U", exportedDirectory + "/anns").line()).isEqualTo(ANN);
     assertThat(bobResult.out()).startsWith("fuse").doesNotContain("private");
     assertThat(bobResult.err()).contains("anns: Permission denied", "'bobs': Permission denied");
+  }
+
+  private static String slurm(String command) {
+    return mosey.binDirectory().resolveSibling("share/slurm/bin") + "/" + command;
+  }
+
+  @Test
+  void deliversFilesToPrivateFuseMount() {
+    // The capabilities replace fusermount, which needs a /dev/fuse that all users can open.
+    String capabilities = "+sys_admin,+dac_override";
+    mosey
+        .run(
+            "setpriv",
+            "--reuid",
+            ANN,
+            "--regid",
+            ANN,
+            "--init-groups",
+            "--inh-caps",
+            capabilities,
+            "--ambient-caps",
+            capabilities,
+            "sh",
+            "-c",
+            "cd $0 && mkdir back mnt && bindfs --no-allow-other back mnt",
+            home(ANN).toString())
+        .ok();
+    try {
+      outputAs(
+          ANN,
+          "cd mnt && mosq submit --on alpha --wait --stdout out --out made -- sh -c 'echo 1; echo 2"
+              + " >made'");
+      for (String mode : List.of("truncate", "append")) {
+        outputAs(
+            ANN,
+            "cd mnt && "
+                + slurm("sbatch")
+                + " -W -w alpha -o log --open-mode="
+                + mode
+                + " --wrap 'cat out'");
+      }
+      assertThat(outputAs(ANN, "cd back && cat out made log")).isEqualTo("1\n2\n1\n1\n");
+    } finally {
+      mosey.run("umount", "--lazy", home(ANN) + "/mnt");
+    }
+  }
+
+  /** Runs last, because it kills beta. */
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void onlyOwnerControlsTasksWhileTheirHomeIsUnreachable() {
+    String submit = "MOSEY_LOGIN=" + mosey.folder().resolve("other") + " mosq submit --on alpha ";
+    String program = " -- sh -c 'echo secret; exec sleep 1000'";
+    String single = outputAs(ANN, submit + program).strip();
+    mosey.await("the output", () -> outputAs(ANN, "mosq logs " + single), "secret\n"::equals);
+    String number = mosey.json("mosq", "show", single).path("number").asText();
+    String array = outputAs(ANN, submit + "--array 1-9%1" + program).strip();
+    mosey.await("the array", () -> state(array + ".1"), "running"::equals);
+
+    mosey.daemon("beta").destroyForcibly();
+    mosey.await(
+        "the outage",
+        () -> runAs(ANN, "mosps").err(),
+        notes -> notes.contains("beta is unreachable"));
+
+    assertThat(outputAs(ANN, "mosps -o quiet").lines()).contains(single, array + ".1");
+    assertThat(outputAs(BOB, "mosq listall; mosq show " + single))
+        .contains(array)
+        .doesNotContain("secret");
+    assertThat(outputAs(ANN, slurm("squeue") + " -h -o %T -j " + number)).isEqualTo("RUNNING\n");
+    assertThat(outputAs(ANN, "mosq why " + single)).contains("beta is unreachable");
+    assertThat(outputAs(ANN, "mosq logs " + single)).isEqualTo("secret\n");
+    for (String command : List.of("logs ID", "cancel ID", "exec ID -- true")) {
+      assertThat(runAs(BOB, "mosq " + command.replace("ID", single)).err())
+          .contains("belongs to " + ANN);
+    }
+    assertThat(runAs(ANN, "mosq show " + array + ".2").err()).contains("unreachable");
+    assertThat(runAs(ANN, "MOSEY_TIMEOUT=1000 migrate " + single + " freeze").err())
+        .contains("unreachable");
+
+    CommandResult partial = runAs(ANN, "mosq cancel " + array);
+    assertThat(partial.err()).contains("cancelled 1 task", "pending");
+    assertThat(partial.status()).isEqualTo(1);
+    assertThat(outputAs(ANN, "mosq exec " + single + " -- id -un")).isEqualTo(ANN + "\n");
+    outputAs(ANN, slurm("scancel ") + number);
+    mosey.await("the cancellation", () -> state(single), "cancelled"::equals);
   }
 }

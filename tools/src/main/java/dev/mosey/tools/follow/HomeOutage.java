@@ -32,14 +32,16 @@ final class HomeOutage {
       hasWarned = true;
     }
     pause();
-return true; }
+    return true;
+  }
 
-static void pause() {
+  static void pause() {
     try {
       // sleeps because there is no notification when the home is reachable again
       Thread.sleep(RETRY_DELAY_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw Failure.refused("interrupted", /* hint= */ null);
-    } }
+    }
+  }
 }

@@ -1,7 +1,7 @@
 package dev.mosey.tools.follow;
 
-import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.image.DirectoryImage;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
@@ -100,8 +100,10 @@ public final class LogsCommand {
     if (context.format() == OutputFormat.JSON) {
       throw Failure.usage(id + " is an array", "specify one task, e.g. " + id + ".1");
     }
-    if (Cause.HOME_UNREACHABLE.word().equals(job.text("cause"))) { context.printNoteIfAny(job.text("note")); }
-return ArrayTasks.taskIds(job);
+    if (Cause.HOME_UNREACHABLE.word().equals(job.text("cause"))) {
+      context.printNoteIfAny(job.text("note"));
+    }
+    return ArrayTasks.taskIds(job);
   }
 
   /**
@@ -158,7 +160,8 @@ return ArrayTasks.taskIds(job);
       Long attempt,
       OutputStream out) {
     OutputFollower follower =
-        new OutputFollower(context, id, stream, attempt == null ? null : attempt.toString(), out).withHostFallback();
+        new OutputFollower(context, id, stream, attempt == null ? null : attempt.toString(), out)
+            .withHostFallback();
     if (tailLines != null) {
       follower.tail(tailLines);
     }

@@ -1,6 +1,5 @@
 package dev.mosey.tools.follow;
 
-import java.util.Optional;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
@@ -9,6 +8,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Reads one output stream of a task, complete and in order even across migrations. */
@@ -31,10 +31,10 @@ final class OutputFollower {
   private long seenIncarnation = -1;
   private final HomeOutage outage;
   private boolean waitsForHome;
-private boolean readsFromHost;
+  private boolean readsFromHost;
 
-/** The attempt whose output came from its host and may not have reached the home yet, or -1. */
-private long hostIncarnation = -1;
+  /** The attempt whose output came from its host and may not have reached the home yet, or -1. */
+  private long hostIncarnation = -1;
 
   /** False until the first chunk, which is not a rollback even if it starts before the offset. */
   private boolean hasReadChunk;
@@ -70,9 +70,12 @@ private long hostIncarnation = -1;
   }
 
   /** Falls back to the recent output on the task's host while the home is unreachable. */
-OutputFollower withHostFallback() { readsFromHost = true; return this; }
+  OutputFollower withHostFallback() {
+    readsFromHost = true;
+    return this;
+  }
 
-/** Sets a hook that is called with the task id before each request and may throw to abort. */
+  /** Sets a hook that is called with the task id before each request and may throw to abort. */
   OutputFollower withBeforeRequest(Consumer<String> beforeRequest) {
     this.beforeRequest = beforeRequest;
     return this;
@@ -81,8 +84,8 @@ OutputFollower withHostFallback() { readsFromHost = true; return this; }
   /** Seeks to the start of the last lines by scanning backwards from the end. */
   void tail(long lines) {
     Response head = fetch("&offset=0&limit=1", 0);
-long begin = head.longHeader("mosey-offset", 0);
-long end = head.longHeader("mosey-size", 0);
+    long begin = head.longHeader("mosey-offset", 0);
+    long end = head.longHeader("mosey-size", 0);
     long chunkEnd = end;
     long linesFound = 0;
     while (chunkEnd > begin && lines > 0) {
@@ -128,9 +131,9 @@ long end = head.longHeader("mosey-size", 0);
     String state = response.header("mosey-state");
     boolean isFinished = state != null && JobText.isTerminalState(state);
     if (hostIncarnation >= 0 && !isFinished && response.body().length == 0) {
-HomeOutage.pause(); // Hosts do not support long polls.
-}
-return !(isFinished && response.body().length == 0);
+      HomeOutage.pause(); // Hosts do not support long polls.
+    }
+    return !(isFinished && response.body().length == 0);
   }
 
   private Response fetch(String query, int waitSeconds) {
@@ -144,30 +147,44 @@ return !(isFinished && response.body().length == 0);
       beforeRequest.accept(id);
       response =
           context.client().execute(request.withExtraTimeout(Duration.ofSeconds(waitSeconds)));
-    if (readsFromHost && response.isHomeUnreachable()) {
-response = fetchFromHost(path + seenParameter + attemptParameter).orElse(response); }
-} while (waitsForHome && outage.pauseIfUnreachable(response, () -> {}));
+      if (readsFromHost && response.isHomeUnreachable()) {
+        response = fetchFromHost(path + seenParameter + attemptParameter).orElse(response);
+      }
+    } while (waitsForHome && outage.pauseIfUnreachable(response, () -> {}));
     response.orFail();
-    seenIncarnation = Math.max(hostIncarnation, response.longHeader("mosey-incarnation", seenIncarnation));
+    seenIncarnation =
+        Math.max(hostIncarnation, response.longHeader("mosey-incarnation", seenIncarnation));
     return response;
   }
 
   /** Returns empty if no host can help. Once output has been printed, a gap is not acceptable. */
-private Optional<Response> fetchFromHost(String path) {
-  Response response = context.client().execute(Request.get(path + "&partial=true"));
-  if (!response.isOk() || (hasReadChunk && response.longHeader("mosey-offset", offset) > offset)) { return Optional.empty(); }
-  hostIncarnation = response.longHeader("mosey-incarnation", 0);
-  return Optional.of(response);
-}
+  private Optional<Response> fetchFromHost(String path) {
+    Response response = context.client().execute(Request.get(path + "&partial=true"));
+    if (!response.isOk()
+        || (hasReadChunk && response.longHeader("mosey-offset", offset) > offset)) {
+      return Optional.empty();
+    }
+    hostIncarnation = response.longHeader("mosey-incarnation", 0);
+    return Optional.of(response);
+  }
 
-private void onResponse(Response response) {
+  private void onResponse(Response response) {
     long startOffset = response.longHeader("mosey-offset", offset);
-if (hostIncarnation >= 0 && startOffset > offset) {
-  context.printNote(id + ": the first " + startOffset + " bytes of its " + stream + " are only on its home, which is unreachable");
-}
-if (hostIncarnation >= 0 && seenIncarnation == hostIncarnation && startOffset < offset && response.body().length == 0) {
-  return; // The home is back, but is still receiving the output that was already printed.
-}
+    if (hostIncarnation >= 0 && startOffset > offset) {
+      context.printNote(
+          id
+              + ": the first "
+              + startOffset
+              + " bytes of its "
+              + stream
+              + " are only on its home, which is unreachable");
+    }
+    if (hostIncarnation >= 0
+        && seenIncarnation == hostIncarnation
+        && startOffset < offset
+        && response.body().length == 0) {
+      return; // The home is back, but is still receiving the output that was already printed.
+    }
     if (hasReadChunk && startOffset < offset) {
       context.printNote(id + " was rolled back: its output repeats from byte " + startOffset);
       if (out instanceof Rewindable rewindable) {

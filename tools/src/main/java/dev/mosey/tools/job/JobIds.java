@@ -1,17 +1,23 @@
 package dev.mosey.tools.job;
 
+import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
+import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.HomeMount;
+import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Resolves job arguments: {@code alpha.17}, {@code alpha.17-20}, {@code alpha.18.3}, {@code
@@ -367,6 +373,30 @@ public final class JobIds {
   }
 
   private static String lastSubmittedId(CommandContext context) {
+    Caller caller = context.caller();
+    if (HomeMount.contains(caller.directory())) {
+      // Jobs that are submitted from here go to the enclosing job's home.
+      String query =
+          "?mine=true&order=newest&limit=100&home=" + Pages.encode(HomeMount.home(caller));
+      return Stream.of("/jobs", "/history")
+          .flatMap(
+              path ->
+                  context
+                      .client()
+                      .execute(Request.get(path + query + "&scope=cluster"))
+                      .json()
+                      .get("items")
+                      .items()
+                      .stream())
+          .map(job -> JobId.parse(job.text("job")))
+          .max(Comparator.comparingLong(JobId::number))
+          .orElseThrow(
+              () ->
+                  Failure.refused(
+                      "cannot find your last job on " + HomeMount.home(caller),
+                      "give the job's ID"))
+          .toString();
+    }
     return context.client().execute(Request.get("/jobs/last")).json().text("id");
   }
 }

@@ -45,9 +45,9 @@ public final class JobNames {
   private final Set<String> busyUnreachableHomes = new TreeSet<>();
 
   /** The unreachable homes for which hosts have reported tasks. */
-private final Set<String> partlyListedHomes = new TreeSet<>();
+  private final Set<String> partlyListedHomes = new TreeSet<>();
 
-public JobNames(CommandContext context) {
+  public JobNames(CommandContext context) {
     this.context = context;
   }
 
@@ -207,8 +207,16 @@ public JobNames(CommandContext context) {
             if (path.startsWith("/jobs") && !page.texts("idle").contains(home)) {
               busyUnreachableHomes.add(home);
             }
-            if (page.get("items").items().stream().anyMatch(item -> home.equals(item.text("home")))) { partlyListedHomes.add(home); }
-context.printNoteIfAny(home + " is unreachable: jobs submitted there are not included" + (partlyListedHomes.contains(home) ? ", except for tasks on other hosts" : ""));
+            if (page.get("items").items().stream()
+                .anyMatch(item -> home.equals(item.text("home")))) {
+              partlyListedHomes.add(home);
+            }
+            context.printNoteIfAny(
+                home
+                    + " is unreachable: jobs submitted there are not included"
+                    + (partlyListedHomes.contains(home)
+                        ? ", except for tasks on other hosts"
+                        : ""));
           }
           for (JsonValue item : page.get("items").items()) {
             if (name == null || name.equals(item.text("name"))) {

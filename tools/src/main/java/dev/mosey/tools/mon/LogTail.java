@@ -1,9 +1,9 @@
 package dev.mosey.tools.mon;
 
-import dev.mosey.tools.client.Response;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.client.Response;
 import dev.mosey.tools.output.Table;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -21,12 +21,15 @@ final class LogTail {
     String path = "/jobs/" + id + "/output?stream=" + stream;
     try {
       Response head = client.execute(Request.get(path + "&limit=1"));
-if (head.isHomeUnreachable()) {
-  path += "&partial=true";
-  Response fromHost = client.execute(Request.get(path + "&limit=1"));
-  head = fromHost.isOk() ? fromHost : head;
-}
-long offset = Math.max(head.orFail().longHeader("mosey-offset", 0), head.longHeader("mosey-size", 0) - TAIL_BYTES);
+      if (head.isHomeUnreachable()) {
+        path += "&partial=true";
+        Response fromHost = client.execute(Request.get(path + "&limit=1"));
+        head = fromHost.isOk() ? fromHost : head;
+      }
+      long offset =
+          Math.max(
+              head.orFail().longHeader("mosey-offset", 0),
+              head.longHeader("mosey-size", 0) - TAIL_BYTES);
       byte[] bytes = client.execute(Request.get(path + "&offset=" + offset)).orFail().body();
       String text = new String(bytes, StandardCharsets.UTF_8);
       if (offset > 0) {

@@ -118,7 +118,8 @@ public final class Killall {
       List<JobText> remainingJobs = new ArrayList<>();
       for (JobText job : jobs) {
         boolean isHomeReachable = !Cause.HOME_UNREACHABLE.word().equals(job.json().text("cause"));
-JobText updatedJob = isHomeReachable && TERMINATING_SIGNALS.contains(signal) ? cancelPending(job) : job;
+        JobText updatedJob =
+            isHomeReachable && TERMINATING_SIGNALS.contains(signal) ? cancelPending(job) : job;
         if (updatedJob != null) {
           remainingJobs.add(updatedJob);
         }

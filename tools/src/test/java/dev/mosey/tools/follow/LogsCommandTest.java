@@ -178,4 +178,18 @@ class LogsCommandTest extends ToolTestBase {
     assertThat(directory.resolve("results/alpha.18.1.err")).hasContent("stderr");
     assertThat(directory.resolve("results/plots/a")).hasContent("42");
   }
+
+  @Test
+  void continuesFromHostToHomeWithoutRepeatingOutput() {
+    String prefix = "GET /jobs/alpha.3.1/output?stream=stderr&offset=";
+    String away = "{\"code\":\"away\",\"title\":\"node alpha is unreachable\"}";
+    node.on(prefix + "0", 503, away);
+    node.on(prefix + "0&partial=true", 200, outputHeaders(4, "running", 1), "two\n");
+    node.on(prefix + "8&seen=1", 200, outputHeaders(4, "running", 1), "");
+    node.on(prefix + "8&wait=20&seen=1", 200, outputHeaders(8, "done", 1), "end\n");
+    node.on(prefix + "12&wait=20&seen=1", 200, outputHeaders(12, "done", 1), "");
+    CliResult result = cli.run("mosq logs -f --stderr alpha.3.1");
+    assertThat(result.out()).isEqualTo("two\nend\n");
+    assertThat(result.err()).contains("first 4 bytes").doesNotContain("rolled back");
+  }
 }

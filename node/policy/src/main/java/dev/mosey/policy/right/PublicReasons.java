@@ -43,7 +43,9 @@ public final class PublicReasons {
           Cause.NODE_RESERVED,
           Cause.NODE_CLOSED,
           Cause.NODE_EXCLUDED,
-          Cause.NO_USER, Cause.HOME_UNREACHABLE, Cause.CANCELLED_ON_HOST);
+          Cause.NO_USER,
+          Cause.HOME_UNREACHABLE,
+          Cause.CANCELLED_ON_HOST);
 
   private PublicReasons() {}
 

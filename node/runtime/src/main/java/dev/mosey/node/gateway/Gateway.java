@@ -1,7 +1,5 @@
 package dev.mosey.node.gateway;
 
-import dev.mosey.node.gateway.guests.HostFallback;
-import dev.mosey.node.gateway.guests.LocalGuestsApi;
 import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.Transport;
@@ -15,6 +13,8 @@ import dev.mosey.node.gateway.auth.KeyApi;
 import dev.mosey.node.gateway.doctor.DoctorApi;
 import dev.mosey.node.gateway.doctor.FactCollector;
 import dev.mosey.node.gateway.events.Events;
+import dev.mosey.node.gateway.guests.HostFallback;
+import dev.mosey.node.gateway.guests.LocalGuestsApi;
 import dev.mosey.node.gateway.http.HttpServer;
 import dev.mosey.node.gateway.jobs.DependencyApi;
 import dev.mosey.node.gateway.jobs.DirectoriesApi;
@@ -184,7 +184,8 @@ public final class Gateway {
             reader,
             clusterQueries,
             historyTotals,
-            new FileAccessExplainer(clusterQueries, dependencies.files().mounts()), new HostFallback(clusterQueries, api));
+            new FileAccessExplainer(clusterQueries, dependencies.files().mounts()),
+            new HostFallback(clusterQueries, api));
     this.numberAllocator = createNumberAllocator(dependencies.dataDirectory());
     JobNumbers numbers = registerNumbers();
     ForgetNodeApi forgetNodeApi =
@@ -252,7 +253,8 @@ public final class Gateway {
 
   private JobNumbers registerNumbers() {
     NumberDirectory directory =
-        new NumberDirectory(clusterQueries, numberAllocator, reader::jobAtOrBelow, jobs.hostFallback()::findNumber);
+        new NumberDirectory(
+            clusterQueries, numberAllocator, reader::jobAtOrBelow, jobs.hostFallback()::findNumber);
     directory.register(api);
     JobNumbers numbers = new JobNumbers(clusterQueries::nodeNames, jobs::find, directory);
     api.setIdResolver(numbers::resolve);
@@ -280,7 +282,7 @@ public final class Gateway {
     new MovesApi(queries, clusterQueries).register(api);
     new SharesApi(queries, clusterQueries).register(api);
     new TunesApi(queries).register(api);
-new LocalGuestsApi(queries, self, dependencies.clock()).register(api);
+    new LocalGuestsApi(queries, self, dependencies.clock()).register(api);
     new PartnersApi(queries, self).register(api);
     TaskUsageHistories usage =
         new TaskUsageHistories(dependencies.clock(), dependencies.dataDirectory().resolve("usage"));

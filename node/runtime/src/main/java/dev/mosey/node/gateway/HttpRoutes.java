@@ -91,7 +91,10 @@ final class HttpRoutes {
             new WebPage(),
             (principal, lastId) ->
                 stream.open(lastId, event -> PublicViews.eventFor(principal, event)),
-            new ManagementRoutes(system, dependencies.cluster()::system), (request, response) -> jobs.hostFallback().isRetryFutile(request, response, dependencies.clock().millis())));
+            new ManagementRoutes(system, dependencies.cluster()::system),
+            (request, response) ->
+                jobs.hostFallback()
+                    .isRetryFutile(request, response, dependencies.clock().millis())));
   }
 
   /** Returns a function that maps a token to its principal. */
@@ -126,7 +129,11 @@ final class HttpRoutes {
     audit.register(api, clusterQueries);
     AccessCheck access =
         new AccessCheck(
-            api, clusterQueries, id -> jobs.hostFallback().find(id, jobs.find(id)), dependencies.multiUser().machineOwner(), audit);
+            api,
+            clusterQueries,
+            id -> jobs.hostFallback().find(id, jobs.find(id)),
+            dependencies.multiUser().machineOwner(),
+            audit);
     access.register();
     return access;
   }

@@ -72,9 +72,9 @@ record LastJobLookup(
       Page<JobView> page = ClusterQueries.parseJobPage(response);
       unreachableHomes.addAll(Objects.requireNonNullElse(page.incomplete(), List.of()));
       for (JobView job : page.items()) {
-if (unreachableHomes.contains(JobId.parse(job.id()).home().value())) {
-continue; // Hosts cannot tell whether the home has a newer job.
-}
+        if (unreachableHomes.contains(JobId.parse(job.id()).home().value())) {
+          continue; // Hosts cannot tell whether the home has a newer job.
+        }
         newestByHome.merge(
             JobId.parse(job.id()).home(),
             job,

@@ -1,23 +1,23 @@
 package dev.mosey.node.gateway.guests;
 
-import dev.mosey.protocol.job.Cause;
-import java.util.stream.Collectors;
-import java.util.Comparator;
-import dev.mosey.protocol.api.JobView;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mosey.node.gateway.guests.LocalGuestsApi.HostedTask;
+import dev.mosey.node.gateway.query.TaskSelection;
 import dev.mosey.node.home.history.JobViews;
+import dev.mosey.policy.home.books.TaskRangeSet;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.api.JobView.State;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.json.Json;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Optional;
-import dev.mosey.protocol.id.ProcessId;
-import java.util.stream.Stream;
-import dev.mosey.policy.home.books.TaskRangeSet;
-import dev.mosey.node.gateway.query.TaskSelection;
 import java.util.TreeMap;
-import dev.mosey.node.gateway.guests.LocalGuestsApi.HostedTask;
-import dev.mosey.protocol.api.JobView.State;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The tasks of unreachable homes that the reachable hosts hold.
@@ -26,17 +26,37 @@ import dev.mosey.protocol.api.JobView.State;
  * @param notes a line for each reachable host whose tasks are missing
  */
 record HostedTasks(List<HostedTask> tasks, List<String> notes) {
-  private static final List<String> TASK_FIELDS = List.of("task", "host", "incarnation", "ended", "run_seconds", "rss_bytes", "progress", "frozen", "completing", "stdout_file", "stderr_file");
+  private static final List<String> TASK_FIELDS =
+      List.of(
+          "task",
+          "host",
+          "incarnation",
+          "ended",
+          "run_seconds",
+          "rss_bytes",
+          "progress",
+          "frozen",
+          "completing",
+          "stdout_file",
+          "stderr_file");
 
   HostedTasks {
     Map<ProcessId, HostedTask> latest = new TreeMap<>();
-    tasks.stream().sorted(Comparator.comparing(task -> task.view().incarnation())).forEach(task -> latest.put(task.id(), task));
+    tasks.stream()
+        .sorted(Comparator.comparing(task -> task.view().incarnation()))
+        .forEach(task -> latest.put(task.id(), task));
     tasks = List.copyOf(latest.values());
   }
 
   List<HostedTask> select(TaskSelection selection) {
-    return tasks.stream().filter(task -> task.id().jobId().equals(selection.job()))
-        .filter(task -> selection.isWholeJob() || (task.id().task() >= selection.first() && task.id().task() <= selection.last())).toList();
+    return tasks.stream()
+        .filter(task -> task.id().jobId().equals(selection.job()))
+        .filter(
+            task ->
+                selection.isWholeJob()
+                    || (task.id().task() >= selection.first()
+                        && task.id().task() <= selection.last()))
+        .toList();
   }
 
   /** Returns the view of a job, or of the first selected task. */
@@ -47,36 +67,59 @@ record HostedTasks(List<HostedTask> tasks, List<String> notes) {
 
   List<JobView> rows(boolean expandArrays) {
     Stream<JobView> views = tasks.stream().map(HostedTask::view);
-    return expandArrays ? views.toList()
-        : views.collect(Collectors.groupingBy(JobView::job, LinkedHashMap::new, Collectors.toList())).values().stream().map(HostedTasks::jobOf).toList();
+    return expandArrays
+        ? views.toList()
+        : views
+            .collect(Collectors.groupingBy(JobView::job, LinkedHashMap::new, Collectors.toList()))
+            .values()
+            .stream()
+            .map(HostedTasks::jobOf)
+            .toList();
   }
 
-  /** An array consists of the known tasks. It never counts as finished, because the home may have more. */
+  /**
+   * An array consists of the known tasks. It never counts as finished, because the home may have
+   * more.
+   */
   private static JobView jobOf(List<JobView> views) {
     JobView first = views.getFirst();
     if (first.task() == null) {
       return first;
     }
-    Map<State, Long> counts = views.stream().collect(Collectors.groupingBy(task -> State.of(task.state()), TreeMap::new, Collectors.counting()));
+    Map<State, Long> counts =
+        views.stream()
+            .collect(
+                Collectors.groupingBy(
+                    task -> State.of(task.state()), TreeMap::new, Collectors.counting()));
     State state = JobViews.stateOf(counts);
-    ObjectNode array = Json.MAPPER.<ObjectNode>valueToTree(first).remove(TASK_FIELDS)
-        .put("id", first.job())
-        .put("number", first.jobNumber())
-        .put("state", (state.isEnd() ? State.UNKNOWN : state).word())
-        .put("cause", Cause.HOME_UNREACHABLE.word())
-        .put("reason", "its home " + first.home() + " is unreachable")
-        .put("note", "only the tasks on reachable hosts are shown; " + first.home() + " may have pending or finished ones")
-        .put("array", indices(views))
-        .put("cpu_seconds", views.stream().mapToDouble(JobView::cpuSeconds).sum());
+    ObjectNode array =
+        Json.MAPPER
+            .<ObjectNode>valueToTree(first)
+            .remove(TASK_FIELDS)
+            .put("id", first.job())
+            .put("number", first.jobNumber())
+            .put("state", (state.isEnd() ? State.UNKNOWN : state).word())
+            .put("cause", Cause.HOME_UNREACHABLE.word())
+            .put("reason", "its home " + first.home() + " is unreachable")
+            .put(
+                "note",
+                "only the tasks on reachable hosts are shown; "
+                    + first.home()
+                    + " may have pending or finished ones")
+            .put("array", indices(views))
+            .put("cpu_seconds", views.stream().mapToDouble(JobView::cpuSeconds).sum());
     ObjectNode taskCounts = array.putObject("tasks");
     counts.forEach((taskState, count) -> taskCounts.put(taskState.word(), count));
     long completing = views.stream().filter(task -> task.completing() != null).count();
-    return Json.MAPPER.convertValue(completing == 0 ? array : array.put("completing", completing), JobView.class);
+    return Json.MAPPER.convertValue(
+        completing == 0 ? array : array.put("completing", completing), JobView.class);
   }
 
   private static String indices(List<JobView> views) {
     TaskRangeSet indices = new TaskRangeSet();
     views.forEach(task -> indices.add(task.task()));
-    return indices.ranges().stream().map(range -> range.from() + (range.size() == 1 ? "" : "-" + range.to())).collect(Collectors.joining(","));
+    return indices.ranges().stream()
+        .map(range -> range.from() + (range.size() == 1 ? "" : "-" + range.to()))
+        .collect(Collectors.joining(","));
   }
 }

@@ -1,6 +1,5 @@
 package dev.mosey.node.gateway.http;
 
-import java.util.function.BiPredicate;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.node.gateway.auth.AccessCheck;
 import dev.mosey.node.gateway.auth.Authenticator;
@@ -34,6 +33,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -101,7 +101,7 @@ public final class HttpServer {
    * @param webPage the web page
    * @param events opens an event stream after the client's last event ID, which may be null
    * @param management the Pekko Management routes
- * @param isRetryFutile tests whether a 503 response must not invite the client to retry
+   * @param isRetryFutile tests whether a 503 response must not invite the client to retry
    */
   public record Routes(
       Api api,
@@ -112,7 +112,8 @@ public final class HttpServer {
       Function<MonitoringEndpoint, CompletionStage<HttpResponse>> monitoring,
       WebPage webPage,
       BiFunction<Principal, String, CompletionStage<HttpResponse>> events,
-      Function<HttpRequest, CompletionStage<HttpResponse>> management, BiPredicate<ApiRequest, ApiResponse> isRetryFutile) {}
+      Function<HttpRequest, CompletionStage<HttpResponse>> management,
+      BiPredicate<ApiRequest, ApiResponse> isRetryFutile) {}
 
   private final ActorSystem<?> system;
   private final Settings settings;
@@ -404,8 +405,13 @@ public final class HttpServer {
     return handle(requester, request)
         .thenApply(
             response -> {
-if (routes.isRetryFutile().test(request, response)) { return jsonResponse(response).removeHeader("Retry-After"); }
-return isRawOutput && response.status() == 200 ? outputResponse(response) : jsonResponse(response); });
+              if (routes.isRetryFutile().test(request, response)) {
+                return jsonResponse(response).removeHeader("Retry-After");
+              }
+              return isRawOutput && response.status() == 200
+                  ? outputResponse(response)
+                  : jsonResponse(response);
+            });
   }
 
   private CompletableFuture<ApiResponse> handle(Requester requester, ApiRequest request) {

@@ -1,12 +1,9 @@
 package dev.mosey.node.gateway.jobs;
 
-import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.files.daemon.HostMounts;
 import dev.mosey.node.files.daemon.TaskMount;
 import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.TaskSelection;
 import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
@@ -57,10 +54,11 @@ public final class FileAccessExplainer {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     if (clusterQueries.isSelf(NodeName.of(job.host()))) {
-ProcessId id = ProcessId.parse(job.id());
-return CompletableFuture.completedFuture(localUsage(id).stream().findAny().map(usage -> describeUsage(usage, id.home())));
-}
-ApiRequest request = ApiRequest.get("/local/mounts/" + job.id());
+      ProcessId id = ProcessId.parse(job.id());
+      return CompletableFuture.completedFuture(
+          localUsage(id).stream().findAny().map(usage -> describeUsage(usage, id.home())));
+    }
+    ApiRequest request = ApiRequest.get("/local/mounts/" + job.id());
     return CompletableFuture.completedFuture(NodeName.of(job.host()))
         .thenCompose(host -> clusterQueries.forward(host, request, Duration.ZERO))
         .thenApply(

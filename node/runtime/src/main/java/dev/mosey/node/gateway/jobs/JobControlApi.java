@@ -115,18 +115,25 @@ final class JobControlApi {
 
   private final JobsApi jobs;
   private final JobReader reader;
+  private final StepLookup steps;
   private final OlderHostSignals olderHosts;
 
-  JobControlApi(JobsApi jobs, JobReader reader, OlderHostSignals olderHosts) {
+  JobControlApi(JobsApi jobs, JobReader reader, StepLookup steps, OlderHostSignals olderHosts) {
     this.olderHosts = olderHosts;
     this.jobs = jobs;
     this.reader = reader;
+    this.steps = steps;
   }
 
   void register(Api api) {
-    Route.Handler cancel = jobs.hostFallback().cancel(jobs.routeToHome(this::cancel), JobControlApi::filterOnHosts);
-api.add(Route.delete("jobs/{id}", OWNER, cancel).response(ControlReplies.SCHEMA));
-api.add(Route.post("jobs/{id}/cancel", OWNER, cancel).request(CANCEL_REQUEST).response(ControlReplies.SCHEMA));
+    steps.register(api);
+    Route.Handler cancel =
+        jobs.hostFallback().cancel(jobs.routeToHome(this::cancel), JobControlApi::filterOnHosts);
+    api.add(Route.delete("jobs/{id}", OWNER, cancel).response(ControlReplies.SCHEMA));
+    api.add(
+        Route.post("jobs/{id}/cancel", OWNER, cancel)
+            .request(CANCEL_REQUEST)
+            .response(ControlReplies.SCHEMA));
     api.add(
         action(
             "hold",
@@ -188,13 +195,17 @@ api.add(Route.post("jobs/{id}/cancel", OWNER, cancel).request(CANCEL_REQUEST).re
   }
 
   private static CancelRequest parseCancel(ApiRequest request) {
-return request.body().length > 0 ? request.parseBody(CancelRequest.class) : new CancelRequest(/* waitingOnly= */ false, /* state= */ null, /* host= */ null); }
+    return request.body().length > 0
+        ? request.parseBody(CancelRequest.class)
+        : new CancelRequest(/* waitingOnly= */ false, /* state= */ null, /* host= */ null);
+  }
 
-private static TaskFilter filterOnHosts(ApiRequest request) {
-CancelRequest body = parseCancel(request);
-return Boolean.TRUE.equals(body.waitingOnly()) ? null : parseFilter(body.state(), body.host()); }
+  private static TaskFilter filterOnHosts(ApiRequest request) {
+    CancelRequest body = parseCancel(request);
+    return Boolean.TRUE.equals(body.waitingOnly()) ? null : parseFilter(body.state(), body.host());
+  }
 
-private static TaskFilter parseFilter(String states, String hosts) {
+  private static TaskFilter parseFilter(String states, String hosts) {
     return new TaskFilter(
         parseList(states, JobControlApi::parseState), parseList(hosts, NodeName::of));
   }
@@ -313,12 +324,28 @@ private static TaskFilter parseFilter(String states, String hosts) {
     String requestId =
         Objects.requireNonNullElseGet(request.idempotencyKey(), () -> UUID.randomUUID().toString());
     String cancelledBy = Boolean.TRUE.equals(body.cancel()) ? request.user() : null;
-    return execute(
-            id,
-            (job, tasks) ->
-                new BooksCommand.Signal(
-                    job, tasks, signal, requestId, filter, target, body.step(), cancelledBy),
-            (count, job) -> ControlReplies.signalled(count, signal))
+    // The step is looked up first, because the signal may end it.
+    CompletableFuture<String> stepWarning =
+        body.step() == null
+            ? CompletableFuture.completedFuture(null)
+            : jobs.requireJob(id).thenCompose(task -> steps.warning(task, body.step()));
+    return stepWarning
+        .thenCompose(
+            _ ->
+                execute(
+                    id,
+                    (job, tasks) ->
+                        new BooksCommand.Signal(
+                            job,
+                            tasks,
+                            signal,
+                            requestId,
+                            filter,
+                            target,
+                            body.step(),
+                            cancelledBy),
+                    (count, job) -> ControlReplies.signalled(count, signal)))
+        .thenCombine(stepWarning, ControlReplies::withWarning)
         .thenCombine(
             olderHosts.warning(id, target, body.step(), filter), ControlReplies::withWarning);
   }

@@ -1,10 +1,10 @@
 package dev.mosey.node.gateway.jobs;
 
-import dev.mosey.node.gateway.guests.HostFallback;
 import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 import static dev.mosey.policy.right.Permission.OWNER;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import dev.mosey.node.gateway.guests.HostFallback;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobQueries;
@@ -46,8 +46,6 @@ import java.util.function.BiFunction;
  */
 public final class JobsApi {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
-
-  
 
   /** The query parameters that job listings accept. */
   private static final String[] LIST_PARAMETERS = {
@@ -121,15 +119,16 @@ public final class JobsApi {
   private final HistoryTotalsApi historyTotals;
   private final MigrationExplainer migrationExplainer;
   private final FileAccessExplainer fileAccessExplainer;
-private final HostFallback hostFallback;
+  private final HostFallback hostFallback;
 
   public JobsApi(
       ActorQueries queries,
       JobReader reader,
       ClusterQueries clusterQueries,
       HistoryTotalsApi historyTotals,
-      FileAccessExplainer fileAccessExplainer, HostFallback hostFallback) {
-this.hostFallback = hostFallback;
+      FileAccessExplainer fileAccessExplainer,
+      HostFallback hostFallback) {
+    this.hostFallback = hostFallback;
     this.historyTotals = historyTotals;
     this.queries = queries;
     this.follower = new ProcessFollower(queries);
@@ -146,6 +145,7 @@ this.hostFallback = hostFallback;
     new JobControlApi(
             this,
             reader,
+            new StepLookup(clusterQueries),
             new OlderHostSignals(
                 () -> clusterQueries.nodes(),
                 query -> reader.list(query, /* historyOnly= */ false)))
@@ -190,7 +190,10 @@ this.hostFallback = hostFallback;
             .accessRule(AccessRule.OWN_LAST_JOB)
             .redactJobs());
     api.add(
-        Route.get("jobs/{id}", AUTHENTICATED, hostFallback.show(routeToHome((request, id) -> show(id))))
+        Route.get(
+                "jobs/{id}",
+                AUTHENTICATED,
+                hostFallback.show(routeToHome((request, id) -> show(id))))
             .response(JOB)
             .redactJobs());
     api.add(
@@ -200,7 +203,10 @@ this.hostFallback = hostFallback;
             .redactJobs()
             .longRunning());
     api.add(
-        Route.get("jobs/{id}/elements", AUTHENTICATED, hostFallback.listTaskRanges(routeToHome(this::listTaskRanges)))
+        Route.get(
+                "jobs/{id}/elements",
+                AUTHENTICATED,
+                hostFallback.listTaskRanges(routeToHome(this::listTaskRanges)))
             .query("after")
             .response(ELEMENTS_RESPONSE));
     api.add(
@@ -216,9 +222,11 @@ this.hostFallback = hostFallback;
             .transfer(Transfer.RAW_OUTPUT));
   }
 
-  public HostFallback hostFallback() { return hostFallback; }
+  public HostFallback hostFallback() {
+    return hostFallback;
+  }
 
-/** Returns a handler that runs at the home of the job in the path. */
+  /** Returns a handler that runs at the home of the job in the path. */
   public Route.Handler routeToHome(
       BiFunction<ApiRequest, TaskSelection, CompletableFuture<ApiResponse>> localHandler) {
     return (request, captures) -> {
@@ -300,7 +308,12 @@ this.hostFallback = hostFallback;
 
   private CompletableFuture<Page<JobView>> listDetailed(ApiRequest request) {
     if (request.text("ids").isPresent()) {
-      return clusterQueries.findByIds(request, this::findById).thenCompose(page -> hostFallback.complete(page, List.of(request.text("ids").orElseThrow().split(","))));
+      return clusterQueries
+          .findByIds(request, this::findById)
+          .thenCompose(
+              page ->
+                  hostFallback.complete(
+                      page, List.of(request.text("ids").orElseThrow().split(","))));
     }
     HomeQuery query = JobQueries.parse(request);
     boolean historyOnly = request.flag("history");
@@ -308,7 +321,9 @@ this.hostFallback = hostFallback;
       return reader.list(query, historyOnly);
     }
     CompletableFuture<Page<JobView>> fromHomes = clusterQueries.list(request, query, reader);
-return historyOnly ? fromHomes : fromHomes.thenCompose(page -> hostFallback.complete(page, query));
+    return historyOnly
+        ? fromHomes
+        : fromHomes.thenCompose(page -> hostFallback.complete(page, query));
   }
 
   /** Looks up a task at its home, local or remote. Fails if the home does not respond. */

@@ -126,7 +126,12 @@ public final class MigrateApi {
     validateTarget(migrateRequest);
     if (!clusterQueries.isSelf(id.job().home())) {
       // The lookup has a short timeout, so a home that has just died does not cost the long one.
-return clusterQueries.find(id.job().home(), idText, request.user()).thenCompose(job -> clusterQueries.forward(id.job().home(), request, MOVE_TIMEOUT.plus(SETTLE_TIMEOUT.multipliedBy(2))));
+      return clusterQueries
+          .find(id.job().home(), idText, request.user())
+          .thenCompose(
+              job ->
+                  clusterQueries.forward(
+                      id.job().home(), request, MOVE_TIMEOUT.plus(SETTLE_TIMEOUT.multipliedBy(2))));
     }
     if (FreezeApi.ACTIONS.contains(migrateRequest.target())) {
       return freezeApi.execute(

@@ -1,6 +1,5 @@
 package dev.mosey.node.gateway.number;
 
-import java.util.function.BiFunction;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobNumbers;
 import dev.mosey.node.gateway.route.Api;
@@ -19,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 
 /** Maps assigned numbers to jobs by asking the homes that have reserved them. */
@@ -26,13 +26,14 @@ public final class NumberDirectory implements JobNumbers.Assigned {
   private final ClusterQueries cluster;
   private final NumberAllocator allocator;
   private final IntFunction<CompletableFuture<Optional<NumberedJob>>> jobAtOrBelow;
-private final BiFunction<NodeName, Integer, CompletableFuture<List<ProcessId>>> findOnHosts;
+  private final BiFunction<NodeName, Integer, CompletableFuture<List<ProcessId>>> findOnHosts;
 
   public NumberDirectory(
       ClusterQueries cluster,
       NumberAllocator allocator,
-      IntFunction<CompletableFuture<Optional<NumberedJob>>> jobAtOrBelow, BiFunction<NodeName, Integer, CompletableFuture<List<ProcessId>>> findOnHosts) {
-this.findOnHosts = findOnHosts;
+      IntFunction<CompletableFuture<Optional<NumberedJob>>> jobAtOrBelow,
+      BiFunction<NodeName, Integer, CompletableFuture<List<ProcessId>>> findOnHosts) {
+    this.findOnHosts = findOnHosts;
     this.cluster = cluster;
     this.allocator = allocator;
     this.jobAtOrBelow = jobAtOrBelow;
@@ -69,7 +70,17 @@ this.findOnHosts = findOnHosts;
                 node ->
                     CompletableFuture.completedFuture(node.name())
                         .thenCompose(home -> findAt(home, number))
-                        .exceptionallyCompose(failure -> findOnHosts.apply(node.name(), number).thenApply(ids -> { if (ids.isEmpty()) { failures.put(node.name(), failure); } return ids; })))
+                        .exceptionallyCompose(
+                            failure ->
+                                findOnHosts
+                                    .apply(node.name(), number)
+                                    .thenApply(
+                                        ids -> {
+                                          if (ids.isEmpty()) {
+                                            failures.put(node.name(), failure);
+                                          }
+                                          return ids;
+                                        })))
             .toList();
     return ClusterQueries.allOf(lookups)
         .thenApply(

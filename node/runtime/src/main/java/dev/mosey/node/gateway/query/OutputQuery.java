@@ -16,9 +16,9 @@ import dev.mosey.node.gateway.route.OutputPart;
  *     output
  */
 public record OutputQuery(int stream, long offset, int lastSeenAttempt, int maxBytes, int attempt) {
-private static final int OUTPUT_BYTES_MAX = 32 * 1024;
+  private static final int OUTPUT_BYTES_MAX = 32 * 1024;
 
-public static OutputQuery parse(ApiRequest request) {
+  public static OutputQuery parse(ApiRequest request) {
     int stream =
         switch (request.text("stream").orElse("stdout")) {
           case "stdout", "1" -> 1;
@@ -34,8 +34,8 @@ public static OutputQuery parse(ApiRequest request) {
             Math.min(
                 OUTPUT_BYTES_MAX, request.number("limit", OUTPUT_BYTES_MAX, 1, Integer.MAX_VALUE));
     int attempt = (int) request.number("attempt", 0, 0, Integer.MAX_VALUE);
-return new OutputQuery(stream, offset, lastSeenAttempt, max, attempt);
-}
+    return new OutputQuery(stream, offset, lastSeenAttempt, max, attempt);
+  }
 
   /**
    * Returns true if the chunk should end a long poll: it has data, the stream was truncated to

@@ -1,10 +1,10 @@
 package dev.mosey.node.home.history;
 
 import dev.mosey.policy.home.BooksView;
-import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.MoveRecord;
 import dev.mosey.policy.home.books.TaskState;
+import dev.mosey.policy.host.Guest;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.MoveView;
@@ -107,8 +107,9 @@ final class JobViewBuilder {
   private JobViewBuilder(NodeName homeName, long sequence, int index, JobSpec spec) {
     job = homeName + "." + sequence;
     // A host's copy of the spec may lack the array, on which an assigned task number depends.
-boolean lacksPosition = index != ProcessId.SINGLE && spec.number() != null && spec.array() == null;
-number = lacksPosition ? null : TaskNumber.of(new ProcessId(homeName, sequence, index), spec);
+    boolean lacksPosition =
+        index != ProcessId.SINGLE && spec.number() != null && spec.array() == null;
+    number = lacksPosition ? null : TaskNumber.of(new ProcessId(homeName, sequence, index), spec);
     task = index == ProcessId.SINGLE ? null : Integer.valueOf(index);
     id = task == null ? job : job + "." + index;
     cantMove = spec.attached() == null ? null : JobView.ATTACHED;
@@ -134,30 +135,34 @@ number = lacksPosition ? null : TaskNumber.of(new ProcessId(homeName, sequence, 
     return new JobViewBuilder(home, job.number(), job.indexOf(position), job.spec());
   }
 
-  /** Starts the view of a task from its host's state. Hosts do not know the submit time, so the arrival stands in. */
-static JobViewBuilder ofGuest(Guest guest, NodeName hostName) {
-  ProcessId taskId = guest.id();
-  JobViewBuilder builder = new JobViewBuilder(taskId.home(), taskId.job(), taskId.task(), guest.spec());
-  builder.priority = guest.spec().priority();
-  builder.submitted = Instant.ofEpochMilli(guest.arrivedAtMillis());
-  builder.host = hostName.value();
-  builder.incarnation = guest.incarnation();
-  builder.cpuSeconds = guest.cpuMillis() / MILLIS_PER_SECOND;
-  builder.rssBytes = guest.rssBytes();
-  builder.progress = guest.progress();
-  return builder.specFields(taskId.home(), taskId.job(), guest.spec());
-}
+  /**
+   * Starts the view of a task from its host's state. Hosts do not know the submit time, so the
+   * arrival stands in.
+   */
+  static JobViewBuilder ofGuest(Guest guest, NodeName hostName) {
+    ProcessId taskId = guest.id();
+    JobViewBuilder builder =
+        new JobViewBuilder(taskId.home(), taskId.job(), taskId.task(), guest.spec());
+    builder.priority = guest.spec().priority();
+    builder.submitted = Instant.ofEpochMilli(guest.arrivedAtMillis());
+    builder.host = hostName.value();
+    builder.incarnation = guest.incarnation();
+    builder.cpuSeconds = guest.cpuMillis() / MILLIS_PER_SECOND;
+    builder.rssBytes = guest.rssBytes();
+    builder.progress = guest.progress();
+    return builder.specFields(taskId.home(), taskId.job(), guest.spec());
+  }
 
-private JobViewBuilder jobFields(NodeName homeName, Job jobRecord, JobSpec spec) {
-  priority = jobRecord.priority();
-  submitted = instant(jobRecord.submittedAt());
-  dependencies = dependenciesOf(jobRecord);
-  return specFields(homeName, jobRecord.number(), spec);
-}
+  private JobViewBuilder jobFields(NodeName homeName, Job jobRecord, JobSpec spec) {
+    priority = jobRecord.priority();
+    submitted = instant(jobRecord.submittedAt());
+    dependencies = dependenciesOf(jobRecord);
+    return specFields(homeName, jobRecord.number(), spec);
+  }
 
-private JobViewBuilder specFields(NodeName homeName, long sequence, JobSpec spec) {
-  hasJobFields = true;
-  home = homeName.value();
+  private JobViewBuilder specFields(NodeName homeName, long sequence, JobSpec spec) {
+    hasJobFields = true;
+    home = homeName.value();
     name = spec.name();
     kind = lowerCaseName(spec.kind() == null ? Kind.COMMAND : spec.kind());
     command = spec.command();

@@ -138,7 +138,8 @@ public final class JobViews {
     if (recordedExit != null) {
       builder.exit(recordedExit.exit(), recordedExit.incarnation());
     } else if (startMillis > 0) {
-      builder.runMillis(Math.min(view.runMillis(job, position, now), finalRunMillis(taskState, guest)));
+      builder.runMillis(
+          Math.min(view.runMillis(job, position, now), finalRunMillis(taskState, guest)));
       builder.completing(view.isCompleting(job, position, now) ? 1 : 0);
       if (isSuspended) {
         builder.frozenBy(FrozenBy.OWNER);
@@ -158,14 +159,22 @@ public final class JobViews {
     return builder.build();
   }
 
-  /** Returns the run time of a task that has exited, perhaps while its home was down; otherwise the maximum value. */
-private static long finalRunMillis(TaskState task, Report.Guest guest) {
-  return guest != null && guest.state() instanceof Report.GuestState.Ended ended && ended.startedAtMillis() != 0
-      ? task.hostSinceMillis() - task.sinceMillis() + ended.endedAtMillis() - ended.startedAtMillis()
-      : Long.MAX_VALUE;
-}
+  /**
+   * Returns the run time of a task that has exited, perhaps while its home was down; otherwise the
+   * maximum value.
+   */
+  private static long finalRunMillis(TaskState task, Report.Guest guest) {
+    return guest != null
+            && guest.state() instanceof Report.GuestState.Ended ended
+            && ended.startedAtMillis() != 0
+        ? task.hostSinceMillis()
+            - task.sinceMillis()
+            + ended.endedAtMillis()
+            - ended.startedAtMillis()
+        : Long.MAX_VALUE;
+  }
 
-/** True if the task is suspended because the owner of its host is active. */
+  /** True if the task is suspended because the owner of its host is active. */
   private static boolean isSuspendedForOwner(Report.Guest guest) {
     return guest != null
         && guest.state() instanceof Report.GuestState.Running running

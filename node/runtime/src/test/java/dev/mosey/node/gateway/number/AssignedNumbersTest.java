@@ -68,7 +68,12 @@ class AssignedNumbersTest {
       allocator =
           new NumberAllocator(
               cluster, this::jobAtOrBelow, directory.resolve(text), new Random(1), Runnable::run);
-      NumberDirectory assigned = new NumberDirectory(cluster, allocator, this::jobAtOrBelow, (home, number) -> CompletableFuture.completedFuture(List.of()));
+      NumberDirectory assigned =
+          new NumberDirectory(
+              cluster,
+              allocator,
+              this::jobAtOrBelow,
+              (home, number) -> CompletableFuture.completedFuture(List.of()));
       assigned.register(api);
       numbers = new JobNumbers(cluster::nodeNames, null, assigned);
     }

@@ -1,10 +1,10 @@
 package dev.mosey.node.gateway.query;
 
-import dev.mosey.node.gateway.guests.HostFallback;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.cluster.Transport;
+import dev.mosey.node.gateway.guests.HostFallback;
 import dev.mosey.node.gateway.jobs.FileAccessExplainer;
 import dev.mosey.node.gateway.jobs.HistoryTotalsApi;
 import dev.mosey.node.gateway.jobs.JobsApi;
@@ -77,13 +77,17 @@ class ClusterQueriesTest {
     FakeJobReader jobReader = new FakeJobReader(self, () -> command);
     ActorQueries actorQueries = new ActorQueries(null, null, Duration.ZERO);
     Api api = new Api();
-api.add(Route.localGet("local/guests", (request, captures) -> CompletableFuture.completedFuture(ApiResponse.ok(List.of()))));
+    api.add(
+        Route.localGet(
+            "local/guests",
+            (request, captures) -> CompletableFuture.completedFuture(ApiResponse.ok(List.of()))));
     new JobsApi(
             actorQueries,
             jobReader,
             clusterQueries,
             new HistoryTotalsApi(jobReader, clusterQueries, peerGateways),
-            new FileAccessExplainer(clusterQueries, null), new HostFallback(clusterQueries, api))
+            new FileAccessExplainer(clusterQueries, null),
+            new HostFallback(clusterQueries, api))
         .register(api);
     return api;
   }

@@ -693,10 +693,11 @@ public final class BooksView {
 
   /**
    * Returns the maximum time from the loss of the task's host until the task runs again, or 0 if
-   * the task has no lease.
+   * the task has no lease or would wait for its host.
    */
   public long recoveryMillisMax(Job job, int position) {
     return isLeased(job.taskState(position))
+            && !LeaseExpiry.lacksConfirmation(books, links, new TaskKey(job.number(), position))
         ? HomeLinks.leaseMillis(job.spec(), books.limits()) + RESTART_DELAY_MILLIS
         : 0;
   }
@@ -705,9 +706,10 @@ public final class BooksView {
    * True if the task would wait for a lost host to return, because no node can confirm the loss.
    */
   public boolean waitsForLostHost(Job job, int position, ClockReading now) {
+    TaskKey task = new TaskKey(job.number(), position);
     return isLeased(job.taskState(position))
-        && new LeaseExpiry(books, links, now)
-            .lacksConfirmation(new TaskKey(job.number(), position));
+        && (LeaseExpiry.lacksConfirmation(books, links, task)
+            || new LeaseExpiry(books, links, now).isConfirmationOverdue(task));
   }
 
   private boolean isLeased(TaskState task) {

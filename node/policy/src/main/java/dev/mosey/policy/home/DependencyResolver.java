@@ -65,7 +65,7 @@ final class DependencyResolver {
               : resolveWholeJob(job, i, dependency, status, events);
       if (!tasksToCancel.isEmpty()) {
         tasksToCancel.ranges().forEach(cancelled::add);
-        cancelExit = Exit.withoutStatus(cancelReason(dependency, status));
+        cancelExit = Exit.withoutStatus(cancelReason(job, dependency, status));
       }
     }
     cancelled = cancelled.intersect(job.waiting());
@@ -76,7 +76,7 @@ final class DependencyResolver {
     return new Resolution(events, dependenciesToQuery);
   }
 
-  private Reason cancelReason(After dependency, DependencyStatus status) {
+  private Reason cancelReason(Job dependent, After dependency, DependencyStatus status) {
     if (status.size() == 0) {
       return ExitReasons.dependencyUnknown(dependency.job());
     }
@@ -92,7 +92,9 @@ final class DependencyResolver {
     }
     int position = status.failed().intersect(tasks).first(1, 1).getFirst().from();
     Job localJob = localJob(dependency.job());
-    RecordedExit exit = localJob == null ? null : localJob.exitOf(position);
+    // The reason for a failure may name private paths.
+    boolean isOwnJob = localJob != null && localJob.spec().user().equals(dependent.spec().user());
+    RecordedExit exit = isOwnJob ? localJob.exitOf(position) : null;
     String failure = exit != null && exit.outcome() == Outcome.FAILED ? exit.exit().why() : null;
     return status.array() == null || dependency.task() != null
         ? ExitReasons.dependencyFailed(dependency.target(), failure)

@@ -87,7 +87,7 @@ final class LeaseExpiry {
     long reportedMillis =
         link != null && link.hasReported() ? link.receivedMillis() : Long.MIN_VALUE;
     long millis = Math.max(expiryMillis(task), links.connectivity().wakeGraceEnd(reportedMillis));
-    return needsContact(task)
+    return needsContact(books, links, task)
         ? Math.max(millis, links.connectivity().reconnectGraceEnd(reportedMillis))
         : millis;
   }
@@ -100,7 +100,7 @@ final class LeaseExpiry {
   private boolean isLossConfirmed(TaskKey task) {
     TaskState taskState = books.taskState(task);
     long expiryMillis = expiryMillis(task);
-    if (needsContact(task) && links.connectivity().contactMillis() < expiryMillis) {
+    if (needsContact(books, links, task) && links.connectivity().contactMillis() < expiryMillis) {
       return false;
     }
     long waitMillis = links.leaseRules().homeWaitMillis(links.leaseMillis(books, task));
@@ -116,7 +116,7 @@ final class LeaseExpiry {
    * True if the host may be keeping work that the home would discard by mistaking its own isolation
    * for the host's failure. A home that can write to a shared database is not isolated.
    */
-  private boolean needsContact(TaskKey task) {
+  private static boolean needsContact(Books books, HomeLinks links, TaskKey task) {
     TaskState taskState = books.taskState(task);
     GrantedLeases.Grant grant = links.leases().latestGrant(task, taskState.incarnation());
     boolean mayHaveStarted = grant == null || grant.untilMillis() > grant.placedMillis();
@@ -129,9 +129,10 @@ final class LeaseExpiry {
   }
 
   /** True if, as things stand, no other node would confirm the loss of a placed task's host. */
-  boolean lacksConfirmation(TaskKey task) {
+  static boolean lacksConfirmation(Books books, HomeLinks links, TaskKey task) {
     TaskState taskState = books.taskState(task);
-    if (needsContact(task) && !links.peers().hasOtherRemotePeer(taskState.host().node())) {
+    if (needsContact(books, links, task)
+        && !links.peers().hasOtherRemotePeer(taskState.host().node())) {
       return true;
     }
     if (!links.mayBeExtended(task, taskState)) {
@@ -142,9 +143,13 @@ final class LeaseExpiry {
             .map(links.peers().peers()::get)
             .filter(peer -> peer != null && peer.isReachable())
             .count();
-    boolean isOverdue =
-        now.bootMillis() - books.limits().reportTimeoutMillis() > earliestLossMillis(task);
-    return reachableCount < taskState.witnesses().homeQuorum() || isOverdue;
+    return reachableCount < taskState.witnesses().homeQuorum();
+  }
+
+  /** True if the witnesses should have confirmed the loss by now, so the host may be extending. */
+  boolean isConfirmationOverdue(TaskKey task) {
+    return links.mayBeExtended(task, books.taskState(task))
+        && now.bootMillis() - books.limits().reportTimeoutMillis() > earliestLossMillis(task);
   }
 
   /** True if the placement is known only from a backup and the host does not report the task. */

@@ -232,4 +232,17 @@ class DependencyTest {
     assertThat(job(array).taskStates()).isEmpty();
     assertThat(job(array).exitOf(99).exit().cause()).isEqualTo(Cause.DEPENDENCY_FAILED);
   }
+
+  @Test
+  void dependentOfAnotherUserDoesNotQuoteFailure() {
+    long first = home.submit(JobFixtures.job().user("ann").spec());
+    long second =
+        home.submit(JobFixtures.job().user("bob").after(after(After.Kind.OK, first)).spec());
+    home.place(first, BETA, 0);
+    Exit exit = Exit.code(125).because("cannot write /home/ann/secret");
+    home.report(
+        BETA,
+        HomeMachineFixture.guest(first, 1, new GuestState.Ended(exit, OutputEnds.NONE, 1, 2)));
+    assertThat(job(second).exitOf(0).exit().why()).doesNotContain("secret");
+  }
 }

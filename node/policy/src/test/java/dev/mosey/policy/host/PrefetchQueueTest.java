@@ -197,4 +197,14 @@ class PrefetchQueueTest {
     assertThat(host.guest(id(3), 1).refusal()).isEqualTo(RefusalCode.STOPPED);
     assertThat(startedTasks()).containsExactly(id(1), id(2));
   }
+
+  @Test
+  void refusesTaskThatCanNeverFit() {
+    start(1);
+    runToCompletion(1, 5);
+    handle(
+        new HostInput.CapacityChanged(new Capacity(Resources.of(0.5, 0), 1), HostInput.Mode.OPEN));
+    start(2);
+    assertThat(phase(2)).isEqualTo(Phase.REFUSED);
+  }
 }

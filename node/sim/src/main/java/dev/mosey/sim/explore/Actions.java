@@ -233,8 +233,7 @@ final class Actions {
       TaskState task = job.taskState(0);
       hasPlacedTask |= task != null && task.isPlaced();
       if (!job.waiting().isEmpty() && state.placementsLeft > 0) {
-        for (HostNode host :
-            state.profile.placesOnFirstHost ? List.of(state.hostA) : state.hosts()) {
+        for (HostNode host : state.hosts()) {
           HostId id = host.id();
           add(
               actorLabel(state.home.name),

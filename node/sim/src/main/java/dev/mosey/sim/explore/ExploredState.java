@@ -101,7 +101,7 @@ final class ExploredState implements ModelEnvironment {
     this.profile = profile;
   }
 
-  /** Returns the initial state, in which all jobs are submitted and none has started. */
+  /** Returns the initial state, in which all jobs are submitted. */
   static ExploredState initial(Profile profile) {
     ExploredState state = new ExploredState(profile);
     state.inFlight = new ArrayList<>();
@@ -124,7 +124,23 @@ final class ExploredState implements ModelEnvironment {
     for (int i = 1; i <= profile.tasks; i++) {
       state.home.handle(state, List.of(new BooksCommand.Submit("k" + i, state.spec(i), false)));
     }
+    if (profile.startsRunning) {
+      state.startFirstTask();
+    }
     return state;
+  }
+
+  private void startFirstTask() {
+    Actions.place(this, 1, hostA.id());
+    // The first exchange grants the lease, and the second reports the start.
+    for (int exchange = 0; exchange < 2; exchange++) {
+      hosts().forEach(host -> Actions.sendReport(this, host.name));
+      while (!inFlight.isEmpty()) {
+        InFlightMessage envelope = inFlight.getFirst();
+        consume(envelope);
+        Actions.deliver(this, envelope);
+      }
+    }
   }
 
   private HostNode host(String name) {

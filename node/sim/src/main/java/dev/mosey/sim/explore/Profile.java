@@ -72,8 +72,8 @@ public final class Profile implements Cloneable {
    */
   ExpiryAction onExpiry;
 
-  /** If true, tasks are placed only on the first host, which leaves out symmetric states. */
-  boolean placesOnFirstHost;
+  /** If true, the exploration begins with the first task running on the first host. */
+  boolean startsRunning;
 
   /** If true, the home may be cut off once, which must cost the task no work. */
   boolean homeLeaves;

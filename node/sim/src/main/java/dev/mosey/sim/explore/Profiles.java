@@ -292,11 +292,10 @@ public final class Profiles {
           "witness",
           profile -> {
             profile.onExpiry = ExpiryAction.EXTEND;
-            profile.placesOnFirstHost = true;
+            profile.startsRunning = true;
             profile.leaseSteps = 2;
-            profile.placements = 1;
             profile.timeSteps = 2;
-            profile.statesMax = 400_000;
+            profile.statesMax = 60_000;
           });
 
   /** The home is cut off at any moment, and its task is suspended until it returns. */

@@ -35,11 +35,7 @@ class ExplorerTest {
           Profiles.PREFETCH,
           Profiles.STALL_CRASH,
           Profiles.SLOW_KILLS,
-          Profiles.SLOW_KILLS_CRASH,
-          Profiles.LONG_ABSENCE,
-          Profiles.ALL_SUSPENDED,
-          Profiles.ALL_EXTENDED,
-          Profiles.ALL_TWO_MACHINES);
+          Profiles.SLOW_KILLS_CRASH);
 
   private static Explorer.Result assertInvariantsHold(Profile profile) {
     long startNanos = System.nanoTime();
@@ -94,6 +90,21 @@ class ExplorerTest {
     assertThat(Explorer.explore(profile.withRules(SafetyRules.SAFE.without(rule))).violation())
         .contains(
             preventsSecondCopy ? "runs on a#1, but the job records say WAITING" : "work was lost");
+  }
+
+  static List<Profile> absenceProfiles() {
+    return List.of(
+        Profiles.LONG_ABSENCE,
+        Profiles.ALL_SUSPENDED,
+        Profiles.ALL_EXTENDED,
+        Profiles.ALL_TWO_MACHINES);
+  }
+
+  @ParameterizedTest
+  @MethodSource("absenceProfiles")
+  void invariantsHoldOnWalksWhenTasksSurviveExpiry(Profile profile) {
+    Explorer.Result result = walk(profile);
+    assertThat(result.violation()).as(result.describe(profile.name)).isNull();
   }
 
   static List<Profile> wideProfiles() {

@@ -301,4 +301,11 @@ class TaskExplainerTest {
     assertThat(explainQueue(List.of("gamma")).summary())
         .isEqualTo("no pending tasks on the reachable nodes");
   }
+
+  @Test
+  void promisesNoRecoveryTimeIfNoNodeCanConfirmLoss() {
+    WhyView why = explainRunning("beta", new HomeView.HostLossImpact(false, true, false, 10, true));
+    assertThat(why.summary()).contains("mosctl forget beta");
+    assertThat(why.recoverySeconds()).isNull();
+  }
 }

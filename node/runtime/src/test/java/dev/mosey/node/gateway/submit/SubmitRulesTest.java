@@ -12,6 +12,7 @@ import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.After;
+import dev.mosey.protocol.job.ExpiryAction;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
@@ -255,5 +256,27 @@ class SubmitRulesTest {
     byte[] changes = "{\"resources\":{\"gpu\":0}}".getBytes(StandardCharsets.UTF_8);
     assertThat(SpecFields.update(spec, Json.parse(changes, SubmitRequest.class), NOW).resources())
         .isEqualTo(Resources.of(1, 0));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "never, lease.expiry, auto, EXTEND",
+    "never, lease.never, 77, SUSPEND",
+    "restart, lease.expiry, extend, SUSPEND",
+    "never, lease.expiry, suspend, SUSPEND",
+    "never, lease.expiry, kill, KILL"
+  })
+  void tunesChooseExpiryAction(String move, String tune, String value, ExpiryAction expected) {
+    String json = "{\"command\":[\"x\"],\"cwd\":\"/\",\"move\":\"" + move + "\"}";
+    SubmitRequest request = Json.parse(json.getBytes(StandardCharsets.UTF_8), SubmitRequest.class);
+    Tunes tunes = Tunes.DEFAULTS.with(Map.of(tune, value), null);
+    assertThat(rules.withTunes(tunes).buildSpec(request, null, null, "ann", NOW).onExpiry())
+        .isEqualTo(expected);
+  }
+
+  @Test
+  void explicitLeaseKillsOnExpiry() {
+    assertThat(toSpec("{'command':['x'],'cwd':'/','lease_seconds':600}").survivesLeaseExpiry())
+        .isFalse();
   }
 }

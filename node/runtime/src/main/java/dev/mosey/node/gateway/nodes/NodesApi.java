@@ -115,6 +115,7 @@ public final class NodesApi {
 
   private volatile LocalIdentity localIdentity = LocalIdentity.UNKNOWN;
   private volatile Api localApi;
+  private final PeerVersions versions = new PeerVersions();
   private final ActorQueries queries;
   private final Dependencies dependencies;
   private final ForgetNodeApi forgetNodeApi;
@@ -142,7 +143,7 @@ public final class NodesApi {
   public void register(Api api) {
     localApi = api;
     api.add(
-        Route.get("nodes", AUTHENTICATED, (request, captures) -> listNodes())
+        Route.get("nodes", AUTHENTICATED, (request, captures) -> listNodes(request))
             .query("limit", "after")
             .response(Schema.published("node-list")));
     api.add(
@@ -153,7 +154,7 @@ public final class NodesApi {
         Route.get(
                 "nodes/{name}",
                 AUTHENTICATED,
-                (request, captures) -> showNode(NodeName.of(captures.getFirst())))
+                (request, captures) -> showNode(request, NodeName.of(captures.getFirst())))
             .response(Schema.published("node")));
     api.add(
         Route.post(
@@ -180,17 +181,17 @@ public final class NodesApi {
     return CompletableFuture.completedFuture(ApiResponse.ok(status));
   }
 
-  private CompletableFuture<ApiResponse> listNodes() {
-    return nodeViews()
+  private CompletableFuture<ApiResponse> listNodes(ApiRequest request) {
+    return nodeViews(request)
         .thenApply(
             views ->
                 ApiResponse.ok(
                     new Page<>(views, null, null, clusterQueries.connectivityProblems())));
   }
 
-  private CompletableFuture<ApiResponse> showNode(NodeName name) {
+  private CompletableFuture<ApiResponse> showNode(ApiRequest request, NodeName name) {
     clusterQueries.node(name);
-    return nodeViews()
+    return nodeViews(request)
         .thenApply(
             views ->
                 ApiResponse.ok(
@@ -198,6 +199,14 @@ public final class NodesApi {
                         .filter(view -> view.name().equals(name.value()))
                         .findFirst()
                         .orElseThrow()));
+  }
+
+  private CompletableFuture<List<NodeView>> nodeViews(ApiRequest request) {
+    ApiRequest status = ApiRequest.get("/status").withUser(request.user());
+    return versions
+        .refresh(
+            clusterQueries.nodes(), node -> clusterQueries.forward(node, status, Duration.ZERO))
+        .thenCompose(_ -> nodeViews());
   }
 
   private CompletableFuture<List<NodeView>> nodeViews() {
@@ -288,9 +297,7 @@ public final class NodesApi {
         isSelf ? dependencies.features().supervision() : null,
         isSelf ? loads.readErrors() : null,
         NodeView.Books.of(books),
-        isSelf
-            ? dependencies.features().version()
-            : node.hello() == null ? null : node.hello().details().version(),
+        isSelf ? dependencies.features().version() : versions.versionOf(node),
         isUp || node.unreachableSinceMillis() == 0
             ? null
             : Instant.ofEpochMilli(node.unreachableSinceMillis()).toString(),

@@ -49,8 +49,12 @@ final class ConfiguredDefaults {
 
   /** Returns the configured node name, or else the short host name. */
   String name() {
+    return hasName() ? configuredValue("mosd.name") : hostName();
+  }
+
+  boolean hasName() {
     String value = configuredValue("mosd.name");
-    return value == null || value.equals(AUTO) ? hostName() : value;
+    return value != null && !value.equals(AUTO);
   }
 
   /** Returns the configured address, or else the fallback. */

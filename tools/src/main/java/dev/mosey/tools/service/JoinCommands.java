@@ -121,17 +121,8 @@ public final class JoinCommands {
    * @param host the address at which other nodes reach the node
    * @param seeds the nodes to contact
    * @param timeoutSeconds how long to wait for the join
+   * @param daemonArguments further arguments for mosd
    */
-  public static int join(
-      CommandContext context,
-      String requestedName,
-      String host,
-      List<String> seeds,
-      double timeoutSeconds) {
-    return join(context, requestedName, host, seeds, timeoutSeconds, List.of());
-  }
-
-  /** Starts a node that joins a cluster, with further arguments for mosd. */
   public static int join(
       CommandContext context,
       String requestedName,
@@ -140,7 +131,7 @@ public final class JoinCommands {
       double timeoutSeconds,
       List<String> daemonArguments) {
     ServiceCommands service = new ServiceCommands(context, List.of());
-    String name = requestedName == null ? service.defaults().name() : parseNodeName(requestedName);
+    String name = requestedName == null ? defaultName(service) : parseNodeName(requestedName);
     if (service.findDaemon(name) != null) {
       throw Failure.refused(
           "your node " + name + " is already running on this machine",
@@ -201,6 +192,18 @@ public final class JoinCommands {
           ? Failure.refused(failure.getMessage(), null)
           : failure;
     }
+  }
+
+  /**
+   * Prefers the machine's only node that has joined before, because the machine may have been
+   * renamed.
+   */
+  private static String defaultName(ServiceCommands service) {
+    List<LocalNodeSettings.StartOptions> saved = service.nodes().all();
+    boolean hasJoinedBefore = saved.size() == 1 && !saved.getFirst().seeds().isEmpty();
+    return hasJoinedBefore && !service.defaults().hasName()
+        ? saved.getFirst().name()
+        : service.defaults().name();
   }
 
   private static Failure joinTimeoutFailure(String name, String address, List<String> seeds) {

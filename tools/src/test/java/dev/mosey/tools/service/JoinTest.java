@@ -127,6 +127,16 @@ class JoinTest {
   }
 
   @Test
+  void renamedMachineJoinsAgainUnderItsSavedName() throws IOException {
+    Path state = Files.createDirectories(directory.resolve("state/mosey"));
+    Files.writeString(
+        LocalNodeSettings.file(state),
+        "{\"nodes\":[{\"name\":\"old\",\"seeds\":[\"127.0.0.1:1\"]}]}");
+    writeFakeMosd("exit 1\n");
+    assertThat(join().err()).startsWith("moskey: old did not start");
+  }
+
+  @Test
   void invalidNameLeavesNoState() throws IOException {
     Files.createDirectories(directory.resolve("state"));
     CliResult result = join("--name", "no name");

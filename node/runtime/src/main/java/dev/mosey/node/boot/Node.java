@@ -489,6 +489,7 @@ final class Node {
    */
   void moveTo(ListenAddress address) {
     httpPort.moveTo(address);
+    gateway.onUrlChanged(httpUrls().url(), booksId);
 
     disconnectStreams(node -> true);
   }

@@ -153,12 +153,12 @@ public final class ClusterLifecycle {
     abandon(system);
   }
 
-  /** Terminates the system without the phases that would wait 10 s for the other members. */
+  /** Terminates the system without the phases that would wait 15 s for the other members. */
   private static void abandon(ActorSystem<?> actorSystem) {
     CoordinatedShutdown.get(actorSystem)
         .run(
             CoordinatedShutdown.clusterDowningReason(),
-            Optional.of(CoordinatedShutdown.PhaseClusterShutdown()));
+            Optional.of(CoordinatedShutdown.PhaseBeforeActorSystemTerminate()));
   }
 
   /** Sets the reason why other nodes cannot reach this node's address; null clears it. */
@@ -371,13 +371,16 @@ public final class ClusterLifecycle {
     }
   }
 
-  /** Returns the seeds, with the current address for those that denote this machine. */
+  /**
+   * Returns the seeds, with the current address for those that denote other nodes on this machine.
+   */
   private List<NodeAddress> seeds() {
     NetworkSettings network = dependencies.settings().network();
     return network.seeds().stream()
         .map(
             seed ->
-                seed.host().equals(NodeAddress.AUTO) || seed.host().equals(network.host())
+                seed.host().equals(NodeAddress.AUTO)
+                        || seed.host().equals(network.host()) && seed.port() != network.port()
                     ? new NodeAddress(endpoints.address().host(), seed.port())
                     : seed)
         .toList();

@@ -390,7 +390,7 @@ public final class Membership {
         case SUCCESSOR -> LOG.info("event=moved node={} from={}", sender, memberAddress);
       }
     }
-    if (hasJoined() && !isFromMember) {
+    if (hasJoined() && !isFromMember && Applicants.isApplication(hello)) {
       recordApplicant(received, refusal);
     }
     if (helloExchange.registerLegacyPeer(envelope.from(), hello)) {
@@ -455,6 +455,7 @@ public final class Membership {
     } else {
       replies.forEach((name, reply) -> peers.put(name.value(), reply.received().address()));
     }
+    peers.remove(recipient.value());
     return peers;
   }
 

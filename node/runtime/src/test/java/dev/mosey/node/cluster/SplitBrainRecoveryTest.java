@@ -53,14 +53,17 @@ final class SplitBrainRecoveryTest {
                 ClusterLifecycle.CAPABILITIES,
                 view -> {},
                 rejection -> {}));
-    lifecycle.start(
-        new ClusterLifecycle.LocalEndpoints(
-            ListenAddress.of("127.0.0.1", "127.0.0.1"),
-            new BooksId(name, "store-" + name, 1, 1),
-            "http://127.0.0.1:1",
-            ignored -> {},
-            () -> ""));
+    lifecycle.start(endpoints(name, "127.0.0.1"));
     return lifecycle;
+  }
+
+  private static ClusterLifecycle.LocalEndpoints endpoints(NodeName name, String host) {
+    return new ClusterLifecycle.LocalEndpoints(
+        ListenAddress.of(host, host),
+        new BooksId(name, "store-" + name, 1, 1),
+        "http://127.0.0.1:1",
+        ignored -> {},
+        () -> "");
   }
 
   private static void awaitMembers(
@@ -80,6 +83,27 @@ final class SplitBrainRecoveryTest {
     ((ArteryTransport) remoting.provider().transport())
         .quarantine(
             member.address(), scala.Some.apply(member.uniqueAddress().longUid()), "removed", false);
+  }
+
+  @Test
+  void seedRejoinsAtNewAddress() throws IOException {
+    ClusterLifecycle alpha = startNode(ALPHA);
+    awaitMembers("alpha to form a cluster", Set.of(ALPHA), alpha);
+    ClusterLifecycle beta = startNode(BETA, alpha.view().nodes().get(ALPHA).address());
+    try {
+      awaitMembers("beta to join", BOTH_NODES, alpha, beta);
+      alpha.move(endpoints(ALPHA, "127.0.0.2"));
+      Await.until(
+          TIMEOUT,
+          "alpha to rejoin",
+          () -> beta.view().nodes().get(ALPHA).address().startsWith("127.0.0.2:"));
+      assertThat(beta.view().nodes().get(ALPHA).hello().details().version()).isNotEmpty();
+    } finally {
+      for (ClusterLifecycle lifecycle : List.of(beta, alpha)) {
+        lifecycle.leave(Duration.ZERO);
+        lifecycle.close();
+      }
+    }
   }
 
   @Test

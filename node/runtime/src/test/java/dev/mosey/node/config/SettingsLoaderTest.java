@@ -52,6 +52,27 @@ final class SettingsLoaderTest {
   }
 
   @Test
+  void hostMayBeAutomaticUnlessBoundToOneAddress() {
+    for (String host : List.of("auto", "10.8.0.0/24", "fd00::/64")) {
+      flags.put("host", host);
+      assertThat(load(null).network().isLoopback()).isFalse();
+    }
+    assertThat(problems.errors()).isEmpty();
+    flags.put("bind-host", "10.8.0.1");
+    load(null);
+    assertThat(problems.errors()).singleElement().asString().contains("mosd.bind-host");
+  }
+
+  @Test
+  void hostNameThatWorkedBeforeIsAcceptedOffline() throws IOException {
+    // Without a network, systemd resolves the machine's name to a loopback address, like this one.
+    flags.putAll(Map.of("host", "2130706433", "data", directory.toString()));
+    Files.writeString(directory.resolve("address"), "2130706433 10.0.0.5/24 eth0\n");
+    assertThat(load(null).network().isLoopback()).isFalse();
+    assertThat(problems.errors()).isEmpty();
+  }
+
+  @Test
   void flagsOverrideEnvironmentWhichOverridesFile() throws IOException {
     Path file = writeConfig("mosd { port = 1, http-port = 1, slots = 1, seed = [\"c:3\"] }");
     environment.put("MOSD_PORT", "2");

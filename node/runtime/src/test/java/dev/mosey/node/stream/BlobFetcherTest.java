@@ -106,6 +106,22 @@ class BlobFetcherTest {
     return fetch.toCompletableFuture().get(30, TimeUnit.SECONDS);
   }
 
+  @Test
+  void disconnectBreaksOpenStreamsOfMatchingNodes() throws IOException {
+    server.serveFiles(
+        (line, in, out, connection) -> {
+          out.write(new byte[] {'O', 'K', '\n'});
+          out.flush();
+          in.readAllBytes();
+        });
+    try (BlobConnectionPool.Duplex stream = fetcher.open(ALPHA, BlobServer.FILES + "job")) {
+      fetcher.disconnect(BETA::equals);
+      stream.out().write(1);
+      fetcher.disconnect(ALPHA::equals);
+      assertThatThrownBy(() -> stream.out().write(1)).isInstanceOf(IOException.class);
+    }
+  }
+
   private static byte[] randomBytes(int length, long seed) {
     byte[] bytes = new byte[length];
     new Random(seed).nextBytes(bytes);

@@ -3,6 +3,7 @@ package dev.mosey.node.cluster.join;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.wire.Hello;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,14 @@ public final class Applicants {
   private final Map<NodeName, Applicant> applicants = new LinkedHashMap<>();
 
   private record Applicant(String address, long sinceMillis, long expiryMillis, String obstacle) {}
+
+  /**
+   * True if a non-member's hello asks to join or merge. A member that is just leaving still sends
+   * hellos, and must not be reported as firewalled once it is off.
+   */
+  public static boolean isApplication(Hello hello) {
+    return !hello.answer() && !(hello.inCluster() && Boolean.TRUE.equals(hello.knowsYou()));
+  }
 
   /** Records a request. The obstacle is the applicant's own reason for not joining, or null. */
   public void onRequest(NodeName name, String address, String obstacle, long nowMillis) {

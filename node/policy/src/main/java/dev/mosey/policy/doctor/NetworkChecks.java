@@ -34,17 +34,31 @@ final class NetworkChecks {
                     node.name(),
                     "the node is a member, but did not answer",
                     "run 'mosctl doctor' on that machine, and read the node's log"));
-        case UNREACHABLE ->
-            findings.add(
-                Check.NODES.error(
-                    node.name(),
-                    "the node is unreachable",
-                    "switch the machine on and run 'mosctl doctor' there; if it is gone for good,"
-                        + " run 'mosctl forget "
-                        + node.name()
-                        + "'"));
+        case UNREACHABLE -> findings.add(unreachable(node.name(), surveys));
       }
     }
+  }
+
+  private static Finding unreachable(String name, List<NodeSurvey> surveys) {
+    return acceptsConnections(name, surveys)
+        ? Check.NODES.error(
+            name,
+            "a daemon listens at the node's address, but it is not in a cluster with "
+                + surveys.getFirst().name(),
+            "open any blocked port, and read the logs of both nodes")
+        : Check.NODES.error(
+            name,
+            "the node is unreachable: it is off, offline or behind a firewall",
+            "run 'mosctl doctor' on that machine, and open its cluster port; if it is gone for"
+                + " good, run 'mosctl forget "
+                + name
+                + "'");
+  }
+
+  private static boolean acceptsConnections(String name, List<NodeSurvey> surveys) {
+    return surveys.stream()
+        .anyMatch(
+            source -> source.facts() != null && source.facts().connectedNodes().contains(name));
   }
 
   static void ports(List<NodeSurvey> surveys, List<String> joinProblems, List<Finding> findings) {
@@ -55,16 +69,21 @@ final class NetworkChecks {
         sources.computeIfAbsent(failure, _ -> new ArrayList<>()).add(source.name());
       }
     }
-    // A firewall is no likely cause if nobody reaches any port of an unreachable node.
+    // The membership's observations are older, so a fresh probe of the same address replaces them.
+    List<String> otherProblems =
+        joinProblems.stream()
+            .filter(
+                problem ->
+                    sources.keySet().stream()
+                        .noneMatch(failure -> problem.contains(failure.address())))
+            .toList();
+    // A node that accepts no connection at all is already reported as unreachable.
     surveys.stream()
         .filter(node -> node.contact() == NodeSurvey.Contact.UNREACHABLE)
-        .filter(
-            node ->
-                answered.stream()
-                    .noneMatch(source -> source.facts().connectedNodes().contains(node.name())))
+        .filter(node -> !acceptsConnections(node.name(), surveys))
         .forEach(node -> sources.keySet().removeIf(failure -> failure.node().equals(node.name())));
     sources.forEach((failure, names) -> findings.add(blockedPort(failure, names)));
-    for (String problem : joinProblems) {
+    for (String problem : otherProblems) {
       findings.add(
           Check.NODES
               .error(

@@ -27,6 +27,8 @@ class DiagnosisTest {
   private final Machine gamma = new Machine("gamma");
   private final List<Diagnosis.Directory> directories = new ArrayList<>();
 
+  private final List<String> joinProblems = new ArrayList<>();
+
   /** A healthy machine, until a test breaks it. */
   private static final class Machine {
     final String name;
@@ -83,7 +85,7 @@ class DiagnosisTest {
 
   private Diagnosis diagnose() {
     return Diagnosis.of(
-        List.of(alpha.survey(), beta.survey(), gamma.survey()), directories, List.of());
+        List.of(alpha.survey(), beta.survey(), gamma.survey()), directories, joinProblems);
   }
 
   private void assertFindings(String... expected) {
@@ -114,6 +116,8 @@ class DiagnosisTest {
 
   @Test
   void blamesFirewallOnlyOnMachineThatIsUp() {
+    joinProblems.add("cannot reach [fd00::3]:17355");
+    assertFindings("ERROR NODES [alpha]");
     beta.failures.add(new FailedConnection("gamma", "[fd00::3]:17355", false, "timed out"));
     beta.failures.add(new FailedConnection("alpha", "10.0.0.1:7626", true, "timed out"));
     assertFindings("ERROR PORTS [gamma]", "WARNING PORTS [alpha]");

@@ -59,7 +59,10 @@ public final class AddCommand {
   private static final Option DRY_RUN =
       Option.flag("-n, --dry-run", "Log in and check each machine, but change nothing.");
   private static final Option TIMEOUT =
-      Option.value("--patience", "D", "Wait up to D for each machine to join (default: 60s).");
+      Option.value(
+          "--patience",
+          "D",
+          "Wait up to D for each machine to join (default: 60s, or 150s for a service).");
 
   private static final int PARALLELISM = 8;
   private static final int MACHINES_MAX = 1000;
@@ -130,11 +133,13 @@ public final class AddCommand {
 
   private static int run(CommandContext context) {
     List<SshDestination> machines = parseDestinations(context);
+    double defaultSeconds =
+        context.keys().selectService()
+            ? SystemdService.SETUP_TIMEOUT_SECONDS
+            : DEFAULT_TIMEOUT_SECONDS;
     String timeoutText = context.arguments().text(TIMEOUT);
     double timeoutSeconds =
-        timeoutText == null
-            ? DEFAULT_TIMEOUT_SECONDS
-            : Units.parseSeconds("--patience", timeoutText);
+        timeoutText == null ? defaultSeconds : Units.parseSeconds("--patience", timeoutText);
     String data = context.arguments().text(DATA);
     if (data != null && !data.matches("/[^\\p{Cntrl}\\\\]+")) {
       throw Failure.usage(

@@ -165,6 +165,10 @@ record AddStep(Action action, boolean needsCopy, String node) {
               + libcVersion.group(),
           /* hint= */ null);
     }
+    if (!remoteMachine.text("old_libstdcxx").isEmpty()) {
+      throw Failure.refused(
+          "Mosey requires libstdc++ from GCC 6 or later", "upgrade that machine's distribution");
+    }
     if (!installation.hasJava() && !remoteMachine.text("java").isEmpty()) {
       throw Failure.refused(
           "cannot run Mosey on that machine: "

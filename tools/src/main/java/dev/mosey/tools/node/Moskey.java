@@ -374,6 +374,9 @@ public final class Moskey {
   private static int show(CommandContext context) {
     if (context.arguments().has(TOKEN)) {
       String token = context.keys().token();
+      if (token == null && context.keys().selectService()) {
+        token = context.keys().token();
+      }
       if (token == null) {
         context.keys().material();
       }

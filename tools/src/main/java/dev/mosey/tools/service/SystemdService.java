@@ -25,6 +25,9 @@ import java.util.stream.Stream;
  * Starts, stops and reloads the system service {@code mosd} for {@code mosixd} and {@code moskey}.
  */
 public final class SystemdService {
+  /** Allows for a first start on a busy machine. */
+  public static final double SETUP_TIMEOUT_SECONDS = 150;
+
   private static final String UNIT = "mosd.service";
   private static final String LOG_HINT = "run 'journalctl -u mosd' for details";
   private static final Pattern SHARED =
@@ -102,6 +105,8 @@ public final class SystemdService {
       }
       Daemons.pause();
     }
+    // Commands would take a stale socket for a restart, and wait.
+    Path.of(Pass.SOCKET).toFile().delete();
   }
 
   /** Applies the installed version and the current settings, without killing tasks. */
@@ -115,16 +120,23 @@ public final class SystemdService {
       return changeAccount(timeoutSeconds);
     }
     long deadlineNanos = System.nanoTime() + (long) (timeoutSeconds * 1e9);
-    Optional<RunNote> node = node();
-    String previousVersion = node.map(note -> daemons.runFileVersion(note.name())).orElse("");
-    if (node.isPresent()) {
-      daemons.restart(node.get(), /* host= */ null);
-    } else {
-      context.client().execute(Request.post("/nodes/" + nodeName() + "/restart")).json();
+    if (node().isEmpty() && !isExecReload() && !mayHaveTasks(pid)) {
+      // The daemon is still starting, perhaps with settings that will never let it serve requests.
+      stop(ServiceCommands.STOP_TIMEOUT_SECONDS);
+      return start(timeoutSeconds);
     }
+    RunNote node = awaitNode(/* previousVersion= */ "", /* mustJoin= */ false, deadlineNanos);
+    String previousVersion = daemons.runFileVersion(node.name());
+    daemons.restart(node, /* host= */ null);
     // A laptop that is away from its cluster cannot be expected to join.
-    return awaitNode(
-        previousVersion, node.filter(SystemdService::hasJoined).isPresent(), deadlineNanos);
+    return awaitNode(previousVersion, hasJoined(node), deadlineNanos);
+  }
+
+  /** Tasks descend from the keeper, which is the daemon's child. */
+  private static boolean mayHaveTasks(long pid) {
+    return ProcessHandle.of(pid).stream()
+        .flatMap(ProcessHandle::children)
+        .anyMatch(child -> child.children().findAny().isPresent());
   }
 
   static boolean hasJoined(RunNote node) {
@@ -143,7 +155,6 @@ public final class SystemdService {
     }
     checkIdle();
     stop(ServiceCommands.STOP_TIMEOUT_SECONDS);
-    Path.of(Pass.SOCKET).toFile().delete();
     return start(timeoutSeconds);
   }
 
@@ -173,7 +184,7 @@ public final class SystemdService {
             "the mosd service is not in multi-user mode",
             "add --shared to run each job as its submitter");
       }
-      start(ServiceCommands.START_TIMEOUT_SECONDS);
+      start(SETUP_TIMEOUT_SECONDS);
       if (context.client().execute(Request.get("/status")).json().texts("cluster").size() > 1) {
         throw Failure.refused(
             "this node belongs to a single-user cluster of several nodes",
@@ -191,10 +202,10 @@ public final class SystemdService {
     if (!values.isEmpty()) {
       Configuration.update(context, /* file= */ null, values);
       values.forEach(
-          (key, value) -> context.printNote("set " + key + " = " + value + " on this machine"));
-      reload(ServiceCommands.START_TIMEOUT_SECONDS);
+          (key, value) -> context.printNote("set " + key + " = " + value + " for this node"));
+      reload(SETUP_TIMEOUT_SECONDS);
     }
-    start(ServiceCommands.START_TIMEOUT_SECONDS);
+    start(SETUP_TIMEOUT_SECONDS);
   }
 
   private static boolean isRunningShared(long pid) {

@@ -72,6 +72,8 @@ tell() {
   say mosey-add 1
   say system "$(uname -s) $(uname -m)"
   say libc "$(getconf GNU_LIBC_VERSION 2>/dev/null)"
+  cxx=$(/sbin/ldconfig -p 2>/dev/null | sed -n '/libstdc++\.so\.6 (.*64.*)/{s/.* //p;q;}')
+  [ -z "$cxx" ] || grep -qF GLIBCXX_3.4.22 "$cxx" || say old_libstdcxx yes
   say cores "$(getconf _NPROCESSORS_ONLN)"
   say memory_kb "$(sed -n 's/^MemTotal: *\([0-9]*\).*/\1/p' /proc/meminfo)"
   say free_kb "$(df -Pk "$disk" 2>/dev/null | sed -n '$s/.* \([0-9][0-9]*\)  *[0-9]*% .*/\1/p')"

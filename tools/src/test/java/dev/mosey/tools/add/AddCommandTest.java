@@ -164,6 +164,7 @@ class AddCommandTest extends ToolTestBase {
             + " local build is for Linux x86_64, not Linux aarch64; install a Mosey package",
         "getconf | exit 1 | Mosey requires glibc, but the machine has a different C library",
         "getconf | echo glibc 2.12 | Mosey requires glibc 2.17 or later, but the machine has 2.12",
+        "grep | exit 1 | Mosey requires libstdc++ from GCC 6 or later",
         "df | echo /dev/sda1 9000000 8900000 102400 99% / | not enough disk space: the home"
             + " directory has 100 MB free, but Mosey needs 200 MB; free up space on that machine",
         "tar | echo 'tar: a: Cannot write: No space left on device' >&2; exit 2 | cannot copy"

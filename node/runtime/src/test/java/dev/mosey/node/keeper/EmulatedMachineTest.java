@@ -1,0 +1,151 @@
+package dev.mosey.node.keeper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.protocol.job.Resources;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.slf4j.Logger;
+
+/** Tests cgroup v2 and migration between CPU models with Debian's kernel under QEMU. */
+@Tag("long")
+@Timeout(1800)
+class EmulatedMachineTest {
+  private static final String AS_USER = "setpriv --reuid 1000 --regid 1000 --clear-groups ";
+  private static final String SCENARIOS =
+      "java -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED"
+          + " -Dmosey.keeper.path=/share/mosd-keeper -cp '/share/java:/share/java/*' "
+          + CgroupScenarios.class.getName();
+  private static final String JOIN_NEW_CGROUP =
+      """
+      echo +memory >/sys/fs/cgroup/cgroup.subtree_control
+      cd $(mktemp -d -p /sys/fs/cgroup)
+      echo 100M >memory.max
+      echo 0 >cgroup.procs
+      """;
+  private static final String CORRECT_RESULT = "11 22 33 44 2.5 2 3.491\nstatus 0, up";
+
+  /** The requirements of the image that was saved on each CPU model. */
+  private final Map<String, MachineCompatibility> images = new HashMap<>();
+
+  @BeforeAll
+  static void createMachine() throws IOException {
+    assumeTrue(
+        Files.exists(Path.of("/usr/bin/qemu-system-x86_64"))
+            || System.getenv("MOSEY_NO_SKIP") != null,
+        "requires Debian's qemu-system-x86");
+    VirtualMachine.create(
+        CgroupScenarios.class,
+        Keeper.class,
+        Resources.class,
+        MachineCompatibility.class,
+        Logger.class);
+  }
+
+  @Test
+  void kernelEnforcesLimitsForServiceAndForRootInLoginSession() throws IOException {
+    try (VirtualMachine machine = new VirtualMachine("Nehalem")) {
+      machine.run(
+          """
+          cd /sys/fs/cgroup
+          echo +cpu +memory >cgroup.subtree_control
+          mkdir mosd.service user.slice
+          echo 90000 100000 >mosd.service/cpu.max
+          echo 400M >mosd.service/memory.max
+          chown ann mosd.service mosd.service/cgroup.{procs,subtree_control}
+          echo $$ >user.slice/cgroup.procs
+          """);
+      String service = "/sys/fs/cgroup/mosd.service";
+      assertThat(
+              machine.run(
+                  "echo 0 >"
+                      + service
+                      + "/cgroup.procs; exec "
+                      + AS_USER
+                      + SCENARIOS
+                      + " "
+                      + service))
+          .endsWith("0.9 cores, 400 MB");
+      machine.run(SCENARIOS + " /sys/fs/cgroup/mosey-alpha");
+      assertThat(machine.run("dmesg")).contains("global_oom");
+    }
+  }
+
+  @Test
+  void migrationBetweenCpuModelsIsCorrectOrRefused() throws IOException {
+    try (Host host = new Host("Nehalem", 512)) {
+      host.restores("Nehalem");
+    }
+    try (Host host = new Host("SandyBridge", 832)) {
+      host.restores("Nehalem");
+    }
+    try (Host host = new Host("Haswell,+pku", 2696)) {
+      host.restores("Nehalem");
+      host.refuses("SandyBridge", "XSAVE");
+    }
+    try (Host host = new Host("EPYC", 832)) {
+      host.restores("SandyBridge");
+      host.restores("Haswell,+pku");
+    }
+    try (Host host = new Host("IvyBridge", 832)) {
+      host.restores("SandyBridge");
+      host.refuses("EPYC", "CPU lacks");
+      host.refuses("Haswell,+pku", "CPU lacks");
+      assertThat(host.live("restore Haswell,+pku"))
+          .as("SIGILL without the check")
+          .contains("status 132");
+    }
+  }
+
+  /** Boots with a CPU model and saves an image there, without privileges. */
+  private final class Host implements AutoCloseable {
+    private final VirtualMachine machine;
+    private final String cpu;
+
+    Host(String cpu, int xsaveBytes) throws IOException {
+      this.cpu = cpu;
+      machine = new VirtualMachine(cpu);
+      try {
+        assertThat(live("save " + cpu)).endsWith("saved");
+        assertThat(live("probe")).startsWith("able").endsWith("\t" + xsaveBytes);
+        Set<String> flags =
+            Set.copyOf(List.of(machine.run("grep ^flags /proc/cpuinfo").split(" ")));
+        images.put(
+            cpu, MachineCompatibility.of(flags, "glibc", "build").withXsaveBytes(xsaveBytes));
+      } catch (IOException | AssertionError e) {
+        machine.close();
+        throw e;
+      }
+    }
+
+    /** Uses a new cgroup each time, as for the attempts of a job with a memory limit. */
+    String live(String arguments) throws IOException {
+      return machine.run(JOIN_NEW_CGROUP + AS_USER + "live " + arguments);
+    }
+
+    void restores(String source) throws IOException {
+      assertThat(images.get(source).findIncompatibility(cpu, images.get(cpu))).isNull();
+      assertThat(live("restore " + source)).as("%s to %s", source, cpu).isEqualTo(CORRECT_RESULT);
+    }
+
+    void refuses(String source, String reason) {
+      assertThat(images.get(source).findIncompatibility(cpu, images.get(cpu))).contains(reason);
+    }
+
+    @Override
+    public void close() throws IOException {
+      machine.close();
+    }
+  }
+}

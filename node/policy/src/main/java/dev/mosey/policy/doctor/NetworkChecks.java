@@ -82,7 +82,7 @@ final class NetworkChecks {
         .filter(node -> node.contact() == NodeSurvey.Contact.UNREACHABLE)
         .filter(node -> !acceptsConnections(node.name(), surveys))
         .forEach(node -> sources.keySet().removeIf(failure -> failure.node().equals(node.name())));
-    sources.forEach((failure, names) -> findings.add(blockedPort(failure, names)));
+    sources.forEach((failure, names) -> findings.add(blockedPort(failure, names, answered)));
     for (String problem : otherProblems) {
       findings.add(
           Check.NODES
@@ -94,19 +94,25 @@ final class NetworkChecks {
     }
   }
 
-  private static Finding blockedPort(FailedConnection failure, List<String> sources) {
+  private static Finding blockedPort(
+      FailedConnection failure, List<String> sources, List<NodeSurvey> answered) {
+    // Without names and addresses, the same firewall on many machines yields a single finding.
+    boolean blocksAll =
+        answered.stream()
+            .map(NodeSurvey::name)
+            .allMatch(name -> name.equals(failure.node()) || sources.contains(name));
+    int port = NodeAddress.parse(failure.address()).port();
     return Check.PORTS
         .warning(
             failure.node(),
             "%s cannot connect to the %s port %s: %s"
                 .formatted(
-                    String.join(", ", sources),
+                    blocksAll ? "other nodes" : String.join(", ", sources),
                     failure.http() ? "HTTP" : "cluster",
-                    failure.address(),
+                    blocksAll ? port : failure.address(),
                     failure.error()),
             (failure.http() ? "for remote commands and the web page, " : "")
-                + "open the port, for example with 'sudo ufw allow %d/tcp'"
-                    .formatted(NodeAddress.parse(failure.address()).port()))
+                + "open the port, for example with 'sudo ufw allow %d/tcp'".formatted(port))
         .errorIf(!failure.http());
   }
 

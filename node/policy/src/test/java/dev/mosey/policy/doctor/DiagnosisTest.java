@@ -128,6 +128,19 @@ class DiagnosisTest {
   }
 
   @Test
+  void reportsSameFirewallOnAllMachinesOnce() {
+    List<Machine> machines = List.of(alpha, beta, gamma);
+    for (Machine target : machines) {
+      FailedConnection failure =
+          new FailedConnection(target.name, target.name + ":7626", true, "timed out");
+      machines.stream()
+          .filter(source -> !source.equals(target))
+          .forEach(source -> source.failures.add(failure));
+    }
+    assertFindings("WARNING PORTS [alpha, beta, gamma]");
+  }
+
+  @Test
   void blamesClockThatDiffersFromMajorityAndAllowsForSlowCalls() {
     beta.clock = new ClockOffset(3_000, 2_900);
     assertFindings();

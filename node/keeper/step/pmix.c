@@ -25,11 +25,22 @@ static bool read_variables(int fd, struct task *tasks, long count) {
   return rank == count;
 }
 
-/* A single task needs no server; see task.c. */
+/* Whether the mpirun beside the program, or else the first on the PATH, is that of Open MPI 4. */
+static bool uses_open_mpi_4(const char *program) {
+  const char *slash = strrchr(program, '/');
+  char *path = format("%.*s:%s", slash ? (int)(slash - program) : 0, program, variable_or("PATH", ""));
+  while (path) {
+    char *launcher = realpath(format("%s/mpirun", strsep(&path, ":")), NULL);
+    if (launcher) return !strcmp(strrchr(launcher, '/'), "/orterun");
+  }
+  return false;
+}
+
+/* A single task needs no server, except that Open MPI 4 aborts in any step without one. */
 static bool needs_server(const struct plan *plan) {
   if (plan->expects_pmix) return true;
   if (getenv("MOSEY_STEP_LIVE")) return false; /* the server's TCP socket could prevent checkpoints */
-  return plan->tasks > 1;
+  return plan->tasks > 1 || uses_open_mpi_4(plan->command[0]);
 }
 
 pid_t pmix_start(const struct plan *plan, struct task *tasks, int *events) {

@@ -19,12 +19,8 @@ enum { PMI_FD_MIN = 20, STATUS_NOT_EXECUTABLE = 126, STATUS_NOT_FOUND = 127 };
 static const char *const DEVICE_VARIABLES[] = {"MOSEY_GPU", "CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", NULL};
 /* Variables with these prefixes describe the job, so --export does not remove them. */
 static const char *const JOB_PREFIXES[] = {"SLURM", "MOSEY_", "CUDA_VISIBLE_DEVICES=", "CUDA_DEVICE_ORDER=", "ROCR_VISIBLE_DEVICES=", NULL};
-/* Open MPI 4 aborts in a Slurm step without a PMIx server, unless these make it start as a lone rank. */
-static char IGNORE_SLURM[] = "OMPI_MCA_schizo=^slurm", START_NO_DAEMON[] = "OMPI_MCA_ess_singleton_isolated=1";
-
-/* Variables with these prefixes describe the MPI world of an enclosing step. */
-static const char *const WORLD_PREFIXES[] = {"PMI_FD=", "PMI_RANK=", "PMI_SIZE=", "PMIX_RANK=", "PMIX_NAMESPACE=", "PMIX_SERVER_",
-                                             IGNORE_SLURM, START_NO_DAEMON, NULL};
+/* Variables with these prefixes would join a task to the MPI world of an enclosing step. */
+static const char *const WORLD_PREFIXES[] = {"PMI_FD=", "PMI_RANK=", "PMI_SIZE=", "PMIX_RANK=", "PMIX_NAMESPACE=", "PMIX_SERVER_", NULL};
 
 static struct rlimit original_file_limit;
 
@@ -74,7 +70,6 @@ static void select_gpus(const struct plan *plan, const struct step *step, long r
 static void set_environment(const struct plan *plan, const struct step *step, const struct task *task, long rank) {
   filter_environment(plan);
   if (plan->request.gpus) select_gpus(plan, step, rank);
-  if (plan->tasks == 1 && !task->pmix_variables) set_all((char *[]){IGNORE_SLURM, START_NO_DAEMON, NULL});
   set_all(plan->assignments);
   set_all(task->pmix_variables);
   set_number("SLURM_STEP_ID", step->id);

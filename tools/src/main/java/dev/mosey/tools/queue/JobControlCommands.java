@@ -201,7 +201,7 @@ final class JobControlCommands {
           context.out().println(context.localizeTimes(describeResult(id, action, response)));
     }
     if (response.has("warning") && context.format() != OutputFormat.JSON) {
-      context.printNote("warning: " + response.text("warning"));
+      context.printNote("warning: " + context.localizeTimes(response.text("warning")));
     }
   }
 

@@ -49,10 +49,7 @@ record HostCancellation(
               }
               if (count < outcomes.size()) {
                 throw incomplete(
-                    message,
-                    "only it can settle the "
-                        + (outcomes.size() - count)
-                        + " that had already stopped");
+                    message, "a host cannot cancel a task that has already exited or left");
               }
               return hosts
                   .tasksOf(selection)

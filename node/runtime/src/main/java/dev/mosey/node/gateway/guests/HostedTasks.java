@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The tasks of unreachable homes that the reachable hosts hold.
@@ -61,16 +60,19 @@ record HostedTasks(List<HostedTask> tasks, List<String> notes) {
 
   /** Returns the view of a job, or of the first selected task. */
   Optional<JobView> find(TaskSelection selection) {
-    List<JobView> views = select(selection).stream().map(HostedTask::view).toList();
-    return views.stream().findFirst().map(first -> selection.isWholeJob() ? jobOf(views) : first);
+    List<HostedTask> selected = select(selection);
+    return selected.stream()
+        .findFirst()
+        .map(first -> selection.isWholeJob() ? jobOf(selected) : first.view());
   }
 
   List<JobView> rows(boolean expandArrays) {
-    Stream<JobView> views = tasks.stream().map(HostedTask::view);
     return expandArrays
-        ? views.toList()
-        : views
-            .collect(Collectors.groupingBy(JobView::job, LinkedHashMap::new, Collectors.toList()))
+        ? tasks.stream().map(HostedTask::view).toList()
+        : tasks.stream()
+            .collect(
+                Collectors.groupingBy(
+                    task -> task.view().job(), LinkedHashMap::new, Collectors.toList()))
             .values()
             .stream()
             .map(HostedTasks::jobOf)
@@ -78,10 +80,11 @@ record HostedTasks(List<HostedTask> tasks, List<String> notes) {
   }
 
   /**
-   * An array consists of the known tasks. It never counts as finished, because the home may have
-   * more.
+   * An array consists of the known tasks. It does not count as finished if the home may have more.
    */
-  private static JobView jobOf(List<JobView> views) {
+  private static JobView jobOf(List<HostedTask> known) {
+    boolean isPartial = known.size() != known.getFirst().jobSize();
+    List<JobView> views = known.stream().map(HostedTask::view).toList();
     JobView first = views.getFirst();
     if (first.task() == null) {
       return first;
@@ -98,7 +101,7 @@ record HostedTasks(List<HostedTask> tasks, List<String> notes) {
             .remove(TASK_FIELDS)
             .put("id", first.job())
             .put("number", first.jobNumber())
-            .put("state", (state.isEnd() ? State.UNKNOWN : state).word())
+            .put("state", (state.isEnd() && isPartial ? State.UNKNOWN : state).word())
             .put("cause", Cause.HOME_UNREACHABLE.word())
             .put("reason", "its home " + first.home() + " is unreachable")
             .put(

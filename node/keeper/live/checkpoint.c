@@ -20,6 +20,7 @@ static const char *stop_once(const struct options *options, bool includes_locks,
     *is_transient = false;
     return NOT_STOPPED;
   }
+  announce_hold();
   if (!reason && options->export) reason = mount_command(options->export, includes_locks ? "migrate" : "checkpoint");
   snapshot_take(snapshot);
   const char *permanent = permanent_obstacle(snapshot);

@@ -95,6 +95,8 @@ bool stop_all(struct stopped *stopped);
  * stop_all would take such a process for a running one, and resume it later even if the job itself had stopped it.
  */
 bool await_stop(void);
+/* Tells the warden that the whole job stays stopped until resume_all, and must get no stop or continue signal. */
+void announce_hold(void);
 /* Each dump leaves an extra SIGSTOP pending. To get past it, the next dump would discard one of the job's own signals. */
 void discard_stop_signals(void);
 /* Resumes the listed processes and empties the list. */

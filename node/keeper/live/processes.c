@@ -15,6 +15,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 /* About two seconds in all. A thread in an uninterruptible call does not stop. */
@@ -128,6 +129,9 @@ bool await_stop(void) {
   return true;
 }
 
+/* src/tree.c recognizes the supervisor by this name and by its normal one. */
+void announce_hold(void) { prctl(PR_SET_NAME, "mosd-live:hold"); }
+
 static int discard_stop_signal_of(pid_t pid) {
   struct remote remote;
   if (!(status_number(pid, "ShdPnd", 16) & SIGNAL_BIT(SIGSTOP)) || !remote_begin(&remote, pid)) return 0;
@@ -168,6 +172,7 @@ static bool resume_silently(pid_t pid) {
 /* Children resume first, so that a parent that waits with WUNTRACED does not find them stopped. */
 void resume_all(struct stopped *stopped) {
   waits_prepare_resume();
+  prctl(PR_SET_NAME, "mosd-live");
   for (size_t i = stopped->pids.count; i-- > 0;)
     if (!resume_silently(stopped->pids.items[i])) kill(stopped->pids.items[i], SIGCONT);
   CLEAR(stopped->pids);

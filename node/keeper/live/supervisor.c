@@ -233,6 +233,7 @@ static int start_job(void) {
 
 static const char *restore_job(struct image *image) {
   int inherited[3];
+  announce_hold();
   for (int i = 0; i < 3; i++) inherited[i] = fcntl(streams[i], F_DUPFD, FIRST_FREE_FD);
   const char *reason = image_restore(options, image, inherited, &guard_pid);
   for (int i = 0; i < 3; i++) close(inherited[i]);

@@ -141,6 +141,8 @@ struct process {
   char state;
   bool selected;
   bool is_step;
+  bool is_live;   /* mosd-live or its supervisor */
+  bool holds_job; /* a supervisor that keeps its job stopped for a checkpoint or restore */
   bool exiting; /* the process has called exit or was killed, and the kernel is tearing it down */
   uint64_t cpu_ticks;
   uint64_t rss_pages;
@@ -150,14 +152,14 @@ struct process {
 size_t tree_scan(struct process **processes);
 /* Selects and counts the descendants of root, except the excluded processes and their descendants. */
 size_t tree_select(struct process *processes, size_t count, pid_t root, const pid_t *excluded, size_t excluded_count);
-/* Sends SIGSTOP to root's descendants until a scan finds none running. Returns the number of live descendants. */
-size_t tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count);
+/* Sends SIGSTOP to root's descendants until a scan finds none running. */
+void tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count);
 /* Freezes and then kills root's descendants. Returns how many were still alive. */
 size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count);
 void tree_signal(pid_t root, int number);
 /* Sends SIGSTOP to root's running descendants, in a single scan. */
 void tree_stop(pid_t root, pid_t excluded);
-/* Returns the PIDs of root's stopped descendants in an array that the caller frees. */
+/* Stops mosd-live, and returns the PIDs of root's other stopped descendants in an array that the caller frees. */
 pid_t *tree_list_stopped(pid_t root, size_t *stopped_count);
 /* Sends SIGCONT to root's descendants, except the excluded processes themselves. */
 void tree_resume(pid_t root, const pid_t *excluded, size_t excluded_count);

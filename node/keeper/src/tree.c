@@ -50,6 +50,8 @@ static bool parse_stat(char *text, struct process *process) {
   process->rss_pages = rss > 0 ? (uint64_t)rss : 0;
   process->selected = false;
   process->is_step = strstr(text, " (" STEP_NAME_PREFIX);
+  process->holds_job = strstr(text, " (mosd-live:hold)");
+  process->is_live = process->holds_job || strstr(text, " (mosd-live)");
   return true;
 }
 
@@ -234,11 +236,49 @@ bool is_exiting(pid_t pid) {
   return exiting;
 }
 
-size_t tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count) {
+static struct process *parent_in(struct process *processes, size_t count, const struct process *child) {
+  struct process key = {.pid = child ? child->parent : 0};
+  return bsearch(&key, processes, count, sizeof key, compare_pids);
+}
+
+/* The supervisor's children have its name until they exec. */
+static bool is_live_helper(struct process *processes, size_t count, const struct process *process) {
+  if (!process->selected || !process->is_live) return false;
+  struct process *grandparent = parent_in(processes, count, parent_in(processes, count, process));
+  return !grandparent || !grandparent->selected || !grandparent->is_live;
+}
+
+/*
+ * Selects the descendants that may be stopped and continued. Either signal can kill a process that CRIU is working on.
+ * Such a job cannot run until its supervisor does, so only the helpers are selected. Returns true in that case.
+ */
+static bool select_stoppable(struct process *processes, size_t count, pid_t root, pid_t excluded) {
+  bool is_held = false;
+  tree_select(processes, count, root, &excluded, 1);
+  for (size_t i = 0; i < count; i++) is_held |= processes[i].holds_job && is_live_helper(processes, count, &processes[i]);
+  for (size_t i = 0; is_held && i < count; i++) processes[i].selected = is_live_helper(processes, count, &processes[i]);
+  return is_held;
+}
+
+/* Keeps a live job's supervisor from stopping or resuming the job. Returns whether it holds the job. */
+static bool stop_live_helpers(pid_t root) {
+  for (int round = 0;; round++) {
+    struct process *processes;
+    size_t count = tree_scan(&processes), running = 0;
+    bool is_held = select_stoppable(processes, count, root, 0);
+    for (size_t i = 0; i < count; i++) {
+      if (!is_live_helper(processes, count, &processes[i]) || is_stopped_or_dead(&processes[i])) continue;
+      kill(processes[i].pid, SIGSTOP);
+      running++;
+    }
+    /* A process with a pending SIGSTOP runs no more code, so the second scan has the final names. */
+    if (running == 0 || round > 0) return is_held;
+  }
+}
+
+void tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count) {
   struct process *processes;
-  size_t count = freeze(root, excluded, excluded_count, &processes), alive = 0;
-  for (size_t i = 0; i < count; i++) alive += processes[i].selected && !is_dead(&processes[i]);
-  return alive;
+  if (!stop_live_helpers(root)) freeze(root, excluded, excluded_count, &processes);
 }
 
 size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count) {
@@ -255,18 +295,19 @@ size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count) {
 void tree_stop(pid_t root, pid_t excluded) {
   struct process *processes;
   size_t count = tree_scan(&processes);
-  tree_select(processes, count, root, &excluded, 1);
+  select_stoppable(processes, count, root, excluded);
   for (size_t i = 0; i < count; i++)
     if (processes[i].selected && !is_stopped_or_dead(&processes[i])) kill(processes[i].pid, SIGSTOP);
 }
 
 pid_t *tree_list_stopped(pid_t root, size_t *stopped_count) {
+  stop_live_helpers(root);
   struct process *processes;
   size_t count = tree_scan(&processes);
   pid_t *pids = calloc(tree_select(processes, count, root, NULL, 0), sizeof *pids);
   *stopped_count = 0;
   for (size_t i = 0; pids && i < count; i++)
-    if (processes[i].selected && processes[i].state == 'T') pids[(*stopped_count)++] = processes[i].pid;
+    if (processes[i].selected && processes[i].state == 'T' && !processes[i].is_live) pids[(*stopped_count)++] = processes[i].pid;
   return pids;
 }
 
@@ -274,7 +315,7 @@ pid_t *tree_list_stopped(pid_t root, size_t *stopped_count) {
 void tree_resume(pid_t root, const pid_t *excluded, size_t excluded_count) {
   struct process *processes;
   size_t count = tree_scan(&processes);
-  tree_select(processes, count, root, NULL, 0);
+  select_stoppable(processes, count, root, 0);
   for (size_t i = count; i-- > 0;)
     if (processes[i].selected && !contains(excluded, excluded_count, processes[i].pid)) kill(processes[i].pid, SIGCONT);
 }

@@ -122,4 +122,27 @@ class LeaseSuspensionTest extends KeeperFixture {
     renew();
     awaitTree('S');
   }
+
+  @Test
+  void signalsOnlySupervisorDuringLiveCheckpoint() {
+    Recorder supervisor = new Recorder();
+    workload =
+        keeper.spawn(
+            KeeperTestSupport.shell(
+                    "sleep 300 & printf mosd-live:hold >/proc/$$/comm; echo $!; wait")
+                .stdinPipe()
+                .build(),
+            supervisor);
+    KeeperTestSupport.await("the child has started", () -> supervisor.receivedBytes.get() > 0);
+    pid = supervisor.started.join();
+    childPid = Long.parseLong(supervisor.text(WorkloadStream.STDOUT).strip());
+    workload.suspendAt(EXPIRED);
+    awaitState("the supervisor is stopped", pid, 'T');
+    workload.freeze();
+    writeInput("x");
+    awaitState("the stand-in for CRIU is untouched", childPid, 'S');
+    workload.thaw();
+    renew();
+    awaitTree('S');
+  }
 }

@@ -308,6 +308,9 @@ final class NativeKeeper implements Keeper {
 
   @Override
   public void heartbeat() {
+    if (isAwaitingWelcome()) {
+      return; // An inherited keeper cannot answer before the handshake.
+    }
     long now = System.nanoTime();
     long timeoutNanos = settings.heartbeatTimeout().toNanos();
     if (now - lastHeartbeatNanos < timeoutNanos / HEARTBEATS_PER_TIMEOUT || !process.isAlive()) {

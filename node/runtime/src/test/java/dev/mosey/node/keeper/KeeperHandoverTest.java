@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -150,5 +151,21 @@ class KeeperHandoverTest {
     thirdKeeper.adopt(workload.id(), lastRecorder).kill();
     thirdKeeper.resumeAfterHandover();
     assertThat(lastRecorder.awaitExit().value()).isEqualTo(SystemCalls.SIGKILL);
+  }
+
+  @Test
+  void slowSuccessorDoesNotKillInheritedKeeper() {
+    NativeKeeper successor =
+        NativeKeeper.adopt(
+            firstKeeper.handOver(HANDOVER_TIMEOUT),
+            KeeperTestSupport.settings(Duration.ofMillis(300)),
+            fence,
+            _ -> {});
+    for (int i = 0; i < 15; i++) {
+      // sleeps because the startup must outlast the heartbeat timeout
+      LockSupport.parkNanos(Duration.ofMillis(40).toNanos());
+      successor.heartbeat();
+    }
+    KeeperFixture.awaitState("the keeper waits for its daemon", firstKeeper.pid(), 'S');
   }
 }

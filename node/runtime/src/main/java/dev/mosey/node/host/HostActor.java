@@ -249,6 +249,7 @@ final class HostActor {
                 handle(new HostInput.ReservationChanged(request));
             case ProcessHost.ForgetHome(var home, var replyTo) -> {
               handle(new HostInput.HomeForgotten(home));
+              dependencies.attachments().setReachable(home, true);
               replyTo.tell(Done.getInstance());
             }
             case ProcessHost.SupersedeBooks(var books, var replyTo) ->

@@ -49,6 +49,7 @@ public final class Chaos {
   private static final long SETTLE_TIMEOUT_SECONDS = 120;
   private static final int STUCK_TASKS_SHOWN = 5;
   private static final int HELP_WIDTH = 100;
+  private static final double DEFAULT_LEASE_SECONDS_MIN = 2;
 
   /** The time allowed after lease expiry to kill the old attempt and start the next. */
   private static final double RESTART_ALLOWANCE_SECONDS = 3;
@@ -224,6 +225,7 @@ public final class Chaos {
     await("alpha has created the cluster key", STARTUP_TIMEOUT_SECONDS, () -> Files.exists(token));
     nodes.subList(1, nodes.size()).forEach(ChaosNode::start);
     awaitAllNodes();
+    setDefaultLeases();
     FutureTask<Void> loadTask = new FutureTask<>(loadGenerator, null);
     Thread.ofPlatform().name("crowd").start(loadTask);
     CheckResult checkResult;
@@ -260,6 +262,22 @@ public final class Chaos {
         .forEach(description -> violations.add(new Violation(CORRUPT_STARTUP, "", description)));
     report(checkResult, violations);
     return violations;
+  }
+
+  private void setDefaultLeases() {
+    String seconds = Double.toString(Math.max(DEFAULT_LEASE_SECONDS_MIN, options.leaseSeconds()));
+    Map<String, String> tunes =
+        Map.of("lease.restart", seconds, "lease.never", seconds, "lease.expiry", "extend");
+    for (ChaosNode node : nodes) {
+      await(
+          node.name() + " has the default leases",
+          STARTUP_TIMEOUT_SECONDS,
+          () ->
+              client
+                  .patch(node, "tunes", tunes)
+                  .filter(reply -> reply.status() == 200)
+                  .isPresent());
+    }
   }
 
   private void awaitAllNodes() {

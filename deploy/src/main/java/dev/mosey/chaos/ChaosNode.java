@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** Controls one node's daemon, which can be killed and restarted with the same ports and disk. */
 final class ChaosNode {
@@ -148,17 +147,25 @@ final class ChaosNode {
     return workloads;
   }
 
+  /** Excludes the workloads that Mosey may suspend, which an injected SIGCONT would resume. */
+  List<ProcessHandle> freezableWorkloads() {
+    return workloads().values().stream()
+        .filter(workload -> !environmentOf(workload).contains(WitnessLog.SUSPENDS_VARIABLE))
+        .toList();
+  }
+
   private static Optional<String> taskIdOf(ProcessHandle workload) {
+    return environmentOf(workload).stream()
+        .filter(entry -> entry.startsWith(ID_VARIABLE_PREFIX))
+        .map(entry -> entry.substring(ID_VARIABLE_PREFIX.length()))
+        .findFirst();
+  }
+
+  private static List<String> environmentOf(ProcessHandle workload) {
     try {
-      String environment = Files.readString(Path.of("/proc/" + workload.pid() + "/environ"));
-      return environment
-          .lines()
-          .flatMap(line -> Stream.of(line.split("\0")))
-          .filter(entry -> entry.startsWith(ID_VARIABLE_PREFIX))
-          .map(entry -> entry.substring(ID_VARIABLE_PREFIX.length()))
-          .findFirst();
+      return List.of(Files.readString(Path.of("/proc/" + workload.pid() + "/environ")).split("\0"));
     } catch (IOException e) {
-      return Optional.empty();
+      return List.of();
     }
   }
 

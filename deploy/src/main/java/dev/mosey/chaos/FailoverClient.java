@@ -65,6 +65,10 @@ final class FailoverClient {
     return sendJson(node, "POST", path, body, /* idempotencyKey= */ null);
   }
 
+  Optional<Response> patch(ChaosNode node, String path, Object body) {
+    return sendJson(node, "PATCH", path, body, /* idempotencyKey= */ null);
+  }
+
   /** Posts a request with a key by which the node recognizes a repetition. */
   Optional<Response> post(ChaosNode node, String path, Object body, String idempotencyKey) {
     return sendJson(node, "POST", path, body, idempotencyKey);

@@ -137,9 +137,7 @@ final class FaultInjector {
           freeze(firstIfAny(nodes.get(freeze.node()).wardens()), freeze.millis());
       case Fault.KillWorkload kill -> killOneWorkload(nodes.get(kill.node()));
       case Fault.FreezeWorkload freeze ->
-          freeze(
-              firstIfAny(List.copyOf(nodes.get(freeze.node()).workloads().values())),
-              freeze.millis());
+          freeze(firstIfAny(nodes.get(freeze.node()).freezableWorkloads()), freeze.millis());
       case Fault.Restart restart -> {
         nodes.get(restart.node()).terminate();
         nodes.get(restart.node()).start();

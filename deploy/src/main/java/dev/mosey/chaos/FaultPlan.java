@@ -23,6 +23,7 @@ final class FaultPlan {
   private static final long DOWN_MILLIS_MAX = 8_000;
 
   private static final int HALT_COUNT_MAX = 2;
+  private static final int ABSENCE_LEASES = 6;
 
   /** The total number of lanes in a CI build: two for each of the two stores. */
   private static final int TOTAL_LANES = 4;
@@ -50,6 +51,7 @@ final class FaultPlan {
   private final List<Kind> remainingKinds;
   private final int firstRoundSize;
   private final long downMillisMax;
+  private final long absenceMillis;
 
   /** The upcoming crash points. Used steps rotate to the end. */
   private final List<String> haltSteps = new ArrayList<>(HALT_STEPS);
@@ -85,6 +87,8 @@ final class FaultPlan {
     STALLED_DISK(Requirement.DISKS, /* isClusterWide= */ false),
     CUT(Requirement.NETWORKS, /* isClusterWide= */ true),
     CUT_ONE_WAY(Requirement.NETWORKS, /* isClusterWide= */ true),
+    /** Cuts one node off for several leases, like a laptop that leaves. */
+    LONG_ABSENCE(Requirement.NETWORKS, /* isClusterWide= */ true),
     CRASH_DATABASE(Requirement.DATABASE, /* isClusterWide= */ true),
     POWER_CUT(Requirement.NOTHING, /* isClusterWide= */ true);
 
@@ -117,6 +121,7 @@ final class FaultPlan {
       double leaseSeconds) {
     boolean isFirstLane = lane == 0;
     this.downMillisMax = Math.min(DOWN_MILLIS_MAX, (long) (2_000 * leaseSeconds));
+    this.absenceMillis = (long) (ABSENCE_LEASES * 1_000 * leaseSeconds);
     this.random = new Random(seed + lane);
     this.laneNodes = laneNodes;
     this.allNodes = allNodes;
@@ -201,6 +206,7 @@ final class FaultPlan {
       case STALLED_DISK -> new Fault.StalledDisk(node, millis);
       case CUT -> new Fault.Partition(randomSubset(), /* oneWay= */ false, 2 * millis);
       case CUT_ONE_WAY -> new Fault.Partition(randomSubset(), /* oneWay= */ true, 2 * millis);
+      case LONG_ABSENCE -> new Fault.Partition(Set.of(node), /* oneWay= */ false, absenceMillis);
       case CRASH_DATABASE -> new Fault.CrashDatabase(millis);
       case POWER_CUT -> new Fault.PowerCut(shuffledNodes(), millis / 2);
     };

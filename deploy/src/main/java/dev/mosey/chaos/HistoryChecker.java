@@ -249,7 +249,7 @@ final class HistoryChecker {
    * Checks that a cancelled task stops. A host may learn of the cancellation late, and may even
    * start an attempt that was already assigned, but only until the lease expires. The home must not
    * start a further attempt. A task on its home node may have no lease, so it can keep running
-   * while the daemon is suspended.
+   * while the daemon is suspended. An extended lease lasts until the host hears from the home.
    */
   private void checkCancellation(SubmittedTask task, List<Line> lines) {
     // Without an acknowledged cancellation the time is NaN, so no line matches.
@@ -260,7 +260,7 @@ final class HistoryChecker {
       boolean isNewAttempt =
           line.event() == Event.START
               && line.incarnation() > linesAfterCancel.getFirst().incarnation();
-      boolean hasLease = !line.host().equals(homeOf(task.id()));
+      boolean hasLease = task.kind() != Kind.EXTENDING && !line.host().equals(homeOf(task.id()));
       if (isNewAttempt || hasLease && line.seconds() > deadline) {
         String description =
             line.incarnation() + (isNewAttempt ? " started on " : " was running on ");

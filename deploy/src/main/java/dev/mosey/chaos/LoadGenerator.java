@@ -68,6 +68,10 @@ final class LoadGenerator implements Runnable {
           Kind.LIVE,
           Kind.RESTART,
           Kind.RESTART,
+          Kind.SUSPENDING,
+          Kind.SUSPENDING,
+          Kind.EXTENDING,
+          Kind.EXTENDING,
           Kind.FAILING,
           Kind.FILES);
 
@@ -295,10 +299,17 @@ final class LoadGenerator implements Runnable {
       request.put("cwd", SeparateMachines.HOME.toString());
     }
     request.put("command", command);
+    addKindOptions(submission, request, command);
+    return request;
+  }
+
+  private void addKindOptions(
+      Submission submission, Map<String, Object> request, List<String> command) {
+    Kind kind = submission.kind;
     switch (kind) {
       case CHECKPOINT -> {
         request.put("move", "checkpoint");
-        if (steps % 2 == 0) {
+        if (submission.steps % 2 == 0) {
           request.put("checkpoint_seconds", 1);
         }
       }
@@ -309,6 +320,11 @@ final class LoadGenerator implements Runnable {
         request.put("checkpoint_seconds", 1);
       }
       case RESTART, MOUNTED -> request.put("move", "restart");
+      case SUSPENDING, EXTENDING -> {
+        command.addAll(0, List.of("env", WitnessLog.SUSPENDS_VARIABLE));
+        request.remove("lease_seconds");
+        request.put("move", kind == Kind.SUSPENDING ? "restart" : "never");
+      }
       case ONCE -> {
         request.put("move", "never");
         request.put("node_loss", "fail");
@@ -325,7 +341,6 @@ final class LoadGenerator implements Runnable {
       }
       case JAVA -> throw new IllegalStateException("a Java job has no command");
     }
-    return request;
   }
 
   /** Uploads the file to the node once, and returns its blob reference, or null on failure. */
@@ -462,7 +477,7 @@ final class LoadGenerator implements Runnable {
       Optional<FailoverClient.Response> response =
           client.post(
               client.randomNode(), "jobs/" + id + "/cancel", /* body= */ null, "cancel-" + id);
-      if (response.isPresent()) {
+      if (response.isPresent() && isFromHome(response.get())) {
         boolean isAccepted =
             response.get().status() == 200
                 && !response.get().body().path("state").asText().equals("done");
@@ -472,6 +487,12 @@ final class LoadGenerator implements Runnable {
       }
       Chaos.pause(RETRY_MILLIS);
     }
+  }
+
+  /** A cancellation that only the host has recorded does not keep the home from requeuing. */
+  private static boolean isFromHome(FailoverClient.Response response) {
+    return !response.body().has("warning")
+        && !response.body().path("code").asText().equals("partly_cancelled");
   }
 
   /** Resubmits some requests, as if their responses were lost. Each must return the same job. */

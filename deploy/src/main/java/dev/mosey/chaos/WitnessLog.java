@@ -18,7 +18,9 @@ final class WitnessLog {
    *
    * <p>A lock detects concurrent attempts. A checkpointing job may hold it for a second after its
    * lease expired, if it was killed during a write to a stalled disk. A live job takes the lock
-   * only briefly in each step, because it cannot be checkpointed while holding one.
+   * only briefly in each step, because it cannot be checkpointed while holding one. A job that
+   * lease expiry suspends takes no lock, because its stale attempt would keep it; two running
+   * attempts interleave their log lines instead.
    *
    * <p>On request, the job checkpoints between two steps and exits; on a full disk it keeps
    * running. Each output line names the attempt that wrote it, and a failed write fails the job.
@@ -40,7 +42,7 @@ final class WitnessLog {
       [ -z "${MOSEY_CHECKPOINT_DIR:-}" ] || { dying=1; trap 'leave=1' TERM; }
       step=1
       [ ! -e "${MOSEY_CHECKPOINT_DIR:-}/step" ] || read -r step <"$MOSEY_CHECKPOINT_DIR/step"
-      if [ -z "${LIVE:-}" ]; then
+      if [ -z "${LIVE:-}${SUSPENDS:-}" ]; then
         exec 9>"$log.$MOSEY_ID"
         flock -w "$dying" 9 || [ -n "$leave" ] || say twice 0
       fi
@@ -65,6 +67,9 @@ final class WitnessLog {
       exit "$status"
       """;
 
+  /** Marks the environment of a job that lease expiry suspends. */
+  static final String SUSPENDS_VARIABLE = "SUSPENDS=yes";
+
   /** The script's file name when it is sent as an input file. */
   static final String SCRIPT_NAME = "witness.sh";
 
@@ -82,6 +87,12 @@ final class WitnessLog {
   enum Kind {
     /** Restarts from the beginning on each host. */
     RESTART,
+    /** Like {@link #RESTART}, with the default lease, whose expiry suspends the task. */
+    SUSPENDING,
+    /**
+     * Never migrates, and has the default lease, which its host extends while the home is absent.
+     */
+    EXTENDING,
     /** Writes its own checkpoints. */
     CHECKPOINT,
     /** Runs {@link WitnessProgram}. */

@@ -24,7 +24,7 @@ class ChaosIT {
               "KILL_WORKLOAD FREEZE_WORKLOAD RESTART REPLACE HALT_AT TORN_JOURNAL FLIPPED_JOURNAL",
               "FLIPPED_IMAGE POWER_CUT",
               System.getProperty("user.name").equals("root")
-                  ? "CUT CUT_ONE_WAY FULL_DISK STALLED_DISK"
+                  ? "CUT CUT_ONE_WAY LONG_ABSENCE FULL_DISK STALLED_DISK"
                   : "")
           .flatMap(line -> Stream.of(line.split(" ")))
           .filter(name -> !name.isEmpty())

@@ -1,0 +1,192 @@
+package dev.mosey.node.trial;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.node.testcluster.Await;
+import dev.mosey.node.testcluster.ClusterExtension;
+import dev.mosey.node.testcluster.ExecutionLog;
+import dev.mosey.node.testcluster.TestCluster;
+import dev.mosey.node.testcluster.TestJobs;
+import dev.mosey.node.testcluster.TestNetwork;
+import dev.mosey.node.testcluster.TestNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests that tasks with default leases survive a home that is absent for longer than the lease. */
+@ExtendWith(ClusterExtension.class)
+@Timeout(value = 6, unit = TimeUnit.MINUTES)
+final class HomeAbsenceIT {
+  private static final int COUNT = 20;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private enum Absence {
+    KILLED,
+    STOPPED,
+    PARTITIONED
+  }
+
+  private TestNetwork network;
+  private TestCluster cluster;
+  private ExecutionLog log;
+  private TestNode home;
+  private TestJobs jobs;
+
+  private void start(String... names) {
+    assumeTrue(
+        TestNetwork.isSupported() || System.getenv("MOSEY_NO_SKIP") != null,
+        "network namespaces require root and the ip command");
+    network = new TestNetwork();
+    cluster = TestCluster.inNetwork(network, names).slots(6).start();
+    cluster.awaitUp(names.length);
+    log = new ExecutionLog(cluster);
+    home = cluster.node("alpha");
+    jobs = home.jobs();
+    jobs.tune("policy", "static");
+    jobs.tune("lease.never", "3");
+    jobs.tune("lease.restart", "5");
+  }
+
+  @AfterEach
+  void stop() {
+    if (cluster != null) {
+      cluster.close();
+    }
+    if (network != null) {
+      network.close();
+    }
+  }
+
+  @Test
+  void tasksSurviveSleepingHomeOnTwoMachines() {
+    start("alpha", "beta");
+    assertTasksSurvive(Absence.STOPPED);
+  }
+
+  @Test
+  @Tag("long")
+  void tasksSurviveCrashedAndPartitionedHomeOnTwoMachines() {
+    start("alpha", "beta");
+    assertTasksSurvive(Absence.KILLED);
+    assertTasksSurvive(Absence.PARTITIONED);
+  }
+
+  @Test
+  @Tag("long")
+  void tasksSurviveEveryAbsenceOnThreeMachines() {
+    start("alpha", "beta", "gamma");
+    for (Absence absence : Absence.values()) {
+      assertTasksSurvive(absence);
+      cluster.awaitUp(3);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void resultSurvivesRestartOfHostWhileHomeIsAbsent() {
+    start("alpha", "beta");
+    String id = submit("never", "extend", "finish");
+    String suspended = submit("restart", "suspend", "never");
+    network.partition("alpha");
+    awaitSuspended(suspended);
+    log.release("finish");
+    log.awaitExit(log.await(id, "ended", 1));
+    TestNode host = cluster.node("beta");
+    host.terminate();
+    host.awaitExit();
+    host.start();
+    network.heal("alpha");
+    cluster.awaitUp(2);
+    assertRanOnce(id);
+  }
+
+  @Test
+  @Tag("long")
+  void suspendedTaskSurvivesReplacementOfHostDaemon() {
+    start("alpha", "beta");
+    String id = submit("restart", "suspend", "back");
+    network.partition("alpha");
+    awaitSuspended(id);
+    TestNode host = cluster.node("beta");
+    host.http().send("POST", "/nodes/beta/restart", new byte[0], Map.of());
+    Await.until(
+        TIMEOUT,
+        "the new daemon has started",
+        () -> host.sessionLog().matches("(?s).*event=restarting.*event=books-open .*"));
+    awaitSuspended(id);
+    network.heal("alpha");
+    log.release("back");
+    assertRanOnce(id);
+  }
+
+  private void assertTasksSurvive(Absence absence) {
+    String running = submit("never", "extend", absence + "-back");
+    String finishing = submit("never", "extend", absence + "-away");
+    String suspended = submit("restart", "suspend", absence + "-away");
+    switch (absence) {
+      case KILLED -> home.kill9();
+      case STOPPED -> home.sigstop();
+      case PARTITIONED -> network.partition("alpha");
+    }
+    // The other tasks have shorter leases, so the home's grants to them have expired too.
+    awaitSuspended(suspended);
+    log.release(absence + "-away");
+    log.await(finishing, "ended", 1);
+    assertThat(log.events(suspended, "ended")).isEmpty();
+    switch (absence) {
+      case KILLED -> home.start().awaitUp();
+      case STOPPED -> home.sigcont();
+      case PARTITIONED -> network.heal("alpha");
+    }
+    assertRanOnce(finishing);
+    assertRanOnce(suspended);
+    log.release(absence + "-back");
+    assertRanOnce(running);
+  }
+
+  private String submit(String moveMode, String expiry, String gate) {
+    jobs.tune("lease.expiry", expiry);
+    String id = jobs.submit(log.countingJob(COUNT, 0.1, gate).move(moveMode).on("beta"));
+    jobs.awaitRunning(id);
+    log.await(id, "started", 1);
+    return id;
+  }
+
+  /** A shell in vfork does not stop itself, so a stopped child also counts. */
+  private void awaitSuspended(String id) {
+    ProcessHandle shell = ProcessHandle.of(log.await(id, "started", 1).pid()).orElseThrow();
+    Await.until(
+        TIMEOUT,
+        id + " is suspended",
+        () -> isStopped(shell) || shell.children().anyMatch(HomeAbsenceIT::isStopped));
+  }
+
+  private static boolean isStopped(ProcessHandle process) {
+    try {
+      return Files.readString(Path.of("/proc/" + process.pid() + "/status")).contains("State:\tT");
+    } catch (IOException exited) {
+      return false;
+    }
+  }
+
+  private void assertRanOnce(String id) {
+    JsonNode job = jobs.awaitFinished(id);
+    assertThat(job.path("state").asText()).as("%s", job).isEqualTo("done");
+    assertThat(job.path("incarnation").asInt()).as("%s", job).isEqualTo(1);
+    assertThat(job.path("restarts").asInt()).as("%s", job).isZero();
+    assertThat(jobs.output(id)).isEqualTo(ExecutionLog.expectedOutput(COUNT));
+    assertThat(log.events(id))
+        .extracting(ExecutionLog.Event::type)
+        .containsExactly("started", "ended");
+  }
+}

@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Decodes an HTTP response body with chunked transfer encoding. Closing the stream closes the
+ * Decodes an HTTP response body with chunked transfer encoding. Closing the stream releases the
  * connection.
  */
 final class ChunkedInput extends InputStream {
@@ -23,6 +23,7 @@ final class ChunkedInput extends InputStream {
   private final InputStream in;
   private final HttpConnection connection;
   private int chunkRemaining;
+  private boolean isClosed;
   private State state = State.BEFORE_FIRST_CHUNK;
 
   ChunkedInput(InputStream in, HttpConnection connection) {
@@ -85,6 +86,9 @@ final class ChunkedInput extends InputStream {
 
   @Override
   public void close() {
-    connection.close();
+    if (!isClosed) {
+      isClosed = true;
+      connection.finishResponseStream(this);
+    }
   }
 }

@@ -6,13 +6,16 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * Encodes an HTTP request body with chunked transfer encoding, using one write per chunk. Closing
- * the stream completes the body and closes the connection.
+ * the stream completes the body and releases the connection.
  */
 public final class ChunkedOutput extends OutputStream {
   private final OutputStream out;
   private final HttpConnection connection;
   private byte[] chunk = new byte[0];
   private boolean closed;
+
+  /** True once another command may be using the connection. */
+  private volatile boolean isReleased;
 
   ChunkedOutput(OutputStream out, HttpConnection connection) {
     this.out = out;
@@ -26,6 +29,9 @@ public final class ChunkedOutput extends OutputStream {
 
   @Override
   public void write(byte[] bytes, int offset, int count) throws IOException {
+    if (closed) {
+      throw new IOException("the request body is already complete");
+    }
     if (count == 0) {
       return;
     }
@@ -48,7 +54,9 @@ public final class ChunkedOutput extends OutputStream {
 
   /** Closes the connection immediately, even during a write. */
   public void abort() throws IOException {
-    connection.abort();
+    if (!isReleased) {
+      connection.abort();
+    }
   }
 
   @Override
@@ -60,8 +68,11 @@ public final class ChunkedOutput extends OutputStream {
     try {
       out.write("0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       out.flush();
-    } finally {
+    } catch (IOException e) {
       connection.close();
+      throw e;
     }
+    isReleased = true;
+    connection.finishRequestStream();
   }
 }

@@ -17,7 +17,7 @@ final class ConnectionPool {
   /** Shorter than the node's {@code pekko.http.server.idle-timeout}. */
   private static final long IDLE_TIMEOUT_NANOS = 30_000_000_000L;
 
-  private static final int IDLE_PER_KEY_MAX = 8;
+  private static final int IDLE_PER_KEY_MAX = 24;
 
   /** The token is part of the key because the node must be verified again for a different token. */
   private record PoolKey(Endpoint address, String token) {}

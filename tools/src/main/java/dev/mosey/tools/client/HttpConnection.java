@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
@@ -27,6 +28,7 @@ import javax.net.ssl.SSLSocketFactory;
  */
 final class HttpConnection implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
+  private static final int STREAM_END_TIMEOUT_MILLIS = 10_000;
   private static final int LINE_BYTES_MAX = 16 * 1024;
   private static final int CHUNK_BYTES = 1 << 16;
 
@@ -41,6 +43,9 @@ final class HttpConnection implements AutoCloseable {
   private final InputStream in;
   private final OutputStream out;
   private boolean reusable = true;
+
+  /** The token of the current streaming request, under which the connection is pooled. */
+  private String streamToken;
 
   private HttpConnection(Endpoint endpoint, SocketChannel channel, Socket socket)
       throws IOException {
@@ -166,7 +171,7 @@ final class HttpConnection implements AutoCloseable {
   }
 
   /**
-   * Sends a request and returns its streaming response. The connection cannot be reused.
+   * Sends a request and returns its streaming response.
    *
    * @param idleTimeout how long the stream may be idle before the connection is considered broken
    * @throws dev.mosey.protocol.option.Failure if the node returns an error
@@ -184,16 +189,46 @@ final class HttpConnection implements AutoCloseable {
       throw new Response(endpoint, status, headers, readBody(request.method(), status, headers))
           .failure();
     }
+    streamToken = token;
     return new ChunkedInput(in, this);
   }
 
-  /** Starts a request with a streaming body. The response is never read. */
+  /** Starts a request with a streaming body. The response is discarded. */
   ChunkedOutput openRequestStream(Request request, String token) throws IOException {
     reusable = false;
     Request chunkedRequest = request.with("Transfer-Encoding", "chunked");
     out.write(formatHead(chunkedRequest, token).getBytes(StandardCharsets.UTF_8));
     out.flush();
+    streamToken = token;
     return new ChunkedOutput(out, this);
+  }
+
+  /** Pools the connection if the response ends at the current position, and closes it otherwise. */
+  void finishResponseStream(InputStream body) {
+    releaseIf(() -> body.read() < 0 && readLine().isEmpty());
+  }
+
+  /** Pools the connection if the node accepts the completed body, and closes it otherwise. */
+  void finishRequestStream() {
+    releaseIf(
+        () -> {
+          Response response = readResponse("POST");
+          return response.isOk() && !"close".equalsIgnoreCase(response.header("connection"));
+        });
+  }
+
+  /** Reads the end of the exchange in the background, so that the command need not wait. */
+  private void releaseIf(Callable<Boolean> endsCleanly) {
+    Thread.startVirtualThread(
+        () -> {
+          try {
+            socket.setSoTimeout(STREAM_END_TIMEOUT_MILLIS);
+            reusable = endsCleanly.call();
+            ConnectionPool.SHARED.release(this, streamToken);
+          } catch (Exception e) {
+            close();
+          }
+        });
   }
 
   private String formatHead(Request request, String token) throws IOException {

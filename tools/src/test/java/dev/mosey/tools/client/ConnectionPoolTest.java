@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.tools.CliRunner;
 import dev.mosey.tools.FakeNode;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -78,5 +80,35 @@ class ConnectionPoolTest {
 
   private static Endpoint endpointOf(ServerSocket node) {
     return new Endpoint(false, "127.0.0.1", node.getLocalPort(), null);
+  }
+
+  @Test
+  void reusesTheConnectionOfACompletedStream() throws IOException {
+    try (FakeNode node = new FakeNode()) {
+      node.streamOn("GET /out", new byte[] {7}).on("POST /in", 204, "");
+      Endpoint endpoint = Endpoint.parse(node.url(), /* node= */ null);
+      try (InputStream in =
+          HttpConnection.open(endpoint, null)
+              .openResponseStream(Request.get("/out"), TOKEN, Duration.ofMinutes(1))) {
+        assertThat(in.read()).isEqualTo(7);
+      }
+      ChunkedOutput out =
+          awaitIdle(endpoint).openRequestStream(Request.post("/in").streamed(), TOKEN);
+      out.close();
+      try (HttpConnection connection = awaitIdle(endpoint)) {
+        out.abort();
+        assertThat(connection.isOpen()).isTrue();
+      }
+      assertThat(node.connectionCount()).isEqualTo(1);
+    }
+  }
+
+  private static HttpConnection awaitIdle(Endpoint endpoint) {
+    HttpConnection connection = null;
+    while (connection == null && !Thread.currentThread().isInterrupted()) {
+      Thread.yield();
+      connection = ConnectionPool.SHARED.take(endpoint, TOKEN);
+    }
+    return connection;
   }
 }

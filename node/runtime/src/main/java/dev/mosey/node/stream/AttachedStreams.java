@@ -16,11 +16,9 @@ import java.util.function.Predicate;
 public final class AttachedStreams {
   static final String COMMAND = "ATTACH ";
 
-  private static final int BUFFER_BYTES = 256 * 1024;
-
   private final Predicate<NodeName> isSelf;
   private final Attachments attachments;
-  private final BlobFetcher fetcher;
+  private final AttachConnections connections;
 
   /**
    * Creates an instance that connects on demand.
@@ -32,7 +30,7 @@ public final class AttachedStreams {
   public AttachedStreams(Predicate<NodeName> isSelf, Attachments attachments, BlobFetcher fetcher) {
     this.isSelf = isSelf;
     this.attachments = attachments;
-    this.fetcher = fetcher;
+    this.connections = new AttachConnections((host, line) -> fetcher.open(host, line));
   }
 
   /**
@@ -58,11 +56,11 @@ public final class AttachedStreams {
     }
     String line =
         COMMAND + "OUT " + id + " " + waitMillis + " " + stdoutOffset + " " + stderrOffset;
-    try (BlobConnectionPool.Duplex connection = open(host, line)) {
+    try (AttachConnections.Exchange connection = open(host, line)) {
       if (connection == null) {
         return false;
       }
-      copy(connection.in(), out);
+      connection.receive(out);
       return true;
     }
   }
@@ -79,35 +77,40 @@ public final class AttachedStreams {
     if (isSelf.test(host)) {
       return attachments.streamInput(id, waitMillis, in);
     }
-    try (BlobConnectionPool.Duplex connection =
+    try (AttachConnections.Exchange connection =
         open(host, COMMAND + "IN " + id + " " + waitMillis)) {
       if (connection == null) {
         return false;
       }
-      copy(in, connection.out());
+      connection.send(in);
       return true;
     }
   }
 
   /** Throws a distinct exception type, so that callers know that no stream data was consumed. */
-  private BlobConnectionPool.Duplex open(NodeName host, String line) throws StreamException {
+  private AttachConnections.Exchange open(NodeName host, String line) throws StreamException {
     try {
-      return fetcher.open(host, line);
+      return connections.open(host, line);
     } catch (IOException e) {
       throw StreamException.retriable("node " + host + " is unreachable: " + e.getMessage(), e);
     }
   }
 
-  private static void copy(InputStream in, OutputStream out) throws IOException {
-    byte[] bytes = new byte[BUFFER_BYTES];
-    for (int count = in.read(bytes); count >= 0; count = in.read(bytes)) {
-      out.write(bytes, 0, count);
-      out.flush();
+  /** Serves another node's connection, given its ATTACH line. */
+  static void serve(Attachments attachments, String line, InputStream in, OutputStream out)
+      throws IOException, InterruptedException {
+    if (!line.equals(AttachConnections.SESSION)) {
+      serveStream(attachments, line, in, out, /* isDelimited= */ false);
+      return;
+    }
+    BlobServer.send(out, "OK");
+    for (String next = BlobServer.readLine(in); next != null; next = BlobServer.readLine(in)) {
+      serveStream(attachments, next, in, out, /* isDelimited= */ true);
     }
   }
 
-  /** Serves another node's connection, given its ATTACH line. */
-  static void serve(Attachments attachments, String line, InputStream in, OutputStream out)
+  private static void serveStream(
+      Attachments attachments, String line, InputStream in, OutputStream out, boolean isDelimited)
       throws IOException, InterruptedException {
     String[] fields = line.split(" ");
     try {
@@ -119,12 +122,17 @@ public final class AttachedStreams {
       }
       BlobServer.send(out, "OK");
       if (fields[1].equals("IN")) {
-        Attachments.forwardFrames(attachment, in);
+        Attachments.forwardFrames(attachment, isDelimited ? new DelimitedStreams.Receiver(in) : in);
+      } else if (isDelimited) {
+        DelimitedStreams.Sender sender = new DelimitedStreams.Sender(out);
+        attachment.streamOutput(Long.parseLong(fields[4]), Long.parseLong(fields[5]), sender);
+        sender.finish();
       } else {
         attachment.streamOutput(Long.parseLong(fields[4]), Long.parseLong(fields[5]), out);
       }
     } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
       BlobServer.send(out, "NO malformed ATTACH request");
+      throw new IOException("malformed ATTACH request", e);
     }
   }
 }

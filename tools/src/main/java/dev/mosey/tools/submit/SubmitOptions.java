@@ -160,8 +160,8 @@ public final class SubmitOptions {
   public static final Option EXCLUSIVE =
       Option.flag(
           "--exclusive",
-          "Give each task a whole node with at least --cores cores. The node's core count is in"
-              + " $MOSEY_CORES.");
+          "Give each task a whole node with its GPUs and at least --cores cores. The node's core"
+              + " count is in $MOSEY_CORES.");
   public static final Option WHERE =
       Option.value(
               "--where",
@@ -191,8 +191,8 @@ public final class SubmitOptions {
       Option.value(
           "--lease",
           "TIME",
-          "Keep running for this long without contact with the home node (default: 10s if the job"
-              + " can resume cheaply, otherwise 10m).");
+          "Kill and requeue a task after this long without contact with its home node (default: the"
+              + " task keeps running or waits for its home).");
   static final Option GRACE =
       Option.value(
           "--grace",

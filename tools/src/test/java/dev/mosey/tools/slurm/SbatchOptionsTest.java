@@ -65,6 +65,8 @@ class SbatchOptionsTest extends ToolTestBase {
         "--exclusive --mem-per-cpu=1G | resources | {\"cores\":2}",
         "--mem-per-cpu=1G | slurm.mem_per_cpu_mb | 1024",
         "--nice=-5 | priority | 45",
+        "--res=x | slurm.reservation | x",
+        "--mincpus=0 | resources | {\"cores\":2}",
         "-x node[08-10] | not | [\"node08\",\"node09\",\"node10\"]",
         "-w Alpha.lab.example | on | [\"alpha\"]",
         "-t 9999-0 | time_limit_seconds |",

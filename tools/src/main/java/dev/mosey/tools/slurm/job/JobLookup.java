@@ -324,7 +324,7 @@ public final class JobLookup {
           "error: "
               + String.join(", ", unreachableHomes)
               + (unreachableHomes.size() == 1 ? " is" : " are")
-              + " unreachable; jobs submitted there are left out, and may still be active",
+              + " unreachable; some jobs submitted there are left out, and may still be active",
           "try again when the node is back; 'mosctl status' shows its state");
     }
   }

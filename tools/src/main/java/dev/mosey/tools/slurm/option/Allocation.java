@@ -56,8 +56,8 @@ public record Allocation(
 
     int cpusPerTask = values.count("cpus-per-task", 1);
     long cores = (long) cpusPerTask * (values.has("overcommit") ? 1 : tasks);
-    cores = Math.max(cores, gpus * values.count("cpus-per-gpu", 0));
-    cores = bounded(Math.max(cores, values.count("mincpus", 1)), "cores");
+    cores = Math.max(cores, gpus * minimum(values, "cpus-per-gpu"));
+    cores = bounded(Math.max(cores, minimum(values, "mincpus")), "cores");
     return new Allocation(
         tasks,
         cpusPerTask,
@@ -93,6 +93,10 @@ public record Allocation(
               + " needs several nodes, but multi-node jobs are not supported",
           "remove --ntasks-per-node to run all tasks on one node");
     }
+  }
+
+  private static int minimum(OptionValues values, String key) {
+    return "0".equals(values.text(key)) ? 0 : values.count(key, 0);
   }
 
   private static int bounded(long count, String unit) {

@@ -217,6 +217,14 @@ public final class OptionTable {
     if (candidates.isEmpty() || prefix.equals("--")) {
       throw unknownOption(prefix, Nearest.to(prefix, optionsByName.keySet()));
     }
+    // An option that can never be used does not make the abbreviation of another ambiguous.
+    List<SlurmOption> usable =
+        candidates.stream()
+            .filter(option -> option.support() != SlurmOption.Support.REJECTED)
+            .toList();
+    if (usable.size() == 1) {
+      return usable.getFirst();
+    }
     if (candidates.size() > 1) {
       throw Failure.usage(
           "option " + prefix + " is ambiguous",

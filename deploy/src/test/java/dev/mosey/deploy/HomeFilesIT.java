@@ -329,9 +329,8 @@ class HomeFilesIT {
       mosey.runOn("beta", "touch /tmp/" + id).ok();
       mosey.await(
           "the reason",
-          () -> mosey.runOn("gamma", "mosq why " + id).err(),
-          explanation ->
-              explanation.contains(id + " is still running (blocked on files from alpha"));
+          () -> mosey.runOn("gamma", "mosq why " + id).out().replaceAll("\\s+", " "),
+          explanation -> explanation.contains("blocked on files from alpha"));
     } finally {
       mosey.powerOn("alpha");
     }

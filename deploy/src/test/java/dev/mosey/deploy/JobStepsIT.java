@@ -222,4 +222,59 @@ class JobStepsIT {
     }
     return source;
   }
+
+  @Test
+  void aScriptResubmitsItselfFromAMountedDirectory() {
+    String script =
+        """
+        cat >job <<'END'
+        #!/bin/sh
+        echo $MOSEY_HOME $MOSEY_HOST
+        [ -z "$1" ] || sbatch -Q --wait -w $1 -o inner "$0" 2>/dev/null
+        exit 3
+        END
+        sbatch -Q --wait -w beta -o outer job gamma; cat outer inner
+        mosq history -o json | grep -c 'looked for [^ ]*mosey' || true
+        """;
+    assertThat(run(script)).containsExactly("alpha beta", "alpha gamma", "0");
+  }
+
+  @ParameterizedTest
+  @Tag("long")
+  @ValueSource(
+      strings = {
+        "mosq submit --on gamma --stdout copy -- cat in >&2; mosq wait last >&2; cat copy",
+        "mosq submit --wait --in in --out staged -- cp in staged >&2; cat staged",
+        "mosq submit --wait --each-line in --stdout 'line-{}' -- echo {} >&2; cat line-data",
+        "mkdir -m 555 read-only; cd read-only; mosrun -r gamma cat ../in",
+        "sbatch -Q --wait -D /tmp -o $PWD/log --wrap 'echo data'; cat log",
+        "python3 -c 'import mosey\nwith mosey.Executor(on=[\"gamma\"]) as e:\n"
+            + " print(e.submit(lambda: open(\"in\").read(4)).result())'"
+      })
+  void everyClientSubmitsFromAMountedDirectory(String command) {
+    String script =
+        """
+        export LARGE=$(seq 20000) PATH=$PATH:%1$s/bin PYTHONPATH=%1$s/share/python
+        echo data >in
+        """
+            .formatted(SeparateMachines.DISTRIBUTION);
+    assertThat(runJob("", script + command)).containsExactly("data");
+  }
+
+  @Test
+  void anExclusiveJobGetsTheGpusAndLogsItsCancellation() {
+    String script =
+        """
+        id=$(sbatch --parsable --exclusive -w beta -o out --wrap '
+          echo $SLURM_JOB_GPUS >>out; srun sh -c "touch ready; sleep 600" 2>/dev/null')
+        sh await ready
+        { scancel -s CONT $id.0 $id.7 2>&1; scancel $id; mosq wait $id >&2; cat out; } |
+          sed "s/$id/ID/; s/ AT .*//"
+        """;
+    assertThat(run(script))
+        .containsExactly(
+            "scancel: job ID has no running step 7",
+            "GPU-0",
+            "slurmstepd: error: *** JOB ID ON beta CANCELLED");
+  }
 }

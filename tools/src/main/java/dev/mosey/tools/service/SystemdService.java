@@ -5,9 +5,12 @@ import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.key.SystemService;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.FileTrouble;
+import dev.mosey.tools.client.Client;
+import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonText;
+import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -127,9 +130,20 @@ public final class SystemdService {
     }
     RunNote node = awaitNode(/* previousVersion= */ "", /* mustJoin= */ false, deadlineNanos);
     String previousVersion = daemons.runFileVersion(node.name());
+    boolean mustJoin = hasJoined(node) && !isCutOff(node);
     daemons.restart(node, /* host= */ null);
-    // A laptop that is away from its cluster cannot be expected to join.
-    return awaitNode(previousVersion, hasJoined(node), deadlineNanos);
+    return awaitNode(previousVersion, mustJoin, deadlineNanos);
+  }
+
+  /** True if all peers are unreachable, so that the next daemon has no cluster to rejoin yet. */
+  private boolean isCutOff(RunNote node) {
+    try (Client client = Client.of(context.caller(), node.nearest(), context.keys())) {
+      List<JsonValue> nodes = Pages.fetchAll(client, "/nodes", Long.MAX_VALUE).get("items").items();
+      return nodes.size() > 1
+          && nodes.stream().filter(peer -> "up".equals(peer.text("state"))).count() == 1;
+    } catch (Failure alreadyRestarting) {
+      return false;
+    }
   }
 
   /** Tasks descend from the keeper, which is the daemon's child. */

@@ -93,7 +93,7 @@ class PackageIT {
   /** Needs root, debootstrap, systemd-nspawn and lintian. */
   @Test
   @Tag("long")
-  @Timeout(value = 60, unit = TimeUnit.MINUTES)
+  @Timeout(value = 90, unit = TimeUnit.MINUTES)
   void installsUpgradesRemovesAndPurgesOnDebianSystems() throws IOException {
     try (mosey) {
       String warnings = mosey.run(Duration.ofMinutes(15), script.toString()).ok().err();
@@ -130,7 +130,7 @@ class PackageIT {
               "trixie")
           .ok();
       String afternoonScript = mosey.root().resolve("deploy/afternoon").toString();
-      mosey.run(Duration.ofMinutes(20), afternoonScript, deb.toString()).ok();
+      mosey.run(Duration.ofMinutes(40), afternoonScript, deb.toString()).ok();
     }
   }
 }

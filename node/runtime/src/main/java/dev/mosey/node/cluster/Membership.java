@@ -300,6 +300,15 @@ public final class Membership {
     expireReplies();
     Set<NodeName> candidates = new HashSet<>(replies.keySet());
     candidates.remove(dependencies.self().node());
+    // A new node that is not a seed never founds a cluster, so a vote for it would block the
+    // others.
+    candidates.removeIf(
+        name -> {
+          MemberRegistry.ReceivedHello received = replies.get(name).received();
+          return received.hello().members().isEmpty()
+              && !registry.knownMembers().containsKey(name)
+              && !seeds().contains(received.address());
+        });
     return founderVote.cast(dependencies.self().node(), candidates, nowMillis());
   }
 

@@ -173,9 +173,12 @@ public final class AddressMonitor implements AutoCloseable {
   }
 
   private Optional<LocalAddress> select(AddressPolicy.Scope scope, boolean hasChanged) {
-    isolatedPolls = peers.isConnected().getAsBoolean() ? 0 : isolatedPolls + 1;
+
     Optional<LocalAddress> selection =
         AddressPolicy.select(scope, usable, selected, search.glance(usable));
+    // Under load, peers still count as reachable long after the address has gone.
+    isolatedPolls =
+        selection.isPresent() && peers.isConnected().getAsBoolean() ? 0 : isolatedPolls + 1;
     String host = selection.map(LocalAddress::host).orElse(null);
     boolean isSearchDue =
         selection.isEmpty() && hasChanged

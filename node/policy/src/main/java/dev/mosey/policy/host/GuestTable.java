@@ -1,7 +1,7 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.policy.lease.SafetyRules;
-import dev.mosey.policy.lease.WitnessLog;
+import dev.mosey.policy.lease.ExtensionLog;
 import dev.mosey.policy.place.BackfillReservation;
 import dev.mosey.policy.place.BackfillReservation.RunningTask;
 import dev.mosey.protocol.id.BooksId;
@@ -65,7 +65,7 @@ final class GuestTable {
   long lastResendMillis;
 
   /** Null until the first input, which supplies the start time. */
-  WitnessLog witnessLog;
+  ExtensionLog extensionLog;
 
   private final TreeMap<ProcessId, NavigableMap<Integer, Guest>> guests = new TreeMap<>();
   private final TreeMap<ProcessId, IncomingMigration> incomingMigrations = new TreeMap<>();
@@ -107,7 +107,7 @@ final class GuestTable {
     GuestTable copy = new GuestTable(self, settings, rules, prefetchQueue.copy());
     copy.capacity = capacity;
     copy.mode = mode;
-    copy.witnessLog = witnessLog == null ? null : witnessLog.copy();
+    copy.extensionLog = extensionLog == null ? null : extensionLog.copy();
     copy.isOwnerActive = isOwnerActive;
     copy.reservation = reservation;
     copy.oldestGuestSession = oldestGuestSession;
@@ -130,7 +130,7 @@ final class GuestTable {
   void recordInput(long bootMillis) {
     boolean isFirstInput = awakeSinceMillis == Long.MAX_VALUE;
     if (isFirstInput) {
-      witnessLog = new WitnessLog(bootMillis);
+      extensionLog = new ExtensionLog(bootMillis);
     }
     if (isFirstInput
         || bootMillis - lastInputMillis > STALL_INTERVALS * settings.reportIntervalMillis()) {

@@ -2,7 +2,7 @@ package dev.mosey.policy.host;
 
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
-import dev.mosey.policy.lease.WitnessLog;
+import dev.mosey.policy.lease.ExtensionLog;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -289,7 +289,7 @@ public final class HostMachine {
   }
 
   /** Returns the record of lease extensions, which the caller must not change. */
-  public WitnessLog witnessLog() {
-    return table.witnessLog;
+  public ExtensionLog extensionLog() {
+    return table.extensionLog;
   }
 }

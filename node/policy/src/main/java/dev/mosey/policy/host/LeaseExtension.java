@@ -2,7 +2,7 @@ package dev.mosey.policy.host;
 
 import dev.mosey.policy.lease.AbsenceRule;
 import dev.mosey.policy.lease.Lease;
-import dev.mosey.policy.lease.WitnessLog;
+import dev.mosey.policy.lease.ExtensionLog;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.WitnessReply;
 import dev.mosey.protocol.wire.WitnessRequest;
@@ -14,13 +14,13 @@ final class LeaseExtension {
 
   private final HostTransition transition;
   private final GuestTable table;
-  private final WitnessLog log;
+  private final ExtensionLog log;
   private final long nowMillis;
 
   LeaseExtension(HostTransition transition) {
     this.transition = transition;
     this.table = transition.table;
-    this.log = table.witnessLog;
+    this.log = table.extensionLog;
     this.nowMillis = transition.now.bootMillis();
   }
 

@@ -11,7 +11,7 @@ import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.IncomingMigration;
 import dev.mosey.policy.lease.GrantedLeases.Grant;
-import dev.mosey.policy.lease.WitnessLog;
+import dev.mosey.policy.lease.ExtensionLog;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -136,7 +136,7 @@ final class StateFingerprint {
     for (HostNode host : state.hosts()) {
       NodeName other = state.otherHost(host).name;
       long now = state.nowAt(host.name).bootMillis();
-      WitnessLog log = host.hostMachine.witnessLog();
+      ExtensionLog log = host.hostMachine.extensionLog();
       add(Objects.hashCode(links.evidence().period(host.name, other)));
       add(log.lastExtensionMillis(home, other));
       add(log.acknowledgedMillis(home, new Witnesses(List.of(other)), now));

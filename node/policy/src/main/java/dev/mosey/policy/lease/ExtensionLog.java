@@ -11,7 +11,7 @@ import java.util.Map;
  * daemon assumes that its predecessor acknowledged an extension just before it stopped. All times
  * are on this node's boot-time clock.
  */
-public final class WitnessLog {
+public final class ExtensionLog {
   private static final long RESEND_MILLIS = 500;
 
   private record Key(NodeName home, NodeName node) {}
@@ -22,13 +22,13 @@ public final class WitnessLog {
   private final long startMillis;
 
   /** Creates the log of a daemon that started at this time. */
-  public WitnessLog(long startMillis) {
+  public ExtensionLog(long startMillis) {
     this.startMillis = startMillis;
   }
 
   /** Returns an independent copy. */
-  public WitnessLog copy() {
-    WitnessLog copy = new WitnessLog(startMillis);
+  public ExtensionLog copy() {
+    ExtensionLog copy = new ExtensionLog(startMillis);
     copy.extendedByHost.putAll(extendedByHost);
     copy.requestedByWitness.putAll(requestedByWitness);
     copy.acknowledgedByWitness.putAll(acknowledgedByWitness);

@@ -1,7 +1,7 @@
 package dev.mosey.policy.host;
 
-import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.policy.lease.ExtensionLog;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.policy.place.BackfillReservation;
 import dev.mosey.policy.place.BackfillReservation.RunningTask;
 import dev.mosey.protocol.id.BooksId;

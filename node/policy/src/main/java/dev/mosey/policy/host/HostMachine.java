@@ -1,8 +1,8 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.policy.lease.ClockReading;
-import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.policy.lease.ExtensionLog;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;

@@ -1,8 +1,8 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.policy.lease.AbsenceRule;
-import dev.mosey.policy.lease.Lease;
 import dev.mosey.policy.lease.ExtensionLog;
+import dev.mosey.policy.lease.Lease;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.WitnessReply;
 import dev.mosey.protocol.wire.WitnessRequest;

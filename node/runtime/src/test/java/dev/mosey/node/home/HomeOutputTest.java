@@ -188,6 +188,20 @@ class HomeOutputTest {
     }
   }
 
+  @Test
+  void historyShowsOneRunIfExitArrivesAfterLeaseExpiry() {
+    try (TestHome home = new TestHome(directory)) {
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId processId = startJob(home, beta, spec("true"));
+      expireLease(home, processId);
+      beta.reportExit(processId, Exit.code(0), OutputEnds.NONE);
+      ConditionWait.until(() -> home.history().find(processId).isPresent());
+      JobView row = home.history().find(processId).get();
+      assertThat(row.restarts()).isZero();
+      assertThat(row.attempts()).isNullOrEmpty();
+    }
+  }
+
   /** Advances the clock past the lease and waits until the task is requeued. */
   private static void expireLease(TestHome home, ProcessId processId) {
     home.placeOn(null);

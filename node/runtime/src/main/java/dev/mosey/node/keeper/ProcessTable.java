@@ -132,7 +132,7 @@ final class ProcessTable {
   }
 
   /** Returns true if the process's initial environment contains the {@code NAME=value} entry. */
-  private static boolean environmentContains(long pid, String assignment) {
+  static boolean environmentContains(long pid, String assignment) {
     try {
       Path path = PROC.resolve(Long.toString(pid)).resolve("environ");
       String text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8);

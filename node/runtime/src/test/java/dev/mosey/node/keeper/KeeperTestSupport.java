@@ -4,8 +4,12 @@ import dev.mosey.node.config.KeeperSettings;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -91,7 +95,34 @@ final class KeeperTestSupport {
   }
 
   static void awaitProcesses(String marker, int count) {
-    await(count + " processes have marker " + marker, () -> livePids(marker).size() >= count);
+    Set<String> knownPids = new HashSet<>();
+    await(
+        count + " processes have marker " + marker,
+        () -> countProcesses(marker, knownPids) >= count);
+  }
+
+  /**
+   * Inspects new processes first. On a busy machine, a full scan takes longer than a process of a
+   * fork chain lives.
+   */
+  private static long countProcesses(String marker, Set<String> knownPids) {
+    Deque<String> pids = new ArrayDeque<>();
+    for (String name : Path.of("/proc").toFile().list((_, n) -> Character.isDigit(n.charAt(0)))) {
+      if (knownPids.add(name)) {
+        pids.addFirst(name);
+      } else {
+        pids.addLast(name);
+      }
+    }
+    Set<Long> matches = new HashSet<>();
+    for (String name : pids) {
+      long pid = Long.parseLong(name);
+      if (ProcessTable.environmentContains(pid, MARKER_VARIABLE + "=" + marker)) {
+        matches.add(pid);
+      }
+    }
+    // Only the full scan finds a process whose main thread has exited.
+    return Math.max(matches.size(), livePids(marker).size());
   }
 
   /**

@@ -30,6 +30,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class HomeOutputTest {
   private static final NodeName ALPHA = TestHome.ALPHA;
@@ -199,6 +201,24 @@ class HomeOutputTest {
       JobView row = home.history().find(processId).get();
       assertThat(row.restarts()).isZero();
       assertThat(row.attempts()).isNullOrEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void historyShowsRealStartIfExitArrivesLate(boolean isRequeued) {
+    try (TestHome home = new TestHome(directory)) {
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId processId = startJob(home, beta, spec("true"));
+      home.wallSkewMillis.set(3_600_000);
+      if (isRequeued) {
+        expireLease(home, processId);
+      }
+      beta.reportExit(processId, Exit.code(0), OutputEnds.NONE);
+      ConditionWait.until(() -> home.history().find(processId).isPresent());
+      JobView row = home.history().find(processId).get();
+      assertThat(row.started()).isBetween(row.submitted(), row.ended().minusSeconds(3600));
+      assertThat(row.runSeconds()).isLessThan(1);
     }
   }
 

@@ -104,6 +104,7 @@ public final class TestHome implements AutoCloseable {
   final ActorTestKit testKit;
   final ActorRef<Home.Command> actor;
   public final AtomicLong skewMillis = new AtomicLong();
+  final AtomicLong wallSkewMillis = new AtomicLong();
   private volatile LongSupplier clock = () -> System.nanoTime() / 1_000_000;
   final List<String> fatalErrors = new CopyOnWriteArrayList<>();
   private final HostId self;
@@ -175,7 +176,7 @@ public final class TestHome implements AutoCloseable {
         settings,
         new HomeDependencies.Rules(BooksLimits.DEFAULTS, LeaseRules.DEFAULTS, SafetyRules.SAFE),
         effect -> {},
-        InstantSource.system(),
+        () -> InstantSource.system().instant().plusMillis(wallSkewMillis.get()),
         () -> clock.getAsLong() + skewMillis.get(),
         fatalErrors::add,
         Users.SINGLE_USER);

@@ -30,6 +30,9 @@ import java.util.stream.Stream;
 
 /** Builds the API representation of jobs and tasks from the job records. */
 public final class JobViews {
+  /** An exit that arrives with less delay than this needs no correction of the start time. */
+  private static final long LATE_EXIT_MILLIS = 10_000;
+
   private static final double MILLIS_PER_SECOND = 1000.0;
 
   /**
@@ -205,7 +208,7 @@ public final class JobViews {
     Reason reason = event.exit() == null ? null : event.exit().reason();
     return builder
         .state(stateOf(event.outcome()), reason)
-        .started(event.startedAt())
+        .started(actualStartMillis(taskState, event, guest))
         .ended(event.at())
         .taskState(taskState)
         .host(event.host())
@@ -216,6 +219,24 @@ public final class JobViews {
             RecoveryNotes.join(ExitNotes.of(event), RecoveryNotes.of(job.spec(), taskState, guest)))
         .exit(event.exit(), event.incarnation())
         .build();
+  }
+
+  /**
+   * Returns when a finishing task started. The event counts back from the arrival of the exit,
+   * which is too late if the home was away. The host's clock may be wrong, so its time is limited
+   * to the interval that the home knows to be possible.
+   */
+  private static long actualStartMillis(
+      TaskState task, BooksEvent.Ended event, Report.Guest guest) {
+    long placedMillis = task == null ? 0 : task.sinceMillis();
+    if (placedMillis == 0 || event.startedAt() - placedMillis < LATE_EXIT_MILLIS) {
+      return event.startedAt();
+    }
+    return task.movesCount() == 0
+            && guest != null
+            && guest.state() instanceof Report.GuestState.Ended ended
+        ? Math.clamp(ended.startedAtMillis(), placedMillis, event.startedAt())
+        : placedMillis;
   }
 
   /** Returns the view of an array whose tasks have all finished. */

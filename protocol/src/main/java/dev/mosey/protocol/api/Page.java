@@ -11,6 +11,8 @@ import java.util.List;
  * @param incomplete the homes that did not respond, whose items are missing; absent if none
  * @param notes a user-facing line for each of those homes
  * @param idle those of the homes that had no matching unfinished job when they last reported
+ * @param undecided those of the homes that will count as idle unless they respond again before the
+ *     cluster removes them
  * @param <T> the item type
  */
 public record Page<T>(
@@ -18,15 +20,16 @@ public record Page<T>(
     @JsonInclude(JsonInclude.Include.NON_EMPTY) String next,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> incomplete,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes,
-    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> idle) {
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> idle,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> undecided) {
   /** Creates a page on which no missing home is known to be idle. */
   public Page(List<T> items, String next, List<String> incomplete, List<String> notes) {
-    this(items, next, incomplete, notes, /* idle= */ null);
+    this(items, next, incomplete, notes, /* idle= */ null, /* undecided= */ null);
   }
 
   /** Returns this page with other items. */
   public Page<T> withItems(List<T> newItems) {
-    return new Page<>(newItems, next, incomplete, notes, idle);
+    return new Page<>(newItems, next, incomplete, notes, idle, undecided);
   }
 
   /** Returns a single page that holds the complete list. */

@@ -4,6 +4,7 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -21,6 +23,8 @@ public final class JobNames {
   public static final String UNFINISHED_QUERY = "scope=cluster";
 
   private static final int IDS_SHOWN_MAX = 5;
+  private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(45);
+  private static final Duration REMOVAL_POLL_INTERVAL = Duration.ofMillis(500);
 
   /** The fields that selection needs. A long series would not fit in memory with all of them. */
   private static final Set<String> KEPT_FIELDS =
@@ -46,6 +50,9 @@ public final class JobNames {
 
   /** The unreachable homes for which hosts have reported tasks. */
   private final Set<String> partlyListedHomes = new TreeSet<>();
+
+  /** The unreachable homes that will count as idle once the cluster has removed them. */
+  private final Set<String> undecidedHomes = new TreeSet<>();
 
   public JobNames(CommandContext context) {
     this.context = context;
@@ -103,7 +110,7 @@ public final class JobNames {
             fetch(
                 "/history?mine=true",
                 name,
-                list(name, UNFINISHED_QUERY),
+                listOnceDecided(name),
                 jobs -> JobSeries.isCoveredBy(jobs, now)),
             now);
     if (!series.earlierFailures().isEmpty()) {
@@ -119,7 +126,7 @@ public final class JobNames {
   /** Returns the unfinished jobs and those that finished after a time, in submission order. */
   public List<JobText> since(String name, Instant time) {
     String path = "/history?mine=true&since=" + Pages.encode(time.toString());
-    return fetch(path, name, list(name, UNFINISHED_QUERY), jobs -> false).stream()
+    return fetch(path, name, listOnceDecided(name), jobs -> false).stream()
         .sorted(JobSeries.SUBMISSION_ORDER)
         .toList();
   }
@@ -127,6 +134,26 @@ public final class JobNames {
   /** Returns all jobs that match a {@code /jobs} query. */
   public List<JobText> list(String name, String query) {
     return fetch("/jobs?mine=true&" + query, name, List.of(), jobs -> false);
+  }
+
+  /**
+   * Lists the unfinished jobs. If an idle machine has just been switched off, this waits until the
+   * cluster has removed it, so that the caller does not fail because of that machine.
+   */
+  private List<JobText> listOnceDecided(String name) {
+    long startNanos = System.nanoTime();
+    List<JobText> jobs = list(name, UNFINISHED_QUERY);
+    while (!undecidedHomes.isEmpty()
+        && System.nanoTime() - startNanos < REMOVAL_TIMEOUT.toNanos()
+        && !Thread.currentThread().isInterrupted()) {
+      // sleeps because the node sends no notification of the removal
+      LockSupport.parkNanos(REMOVAL_POLL_INTERVAL.toNanos());
+      unreachableHomes.removeAll(undecidedHomes);
+      busyUnreachableHomes.removeAll(undecidedHomes);
+      undecidedHomes.clear();
+      jobs = list(name, UNFINISHED_QUERY);
+    }
+    return jobs;
   }
 
   /** Fails if a home did not answer, because an empty result then proves nothing. */
@@ -202,6 +229,7 @@ public final class JobNames {
         path,
         name,
         page -> {
+          undecidedHomes.addAll(page.texts("undecided"));
           for (String home : page.texts("incomplete")) {
             unreachableHomes.add(home);
             if (path.startsWith("/jobs") && !page.texts("idle").contains(home)) {

@@ -160,6 +160,23 @@ class JobNamesTest extends ToolTestBase {
   }
 
   @ParameterizedTest
+  @CsvSource({"mosq wait w", "mosq wait --since 1h w", "mosq submit --after w -- true"})
+  void waitsUntilIdleMachineThatJustFailedIsRemoved(String line) {
+    running("sim", 0);
+    unreachableHomes = List.of("beta");
+    idleHomes = unreachableHomes;
+    node.on("POST /jobs*", "{\"id\":\"alpha.2\"}");
+    node.on(
+        "GET /jobs?mine=true*",
+        new JsonValue.Members()
+            .put("items", queue)
+            .put("incomplete", unreachableHomes)
+            .put("undecided", unreachableHomes)
+            .toString());
+    assertThat(run(line).status()).isZero();
+  }
+
+  @ParameterizedTest
   @CsvSource({"true,0,0", "false,125,1"})
   void unreachableHomeFailsCommandUnlessItWasIdle(boolean isIdle, int waitStatus, int status) {
     running("sim", 0);

@@ -177,7 +177,8 @@ public final class HostFallback {
         notes,
         page.idle() == null
             ? null
-            : page.idle().stream().filter(home -> !homes.contains(home)).toList());
+            : page.idle().stream().filter(home -> !homes.contains(home)).toList(),
+        page.undecided());
   }
 
   public Route.Handler show(Route.Handler atHome) {

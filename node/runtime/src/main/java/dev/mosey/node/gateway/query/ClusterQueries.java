@@ -440,6 +440,7 @@ public final class ClusterQueries {
 
   private static Page<JobView> merge(
       List<HomeResult> homeResults, HomeQuery query, BiPredicate<NodeName, String> wasIdle) {
+    List<String> undecided = new ArrayList<>();
     List<String> idle = new ArrayList<>();
     List<JobView> items = new ArrayList<>();
     List<String> incomplete = new ArrayList<>();
@@ -454,6 +455,8 @@ public final class ClusterQueries {
         // A home that has only just stopped responding may have jobs that it has not reported yet.
         if (node.member() ? !node.isHome() : wasIdle.test(node.name(), query.user())) {
           idle.add(node.name().value());
+        } else if (wasIdle.test(node.name(), query.user())) {
+          undecided.add(node.name().value());
         }
       }
       if (result.next() != null) {
@@ -469,7 +472,7 @@ public final class ClusterQueries {
         nextCursors.isEmpty()
             ? null
             : Base64.getUrlEncoder().withoutPadding().encodeToString(Json.bytes(nextCursors));
-    return new Page<>(items, cursor, incomplete, notes, idle);
+    return new Page<>(items, cursor, incomplete, notes, idle, undecided);
   }
 
   private static final Comparator<JobView> NEWEST_FIRST =

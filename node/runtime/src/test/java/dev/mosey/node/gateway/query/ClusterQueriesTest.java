@@ -185,6 +185,8 @@ class ClusterQueriesTest {
     unreachableSince.put(GAMMA, 0L);
     assertThat(listJobs("ben", "/jobs?mine=true&brief=true").idle()).containsExactly("gamma");
     assertThat(listJobs("ann", "/jobs?mine=true").idle()).isNull();
+    assertThat(listJobs("ben", "/jobs?mine=true&brief=true").undecided()).containsExactly("beta");
+    assertThat(listJobs("ann", "/jobs?mine=true").undecided()).isNull();
   }
 
   @Test

@@ -23,7 +23,7 @@ public final class JobNames {
   public static final String UNFINISHED_QUERY = "scope=cluster";
 
   private static final int IDS_SHOWN_MAX = 5;
-  private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(45);
+  private static final Duration REMOVAL_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration REMOVAL_POLL_INTERVAL = Duration.ofMillis(500);
 
   /** The fields that selection needs. A long series would not fit in memory with all of them. */

@@ -151,6 +151,13 @@ class SharingIT {
   }
 
   @Test
+  void startingPersonalNodeWarnsThatItHidesSharedNode() {
+    // The invalid setting spares the test a second daemon.
+    String script = "XDG_CONFIG_HOME=~/second XDG_STATE_HOME=~/second MOSD_SLOTS=x mosixd start";
+    assertThat(runAs(BOB, "sh", "-c", script).err()).contains("belongs to a multi-user cluster");
+  }
+
+  @Test
   void userCannotControlJobOfOtherUser() {
     for (String subcommand : List.of("cancel", "hold", "release", "advance", "retard", "retry")) {
       assertRefusedAsNotOwner("mosq", subcommand, annJobId);

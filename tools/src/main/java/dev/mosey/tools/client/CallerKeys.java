@@ -212,6 +212,15 @@ public final class CallerKeys {
             "run 'mosixd start' to create a cluster, or 'moskey join' to join one");
   }
 
+  /** True if a local multi-user node accepts the caller. */
+  public boolean hasMultiUserNode() {
+    try {
+      return Login.of(caller).isPresent();
+    } catch (Failure refusal) {
+      return false;
+    }
+  }
+
   /** True if a local multi-user node uses this key. */
   public boolean isMultiUserKey(KeyMaterial key) {
     return Login.of(caller)

@@ -110,6 +110,11 @@ final class ServiceCommands {
         context.printNote(name + " is already running; the new options were ignored");
       }
     }
+    if (context.keys().runningNodes().isEmpty() && context.keys().hasMultiUserNode()) {
+      context.printNote(
+          "this machine belongs to a multi-user cluster; until you run 'mosixd stop', your commands"
+              + " use your personal node and do not show your jobs in that cluster");
+    }
     nodes.write();
     try {
       return startAll(names, START_TIMEOUT_SECONDS);

@@ -86,7 +86,7 @@ int each_thread(int (*action)(pid_t));
 int each_thread_of(pid_t process, int (*action)(pid_t));
 /* Counts the different signals that are pending for each thread, except those that a stop causes. */
 int count_pending_signals(void);
-#define NOT_STOPPED "timed out pausing a process of the job; it may be blocked on disk I/O"
+#define NOT_STOPPED "timed out pausing a process of the job; it may be waiting for a disk or for its home's files"
 
 /* Stops every running process and adds it to the list. Returns false if one does not stop. */
 bool stop_all(struct stopped *stopped);

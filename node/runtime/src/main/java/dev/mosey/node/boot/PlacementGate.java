@@ -29,8 +29,8 @@ final class PlacementGate {
     this.startPlacement = startPlacement;
     if (directory.isRelocated()) {
       LOG.warn(
-          "event=data-elsewhere data={}: the data directory was moved or copied; no task is placed"
-              + " until this node has joined its cluster",
+          "event=data-elsewhere data={}: the data directory was moved or copied, or the machine's"
+              + " identity has changed; no task is placed until this node has joined its cluster",
           directory.path());
     } else {
       open();

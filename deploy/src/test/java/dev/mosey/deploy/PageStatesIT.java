@@ -157,6 +157,22 @@ class PageStatesIT extends WebPageTestSupport {
   }
 
   @Test
+  void offersOnlyCancelWhileHomeIsUnreachable() {
+    String script =
+        """
+        const [homeState, done] = arguments;
+        import(location.origin + "/page/actions.js").then(({ JobActions }) => JobActions({
+          steer: { store: { nodes: [{ name: "n1", state: homeState }] } },
+          jobs: [
+            { id: "n1.1", home: "n1", state: "running", cause: "home_unreachable" },
+            { id: "n1.2", home: "n1", state: "cancelled", cause: "cancelled_on_host" }],
+        }).props.children.flat().filter(Boolean).map(({ key }) => key).join()).then(done);
+        """;
+    assertThat(browser.executeAsyncScript(script, "away")).isEqualTo("Cancel");
+    assertThat(browser.executeAsyncScript(script, "up")).isEqualTo("Freeze,Retry,Cancel");
+  }
+
+  @Test
   void readsHistoryOnlyAfterJobFinishes() {
     browser.executeAsyncScript(
         """

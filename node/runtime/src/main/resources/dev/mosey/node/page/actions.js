@@ -96,7 +96,11 @@ const isJobWith = (states) => (job) => job.task === undefined && countTasks(job,
 /** A job that was attached to a terminal cannot run again without its client. */
 const isRepeatable = (job) => job.cant_move !== "attached";
 
-/** @type {{name: string, appliesTo: (job: Job) => boolean, run: (steer: Steer, jobs: Job[]) => void, style?: string}[]} */
+/** True if only the task's host answers for it, and not its home or a standby. */
+const lacksHome = (store, job) => ["home_unreachable", "cancelled_on_host"].includes(job.cause)
+  && store.nodes.some((node) => node.name === job.home && node.state !== "up");
+
+/** @type {{name: string, worksOnHost?: boolean, appliesTo: (job: Job) => boolean, run: (steer: Steer, jobs: Job[]) => void, style?: string}[]} */
 const ACTIONS = [
   { name: "Hold", appliesTo: isJobWith(["waiting"]),
     run: (steer, jobs) => apply(steer, jobs, post("hold"),
@@ -113,7 +117,7 @@ const ACTIONS = [
     run: (steer, jobs) => apply(steer, jobs, post("retry", { failed_only: true }),
       (done) => "Requeued the failed tasks of " + describe(done)) },
   { name: "Retry all tasks", appliesTo: (job) => Boolean(job.array) && isOver(job) && countTasks(job, ["cancelled"]) > 0, run: confirmRetryAll },
-  { name: "Cancel", appliesTo: (job) => !isOver(job), run: confirmCancel, style: "danger" },
+  { name: "Cancel", worksOnHost: true, appliesTo: (job) => !isOver(job), run: confirmCancel, style: "danger" },
 ];
 
 /**
@@ -122,11 +126,12 @@ const ACTIONS = [
  */
 export function JobActions({ steer, jobs }) {
   const { store } = steer, allowed = store.link === "lost" ? [] : jobs.filter(isMine);
-  const isMigratable = jobs.length === 1 && allowed.some((job) => canMigrate(job) && migrationTargets(store, job).length > 0);
+  const withHome = allowed.filter((job) => !lacksHome(store, job));
+  const isMigratable = jobs.length === 1 && withHome.some((job) => canMigrate(job) && migrationTargets(store, job).length > 0);
   return div({ class: "actions", role: "toolbar", "aria-label": "Actions for " + describe(jobs) },
     isMigratable && button({ type: "button", onClick: () => askWhere(steer, store, jobs[0]) }, "Migrate"),
-    ACTIONS.map(({ name, appliesTo, run, style }) => {
-      const targets = allowed.filter(appliesTo);
+    ACTIONS.map(({ name, worksOnHost, appliesTo, run, style }) => {
+      const targets = (worksOnHost ? allowed : withHome).filter(appliesTo);
       return targets.length > 0 && button({ key: name, type: "button", class: style, onClick: () => run(steer, targets) },
         name + (jobs.length > 1 ? " (" + targets.length + ")" : ""));
     }));

@@ -67,6 +67,16 @@ class JobViewsIT {
   }
 
   @Test
+  void cancellingArrayKeepsExitCodeOfFailedTask() {
+    String script = "[ {} = 1 ] && exit 2; touch started; exec sleep 600";
+    String id = mosey.run("mosq", "submit", "-a", "1-2%1", "--", "sh", "-c", script).ok().line();
+    mosey.await("the second task", () -> mosey.folder().resolve("started"), Files::exists);
+    mosey.run("mosq", "cancel", id).ok();
+    mosey.run("mosq", "wait", id);
+    assertThat(show(id).at("/exit/code").asInt()).isEqualTo(2);
+  }
+
+  @Test
   void retriedJobShowsNothingOfEarlierAttempts() {
     String id =
         mosey

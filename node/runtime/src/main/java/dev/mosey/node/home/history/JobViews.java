@@ -268,12 +268,14 @@ public final class JobViews {
   }
 
   /**
-   * Returns the exit with the highest status. Any unsuccessful task outranks the successful ones.
+   * Returns the exit with the highest status. Failed tasks outrank cancelled ones, which outrank
+   * successful ones.
    */
   private static Exit highestExit(Job job, BooksEvent.Ended lastEvent) {
     return exits(job, lastEvent)
         .max(
             Comparator.comparing((RecordedExit recorded) -> recorded.outcome() != Outcome.DONE)
+                .thenComparing(recorded -> recorded.outcome() != Outcome.CANCELLED)
                 .thenComparingInt(recorded -> statusOf(recorded.exit())))
         .map(RecordedExit::exit)
         .filter(exit -> statusOf(exit) >= 0)

@@ -6,23 +6,27 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A virtual network with one namespace per node, all on one bridge. The test JVM has a separate
  * link to each node, so it also reaches partitioned nodes. Requires root and {@code ip}. Device and
- * namespace names are unique to this JVM, and everything is removed by {@link #close} or when the
- * JVM exits.
+ * namespace names are unique to this instance, and everything is removed by {@link #close} or when
+ * the JVM exits.
  */
 public final class TestNetwork implements AutoCloseable {
-  private final String tag = Long.toString(ProcessHandle.current().pid(), 36);
+  private static final int SUBNET_COUNT = 512;
+
+  /** Starts at random, so that concurrent JVMs rarely collide. */
+  private static final AtomicInteger NEXT_SUBNET =
+      new AtomicInteger(ThreadLocalRandom.current().nextInt(SUBNET_COUNT));
+
+  private final int subnet = NEXT_SUBNET.getAndIncrement() % SUBNET_COUNT;
+  private final String tag = Long.toString(ProcessHandle.current().pid(), 36) + "-" + subnet;
   private final String bridge = "mtb" + tag;
 
-  /** A random subnet of 198.18.0.0/15, which is reserved for network tests (RFC 2544). */
-  private final String prefix =
-      "198.%d.%d."
-          .formatted(
-              ThreadLocalRandom.current().nextInt(18, 20),
-              ThreadLocalRandom.current().nextInt(256));
+  /** A subnet of 198.18.0.0/15, which is reserved for network tests (RFC 2544). */
+  private final String prefix = "198.%d.%d.".formatted(18 + subnet / 256, subnet % 256);
 
   private final List<String> names = new ArrayList<>();
   private final Thread shutdownHook = new Thread(this::remove);

@@ -130,7 +130,7 @@ class JobStepsIT {
   void letsAStepCleanUpAfterItsJobIsCancelled() {
     String script =
         """
-        echo 'trap "sleep 1.2; echo saved; exit" TERM; touch ready; sleep 600 & wait' >task
+        echo 'trap "sleep 1.2; echo saved; exit 0" TERM; touch ready; sleep 600 & wait' >task
         id=$(sbatch --parsable -w beta -o out --wrap 'srun sh task; echo next line')
         sh await ready; scancel $id; mosq logs -f $id || true
         """;

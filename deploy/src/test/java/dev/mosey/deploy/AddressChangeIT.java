@@ -162,6 +162,7 @@ class AddressChangeIT {
         .contains("which pc2 cannot reach");
     lab.await("pc1", "mosctl status", "q at 127.0.0.1:\\d+ cannot join");
     lab.on("pc1", "mosixd start --name fast");
+    lab.await("pc2", "mosctl status", "fast +up ");
     assertThat(lab.on("pc2", "mosrun --on fast -- printenv MOSEY_HOST")).isEqualTo("fast");
   }
 }

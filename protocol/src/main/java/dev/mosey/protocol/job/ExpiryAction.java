@@ -3,7 +3,7 @@ package dev.mosey.protocol.job;
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
-/** What a host does with a task whose home stops renewing its lease. */
+/** The action that a host takes when a task's home stops renewing its lease. */
 public enum ExpiryAction {
   /** Kill the task when the lease expires. Also stands for values from newer versions. */
   @JsonEnumDefaultValue

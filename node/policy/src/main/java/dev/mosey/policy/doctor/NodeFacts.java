@@ -45,7 +45,7 @@ public record NodeFacts(
       List<String> failedLookups,
       boolean hasPamFile) {}
 
-  /** What a node has at a path. */
+  /** The state of a path on a node. */
   public enum PathState {
     MOUNTED,
     /** A local directory with content, as on the file server itself. */

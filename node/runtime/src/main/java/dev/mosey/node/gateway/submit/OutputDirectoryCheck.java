@@ -37,7 +37,10 @@ final class OutputDirectoryCheck {
         .orElse(null);
   }
 
-  /** Stops before a placeholder, except for the job's ID, after which nothing can be named yet. */
+  /**
+   * Returns the part of the file's directory that precedes any placeholder. A directory that
+   * contains the job ID is returned whole, because it cannot exist before submission.
+   */
   private static String requiredDirectory(String file) {
     String directory = file.substring(0, file.lastIndexOf('/') + 1);
     Matcher placeholder = PLACEHOLDER.matcher(directory);

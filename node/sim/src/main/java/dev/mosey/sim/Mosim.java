@@ -65,6 +65,7 @@ public final class Mosim {
         .exits(EXIT_STATUSES)
         .examples(
             "mosim run unequal --policy opportunity-cost --svg loads.svg",
+            "mosim run --trace sacct.txt --machines 8x32 --load 1,1.5 --plot waits.svg",
             "mosim compare tides bag --tunes differential=1",
             "mosim curve tides --tune differential --values 0,1,2,4 --svg curve.svg",
             "mosim paper gossip",

@@ -12,8 +12,11 @@ import dev.mosey.sim.cli.TextTable;
 import dev.mosey.sim.cluster.Scenario;
 import dev.mosey.sim.cluster.Simulation;
 import dev.mosey.sim.cluster.SimulationResult;
-import dev.mosey.sim.cluster.Traces;
 import dev.mosey.sim.cluster.Workloads;
+import dev.mosey.sim.trace.JobLog;
+import dev.mosey.sim.trace.TaskTrace;
+import dev.mosey.sim.trace.Trace;
+import dev.mosey.sim.trace.Traces;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Implements {@code mosim run}, which simulates one workload under one or all policies. */
 final class RunCommand {
@@ -29,15 +33,23 @@ final class RunCommand {
       Option.value("--tunes", "T=V,...", "Set tuning parameters, e.g. differential=0.5.");
   static final Option SEED = Option.value("--seed", "S", "Set the random seed (default: 1).");
 
-  private static final Option POLICY =
-      Option.value("--policy", "P", "Simulate only this policy (default: all).")
+  static final Option POLICY =
+      Option.value(
+              "--policy",
+              "P",
+              "Simulate only this policy (default: all; for a job log, fcfs, easy, static and"
+                  + " opportunity-cost).")
           .of(Values.words(policies()));
   private static final Option TASKS =
       Option.value("--tasks", "N", "Simulate N tasks (default: 1000).");
   private static final Option TRACE =
-      Option.value("--trace", "FILE", "Replay a workload exported with 'mosq history --export'.")
+      Option.value(
+              "--trace",
+              "FILE",
+              "Replay a job log (Standard Workload Format or 'sacct -P' output), the output of"
+                  + " 'mosq history --export', or JSON lines. FILE may be gzipped.")
           .of(Values.FILE);
-  private static final Option SVG =
+  static final Option SVG =
       Option.value("--svg", "FILE", "Write a chart of each node's load to FILE; requires --policy.")
           .of(Values.FILE);
   private static final Values WORKLOADS = Values.words(workloads());
@@ -49,12 +61,17 @@ final class RunCommand {
             "run", "Simulate one workload under one or all policies")
         .operands(
             Operand.maybe("WORKLOAD", WORKLOADS, "The workload to simulate (default: poisson)."))
-        .options(POLICY, NODES, TASKS, SEED, TUNES, TRACE, SVG)
+        .options(
+            Stream.concat(
+                    Stream.of(POLICY, NODES, TASKS, SEED, TUNES, TRACE, SVG),
+                    ReplayCommand.OPTIONS.stream())
+                .toArray(Option[]::new))
         .does(RunCommand::run);
   }
 
   private static List<String> policies() {
     List<String> policies = new ArrayList<>(Simulation.POLICIES);
+    policies.addAll(Simulation.CENTRAL_POLICIES);
     policies.add("all");
     return policies;
   }
@@ -72,40 +89,74 @@ final class RunCommand {
     int tasks = (int) parsed.number(TASKS, 1_000, 1, 10_000_000);
     String policy = parsed.text(POLICY, "all");
     Map<String, String> tunes = parseTunes(parsed.text(TUNES, ""));
-    String svg = parsed.text(SVG);
-    if (svg != null && policy.equals("all")) {
+    if (parsed.has(SVG) && policy.equals("all")) {
       throw Failure.usage("--svg requires a single policy", "choose one with --policy");
     }
-    Traces.Trace trace = readTrace(parsed, nodes);
+    Trace trace = readTrace(invocation, nodes);
+    if (trace instanceof JobLog log) {
+      if (parsed.has(TASKS)) {
+        throw Failure.usage(
+            "--tasks does not apply to a job log", "shorten the log with 'head' instead");
+      }
+      ReplayCommand.run(invocation, log, tunes, seed);
+      return 0;
+    }
+    rejectJobLogOptions(parsed, policy);
     List<SimulationResult> results = new ArrayList<>();
     for (String name : policy.equals("all") ? Simulation.POLICIES : List.of(policy)) {
-      Scenario scenario = trace == null ? scenario(parsed, nodes, tasks, seed) : trace.scenario();
-      Simulation.Result output = Simulation.run(scenario, name, tunes, seed);
+      Simulation.Result output =
+          trace instanceof TaskTrace recorded
+              ? Simulation.replay(recorded.scenario(), name, tunes, seed)
+              : Simulation.run(scenario(parsed, nodes, tasks, seed), name, tunes, seed);
       results.add(output.statistics());
-      if (svg != null) {
-        write(Path.of(svg), output.heatmap().toSvg());
-      }
+      writeHeatmap(parsed, output);
     }
     if (invocation.json()) {
       invocation.out().println(Mosim.toJson(Page.of(results)));
     } else {
       invocation.out().println(heading(results.getFirst()));
       invocation.out().print(table(results));
-      if (trace != null && trace.skippedJobs() > 0) {
+      if (trace instanceof TaskTrace recorded && recorded.skippedJobs() > 0) {
         invocation
             .out()
-            .println("jobs skipped because no CPU time was recorded: " + trace.skippedJobs());
+            .println("jobs skipped because no CPU time was recorded: " + recorded.skippedJobs());
       }
     }
     return 0;
   }
 
-  private static Traces.Trace readTrace(Parsed<SimulatorInvocation> parsed, int nodes) {
+  private static void rejectJobLogOptions(Parsed<SimulatorInvocation> parsed, String policy) {
+    String option =
+        Simulation.CENTRAL_POLICIES.contains(policy)
+            ? "--policy " + policy
+            : ReplayCommand.OPTIONS.stream()
+                .filter(parsed::has)
+                .map(Option::name)
+                .findFirst()
+                .orElse(null);
+    if (option != null) {
+      throw Failure.usage(
+          option + " requires a job log",
+          "pass an SWF file or the output of 'sacct -P' to --trace");
+    }
+  }
+
+  static void writeHeatmap(Parsed<SimulatorInvocation> parsed, Simulation.Result result) {
+    if (parsed.has(SVG)) {
+      write(Path.of(parsed.text(SVG)), result.heatmap().toSvg());
+    }
+  }
+
+  private static Trace readTrace(SimulatorInvocation invocation, int nodes) {
+    Parsed<SimulatorInvocation> parsed = invocation.arguments();
     String traceFile = parsed.text(TRACE);
     if (traceFile != null && !parsed.operands().isEmpty()) {
       throw Failure.usage("cannot use both --trace and a WORKLOAD argument", "omit one of them");
     }
-    return traceFile == null ? null : Traces.read(Path.of(traceFile), nodes);
+    return traceFile == null
+        ? null
+        : Traces.read(
+            Path.of(traceFile), nodes, message -> ReplayCommand.onBadLine(invocation, message));
   }
 
   private static Scenario scenario(

@@ -79,6 +79,8 @@ class MosimTest {
     "run --tunes differential, expected NAME=VALUE",
     "run --tunes differential=-1, expected a number",
     "run --trace /nonexistent/trace, /nonexistent/trace",
+    "run --policy easy, requires a job log",
+    "run --load 2, requires a job log",
     "paper rock, invalid value 'rock'",
     "compare --check fast, invalid value 'fast'",
     "compare bag --check threshold --seeds 1, at least two seeds",
@@ -183,6 +185,57 @@ class MosimTest {
     Files.writeString(trace, "{\"arrival\": 1, \"cpu\": 1}\n{\"arrival\": 1}\n");
     assertThat(run("run", "--trace", trace.toString())).isEqualTo(2);
     assertThat(err.toString(StandardCharsets.UTF_8)).contains("line 2: cpu is missing");
+  }
+
+  private int replayJobLog(Path directory, String options) throws IOException {
+    Path log =
+        Files.writeString(
+            directory.resolve("sacct.txt"),
+            """
+            JobID|Submit|Elapsed|NCPUS
+            1|2026-01-01T00:00:00|01:40|8
+            2|2026-01-01T00:01:40|00:10|1
+            truncated
+            """);
+    return run(("run --trace " + log + " " + options).split(" "));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--machines 2x4, 1, 0, 0",
+    "--machines 2x4 --load 2, 1, 0, 25",
+    "--machines 2x4 --load 2 --wide skip, 0, 1, 0",
+    "--machines 1x8@0.5, 0, 0, 50"
+  })
+  void replaysJobLog(String options, int split, int oversized, double wait, @TempDir Path directory)
+      throws IOException {
+    Path plot = directory.resolve("plot.svg");
+    assertThat(replayJobLog(directory, options + " --json --skip-bad-lines --plot " + plot))
+        .isZero();
+    assertThat(new ObjectMapper().readTree(out.toByteArray()).get("items"))
+        .hasSize(4)
+        .allSatisfy(
+            result -> {
+              assertThat(result.get("split_jobs").asInt()).isEqualTo(split);
+              assertThat(result.get("oversized_jobs").asInt()).isEqualTo(oversized);
+              assertThat(result.get("mean_wait_seconds").asDouble()).isEqualTo(wait);
+            });
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("line 4");
+    assertThat(Files.readString(plot)).contains(">easy<", "p95 wait");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--load 1, line 4",
+    "--skip-bad-lines --load 0, for --load",
+    "--skip-bad-lines --machines 2x4@0, for --machines",
+    "--skip-bad-lines --machines 9999x4, more than 2048",
+    "--skip-bad-lines --policy oracle, the oracle cannot"
+  })
+  void rejectsInvalidReplay(String options, String message, @TempDir Path directory)
+      throws IOException {
+    assertThat(replayJobLog(directory, options)).isEqualTo(2);
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains(message);
   }
 
   /** The history comes from a real two-node cluster: an array, a failed job and a cancelled job. */

@@ -11,10 +11,10 @@ interface Driver {
   void onTaskArrived(int task);
 
   /** Called when a task has finished on the machine. */
-  void onTaskFinished(Machine machine);
+  void onTaskFinished(int task, Machine machine);
 
   /** Called for each tick that the driver has scheduled. */
-  void onTick(int tickId);
+  default void onTick(int tickId) {}
 
   /** Called when a migration ends. If {@code failed}, the task has resumed on the source. */
   default void onMigrationFinished(int task, int from, int to, boolean failed) {}

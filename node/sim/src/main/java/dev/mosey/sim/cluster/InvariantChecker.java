@@ -35,6 +35,10 @@ final class InvariantChecker {
     Arrays.fill(machineByTask, -1);
   }
 
+  int pendingCount() {
+    return countsByState[WAITING];
+  }
+
   void onArrived(int task, long now) {
     transition(task, NOT_ARRIVED, WAITING, now);
   }

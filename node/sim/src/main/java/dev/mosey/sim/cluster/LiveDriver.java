@@ -23,13 +23,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Schedules with the production policy classes. Each node samples its load and balances every
  * second, gossips every half second, and places its own submissions using its current load table.
  */
-final class LiveDriver implements Driver {
-  private static final long STEP_MILLIS = 500;
+final class LiveDriver implements Driver, StepClock.Listener {
   private static final int PHASES_MAX = 50;
 
   /** A resource amount that exceeds any request. */
@@ -41,24 +41,28 @@ final class LiveDriver implements Driver {
   /** The delay before a task may migrate again after a failed migration. */
   private static final long BACK_OFF_MILLIS = 5_000;
 
+  private static final int CACHED_RESOURCES_MAX = 4_096;
   private static final int CONCURRENT_MIGRATIONS_MAX = 8;
 
   private BalancePolicy policy;
   private final Settings settings;
+  private final boolean skipsIdleTime;
   private final Tunes tunes;
   private final RandomGenerator random;
   private final GossipPolicy gossip;
   private final long reportAgeMax;
   private final long residencyMillis;
   private SimulatedCluster cluster;
-  private SimulatedPlacement placement;
+  private TaskPlacer placement;
   private boolean isFaultFree;
-  private boolean isQuiescent;
+  private StepClock clock;
   private SimulatedNode[] nodes;
   private List<NodeName> names;
   private int phases;
   private int windowSize;
-  private final Map<Integer, Resources> requestsByMemory = new HashMap<>();
+  private final Map<Amounts, Resources> resourcesCache = new HashMap<>();
+
+  private record Amounts(double cores, double memoryMb) {}
 
   /**
    * The parameters of the simulated nodes.
@@ -74,7 +78,9 @@ final class LiveDriver implements Driver {
     }
   }
 
-  LiveDriver(BalancePolicy policy, Settings settings, RandomGenerator random) {
+  LiveDriver(
+      BalancePolicy policy, Settings settings, boolean skipsIdleTime, RandomGenerator random) {
+    this.skipsIdleTime = skipsIdleTime;
     this.policy = policy;
     this.settings = settings;
     this.tunes = settings.tunes();
@@ -89,7 +95,6 @@ final class LiveDriver implements Driver {
   @Override
   public void initialize(SimulatedCluster simulatedCluster) {
     cluster = simulatedCluster;
-    placement = new SimulatedPlacement(cluster, random, this);
     isFaultFree =
         cluster.scenario.outages().isEmpty() && cluster.scenario.network().partitions().isEmpty();
     int count = cluster.machines.length;
@@ -101,9 +106,12 @@ final class LiveDriver implements Driver {
       nodes[i] = new SimulatedNode(names.get(i), cluster.machines[i], settings.tableCapacity());
     }
     phases = Math.min(PHASES_MAX, count);
-    for (int phase = 0; phase < phases; phase++) {
-      cluster.scheduleTick(phase * STEP_MILLIS / phases, phase);
-    }
+    placement =
+        cluster.tasks.isBatch()
+            ? new BatchPlacement(cluster, random, this)
+            : new SimulatedPlacement(cluster, random, this);
+    clock = new StepClock(cluster, phases, skipsIdleTime, this);
+    clock.start();
     if (count <= settings.tableCapacity() && count <= 2_048) {
       seedLoadTables();
     }
@@ -126,60 +134,62 @@ final class LiveDriver implements Driver {
   }
 
   @Override
-  public void onTick(int tick) {
-    boolean isBalanceStep = tick >= phases;
-    SimulatedNode observer = nodes[tick % phases];
+  public void onStep(int phase, boolean isBalanceStep) {
+    SimulatedNode observer = nodes[phase];
     if (isBalanceStep && observer.machine.isUp) {
       // All nodes see about the same cluster-wide load, so one node observes it for all.
       policy = policy.observe(states(observer).values(), cluster.nowMillis());
     }
-    for (int i = tick % phases; i < nodes.length; i += phases) {
+    for (int i = phase; i < nodes.length; i += phases) {
       SimulatedNode node = nodes[i];
       if (!node.machine.isUp) {
         continue;
       }
       if (!isBalanceStep) {
-        node.sample(cluster.load(node.machine));
+        node.sample(cluster.load(node.machine), cluster.nowMillis());
       }
       sendGossip(node);
-      placement.place(node);
+      placement.onGossipStep(node);
       if (isBalanceStep) {
         balance(node);
       }
     }
-    isQuiescent = isQuiescent || tick == 0 && isPlacementFinal();
-    if (!isQuiescent) {
-      cluster.scheduleTick(
-          cluster.nowMillis() + STEP_MILLIS, isBalanceStep ? tick - phases : tick + phases);
-    }
   }
 
-  /**
-   * True if no task will be placed or migrated again, so that gossip can stop. That is the case
-   * once all tasks have started and either the policy is static, or each task has its own core on
-   * identical machines with ample memory.
-   */
-  private boolean isPlacementFinal() {
-    if (!isFaultFree || !cluster.allArrived() || cluster.migratingCount() > 0) {
-      return false;
-    }
-    boolean isStatic = policy instanceof StaticPolicy;
-    double speed = nodes[0].machine.spec.speed();
-    for (SimulatedNode node : nodes) {
-      if (!node.pendingTasks.isEmpty() || !isStatic && mayGainFromMigration(node.machine, speed)) {
-        return false;
+  /** Called by the placer when a task has arrived, started, migrated or finished. */
+  void onActivity() {
+    clock.onActivity();
+  }
+
+  /** Replaces the skipped gossip with a recent report from every node. */
+  @Override
+  public void onResume() {
+    for (SimulatedNode sender : nodes) {
+      LoadReport latest = report(sender).aged(1_000);
+      for (SimulatedNode receiver : nodes) {
+        receiver.table.merge(latest, cluster.nowMillis());
       }
     }
-    return true;
   }
 
-  private static boolean mayGainFromMigration(Machine machine, double referenceSpeed) {
-    return machine.runningCount() > machine.spec.cores()
-        || machine.spec.speed() != referenceSpeed
-        || 2 * machine.memoryMb > machine.spec.memoryMb();
+  @Override
+  public boolean needsSteps() {
+    boolean migrates = !(policy instanceof StaticPolicy);
+    if (skipsIdleTime && cluster.tasks.isBatch()) {
+      return migrates
+          && Stream.of(cluster.machines)
+              .anyMatch(machine -> MigrationFilter.mayMigrateNow(cluster, machine));
+    }
+    return !isFaultFree
+        || !cluster.allStarted()
+        || cluster.migratingCount() > 0
+        || migrates && MigrationFilter.mayEverMigrate(cluster);
   }
 
   LoadReport report(SimulatedNode node) {
+    if (!clock.isRunning()) {
+      node.catchUp(cluster.load(node.machine), cluster.nowMillis());
+    }
     return node.report(cluster.load(node.machine), freeResources(node.machine));
   }
 
@@ -187,17 +197,38 @@ final class LiveDriver implements Driver {
     return policy;
   }
 
+  boolean skipsIdleTime() {
+    return skipsIdleTime;
+  }
+
+  NodeState currentState(SimulatedNode node) {
+    return selfState(node, /* useLocalLoad= */ false);
+  }
+
+  SimulatedNode node(int number) {
+    return nodes[number];
+  }
+
   SimulatedNode node(NodeName name) {
     return nodes[indexOf(name)];
   }
 
   /**
-   * Returns the free resources. Cores are shared, and memory is reserved only if tasks declare it.
+   * Returns the free resources. Only batch tasks reserve cores, and only declared memory is
+   * reserved.
    */
   private Resources freeResources(Machine machine) {
-    long memoryMb = machine.spec.memoryMb() - machine.memoryMb - machine.incomingMb;
-    return Resources.of(
-        UNLIMITED, cluster.scenario.isMemoryDeclared() ? Math.max(0, memoryMb) : UNLIMITED);
+    return resources(
+        cluster.tasks.isBatch() ? machine.freeCores() : UNLIMITED,
+        cluster.scenario.isMemoryDeclared() ? Math.max(0, machine.freeMb()) : UNLIMITED);
+  }
+
+  private Resources resources(double cores, double memoryMb) {
+    if (resourcesCache.size() > CACHED_RESOURCES_MAX) {
+      resourcesCache.clear();
+    }
+    return resourcesCache.computeIfAbsent(
+        new Amounts(cores, memoryMb), _ -> Resources.of(cores, memoryMb));
   }
 
   /** True if the task fits the host's actual free resources, regardless of gossiped reports. */
@@ -283,7 +314,10 @@ final class LiveDriver implements Driver {
   }
 
   private void balance(SimulatedNode node) {
-    if (node.machine.runningCount() == 0) {
+    if (node.machine.runningCount() == 0
+        || skipsIdleTime
+            && cluster.tasks.isBatch()
+            && !MigrationFilter.mayMigrateNow(cluster, node.machine)) {
       return;
     }
     long now = cluster.nowMillis();
@@ -322,8 +356,7 @@ final class LiveDriver implements Driver {
         task, cluster.residentMillis(task), residencyMillis, age, reportAgeMax, now);
     cluster.recorder.recordReportAge(age);
     if (canAdmit(departure.target(), task)
-        && placement.respectsReservation(
-            selfState(nodes[to], /* useLocalLoad= */ false), departure.request())
+        && placement.respectsReservation(nodes[to], task)
         && cluster.startMigration(
             task, to, tunes.number(Tune.COST_SETUP), departure.gainSeconds())) {
       node.outgoingCount++;
@@ -351,28 +384,25 @@ final class LiveDriver implements Driver {
   }
 
   Resources request(int task) {
-    return requestsByMemory.computeIfAbsent(
-        cluster.tasks.memoryMb(task),
-        memoryMb -> SimulatedNode.request(memoryMb, cluster.scenario.isMemoryDeclared()));
+    return resources(
+        cluster.tasks.isBatch() ? cluster.tasks.cores(task) : 0,
+        cluster.scenario.isMemoryDeclared() ? cluster.tasks.memoryMb(task) : 0);
   }
 
   @Override
   public void onTaskArrived(int task) {
-    SimulatedNode home = nodes[cluster.tasks.home(task)];
-    home.pendingTasks.add(task);
-    if (home.machine.isUp && home.pendingTasks.size() == 1) {
-      placement.place(home);
-    }
+    placement.onTaskArrived(task);
   }
 
   @Override
-  public void onTaskFinished(Machine machine) {
-    placement.offerCapacity(nodes[machine.number]);
+  public void onTaskFinished(int task, Machine machine) {
+    placement.onTaskFinished(task, nodes[machine.number]);
   }
 
   @Override
   public void onMigrationFinished(int task, int from, int to, boolean failed) {
     nodes[from].outgoingCount--;
+    placement.onMigrationFinished();
     if (failed) {
       nodes[from].inFlightLoad.remove(task);
       nodes[from].backoffDeadlines.put(task, cluster.nowMillis() + BACK_OFF_MILLIS);

@@ -1,11 +1,13 @@
 package dev.mosey.sim.cluster;
 
 import java.util.Arrays;
+import java.util.stream.IntStream;
 
 /**
  * A simulated machine with processor sharing: tasks share the cores equally, up to one core each.
  * All tasks therefore progress at the same rate, and one virtual clock, the cumulative service,
- * determines when each will finish. The tasks form a min-heap ordered by virtual finish time.
+ * determines when each will finish. The tasks form a min-heap ordered by virtual finish time. Batch
+ * tasks reserve their cores, so they always run at the full speed.
  */
 final class Machine {
   private static final double MICROS_PER_SECOND = 1e6;
@@ -31,6 +33,12 @@ final class Machine {
   /** The resident memory of the running tasks, in MiB. */
   long memoryMb;
 
+  /** The cores of the running and incoming tasks. */
+  int demandCores;
+
+  /** The cores that departing tasks hold until their migrations end. */
+  int outgoingCores;
+
   boolean isUp = true;
 
   /** The time at which the machine last went down. */
@@ -47,6 +55,18 @@ final class Machine {
 
   int runningCount() {
     return runningCount;
+  }
+
+  int freeCores() {
+    return spec.cores() - demandCores - outgoingCores;
+  }
+
+  long freeMb() {
+    return spec.memoryMb() - memoryMb - incomingMb;
+  }
+
+  IntStream runningTasks() {
+    return Arrays.stream(tasks, 0, runningCount);
   }
 
   int taskAt(int index) {

@@ -8,4 +8,9 @@ package dev.mosey.sim.cluster;
  * @param memoryMb the memory size, above 0
  * @param slots the maximum number of concurrent tasks
  */
-public record MachineSpec(int cores, double speed, int memoryMb, int slots) {}
+public record MachineSpec(int cores, double speed, int memoryMb, int slots) {
+  /** True if a task that reserves these resources fits on the empty machine. */
+  public boolean canHold(int taskCores, double taskMb) {
+    return taskCores <= cores && taskMb <= memoryMb;
+  }
+}

@@ -120,7 +120,7 @@ final class OracleDriver implements Driver {
   }
 
   @Override
-  public void onTaskFinished(Machine machine) {
+  public void onTaskFinished(int task, Machine machine) {
     placePending();
     pullTasks(machine);
   }

@@ -1,5 +1,6 @@
 package dev.mosey.sim.cluster;
 
+import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
@@ -12,6 +13,9 @@ public final class PlainJob {
   /** The default job priority. */
   public static final int PRIORITY = 50;
 
+  /** Mirrors the daemon's default for {@code --grace}. */
+  private static final long GRACE_MILLIS = 30_000;
+
   private PlainJob() {}
 
   /** Returns a specification without files, dependencies or a time limit. */
@@ -22,10 +26,37 @@ public final class PlainJob {
       long leaseMillis,
       MoveMode moveMode,
       NodeLoss nodeLoss) {
+    return of("u", command, request, graceMillis, leaseMillis, moveMode, nodeLoss);
+  }
+
+  /** Returns the specification of a batch job, which is an array if it has several tasks. */
+  static JobSpec of(BatchJob job, Resources request) {
+    return of(
+            job.user(),
+            "true",
+            request,
+            GRACE_MILLIS,
+            SimulatedCluster.LEASE_MILLIS,
+            MoveMode.CHECKPOINT,
+            NodeLoss.RESTART)
+        .toBuilder()
+        .timeLimitMillis(job.timeLimitMillis())
+        .array(job.taskCount() > 1 ? ArraySpec.parse("1-" + job.taskCount()) : null)
+        .build();
+  }
+
+  private static JobSpec of(
+      String user,
+      String command,
+      Resources request,
+      long graceMillis,
+      long leaseMillis,
+      MoveMode moveMode,
+      NodeLoss nodeLoss) {
     return new JobSpec(
         Kind.COMMAND,
         /* name= */ "",
-        "u",
+        user,
         List.of(command),
         "/",
         request,

@@ -196,5 +196,5 @@ final class PublishedDriver implements Driver {
   }
 
   @Override
-  public void onTaskFinished(Machine machine) {}
+  public void onTaskFinished(int task, Machine machine) {}
 }

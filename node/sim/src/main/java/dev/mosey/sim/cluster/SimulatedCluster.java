@@ -1,6 +1,9 @@
 package dev.mosey.sim.cluster;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The discrete-event model of a cluster: machines, running and migrating tasks, and the clock. A
@@ -15,6 +18,7 @@ final class SimulatedCluster {
   private static final int REQUEUE = 5;
   private static final int TICK = 6;
   private static final int SAMPLE = 7;
+  private static final int TIMER = 8;
   private static final int KIND_SHIFT = 60;
   private static final int SUBJECT_SHIFT = 32;
   private static final long VERSION_MASK = 0xFFFFFFFFL;
@@ -30,6 +34,8 @@ final class SimulatedCluster {
   final Machine[] machines;
   final InvariantChecker checker;
   final ResultRecorder recorder;
+  final TaskTimes times;
+  private final List<Runnable> timers = new ArrayList<>();
   private final ModelFault fault;
   private final Driver driver;
   private final EventQueue queue = new EventQueue();
@@ -54,6 +60,7 @@ final class SimulatedCluster {
     int count = tasks.size();
     this.checker = new InvariantChecker(count, fullCheckInterval);
     this.recorder = new ResultRecorder(count, scenario.machines().size());
+    this.times = new TaskTimes(count);
     this.migrations = new MigrationTracker(count);
     this.heapIndexes = new int[count];
     this.machineByTask = new int[count];
@@ -112,6 +119,7 @@ final class SimulatedCluster {
       }
       case REQUEUE -> driver.onTaskArrived(subject);
       case TICK -> driver.onTick(subject);
+      case TIMER -> timers.get(subject).run();
       case SAMPLE -> {
         for (Machine machine : machines) {
           recorder.recordLoad(machine.number, load(machine));
@@ -133,23 +141,41 @@ final class SimulatedCluster {
     schedule(millis * 1_000, TICK, tickId, 0);
   }
 
+  /** Returns the ID under which an {@link Alarm} schedules the action. */
+  int registerTimer(Runnable action) {
+    timers.add(action);
+    return timers.size() - 1;
+  }
+
+  void scheduleTimer(long millis, int timerId) {
+    schedule(Math.max(nowMicros, millis * 1_000), TIMER, timerId, 0);
+  }
+
+  /** True if the machine has enough unreserved cores and memory for a batch task. */
+  boolean fits(int task, Machine machine) {
+    return tasks.cores(task) <= machine.freeCores() && tasks.memoryMb(task) <= machine.freeMb();
+  }
+
+  int freeCoresMax() {
+    return Stream.of(machines).mapToInt(Machine::freeCores).max().orElseThrow();
+  }
+
   long nowMillis() {
     return nowMicros / 1_000;
   }
 
-  /** True once all tasks have been submitted. */
-  boolean allArrived() {
-    return nextTask == tasks.size();
+  /** True if all tasks have been submitted and none is pending. */
+  boolean allStarted() {
+    return nextTask == tasks.size() && checker.pendingCount() == 0;
   }
 
   int migratingCount() {
     return migratingCount;
   }
 
-  /** Returns the number of running and incoming tasks divided by the machine's capacity. */
+  /** Returns the cores of the running and incoming tasks divided by the machine's capacity. */
   double load(Machine machine) {
-    return (machine.runningCount() + machine.incomingCount)
-        / (machine.spec.cores() * machine.spec.speed());
+    return machine.demandCores / (machine.spec.cores() * machine.spec.speed());
   }
 
   /** True if the task has neither migrated nor restarted. */
@@ -172,16 +198,27 @@ final class SimulatedCluster {
     if (!canReach(from, machine) || host.runningCount() + host.incomingCount >= host.spec.slots()) {
       return false;
     }
+    times.recordStart(task, nowMicros / 1e6);
     checker.onStarted(task, machine, ++incarnations[task], nowMillis());
     runOn(task, host);
     return true;
   }
 
   private void runOn(int task, Machine host) {
+    if (tasks.isBatch() && !fits(task, host)) {
+      throw new Violation("task " + task + " overcommits machine " + host.number, nowMillis());
+    }
+    host.demandCores += tasks.cores(task);
     machineByTask[task] = host.number;
     residentSince[task] = nowMillis();
     host.add(task, remainingSeconds[task], tasks.memoryMb(task), heapIndexes, nowMicros);
     scheduleNextFinish(host);
+  }
+
+  /** Takes a task off its machine and returns its remaining CPU seconds. */
+  private double remove(int task, Machine host) {
+    host.demandCores -= tasks.cores(task);
+    return host.remove(task, tasks.memoryMb(task), heapIndexes, nowMicros);
   }
 
   private void scheduleNextFinish(Machine machine) {
@@ -207,6 +244,8 @@ final class SimulatedCluster {
     targetByTask[task] = to;
     migratingCount++;
     machines[to].incomingCount++;
+    machines[to].demandCores += tasks.cores(task);
+    from.outgoingCores += tasks.cores(task);
     machines[to].incomingMb += tasks.memoryMb(task);
     Network network = scenario.network();
     double seconds =
@@ -221,7 +260,7 @@ final class SimulatedCluster {
   private void removeFromSource(int task, Machine from, int to, double predictedSeconds) {
     double sourceRate = from.serviceRate();
     if (fault != ModelFault.TWO_PLACES) {
-      remainingSeconds[task] = from.remove(task, tasks.memoryMb(task), heapIndexes, nowMicros);
+      remainingSeconds[task] = remove(task, from);
     }
     evaluateMigration(task, remainingSeconds[task]);
     migrations.recordDeparture(
@@ -254,6 +293,8 @@ final class SimulatedCluster {
 
   private void clearMigration(int task) {
     machines[targetByTask[task]].incomingCount--;
+    machines[targetByTask[task]].demandCores -= tasks.cores(task);
+    machines[machineByTask[task]].outgoingCores -= tasks.cores(task);
     machines[targetByTask[task]].incomingMb -= tasks.memoryMb(task);
     targetByTask[task] = -1;
     migratingCount--;
@@ -275,7 +316,8 @@ final class SimulatedCluster {
     }
     machine.advance(nowMicros);
     int task = machine.nextToFinish();
-    machine.remove(task, tasks.memoryMb(task), heapIndexes, nowMicros);
+    remove(task, machine);
+    times.recordFinish(task, nowMicros / 1e6);
     checker.onFinished(task, machine.number, nowMillis());
     evaluateMigration(task, 0.0);
     machineByTask[task] = -1;
@@ -283,7 +325,7 @@ final class SimulatedCluster {
     recorder.recordFinish(
         task, nowMicros / 1e6, tasks.arrivalSeconds(task), tasks.cpuSeconds(task));
     scheduleNextFinish(machine);
-    driver.onTaskFinished(machine);
+    driver.onTaskFinished(task, machine);
   }
 
   private void evaluateMigration(int task, double remainingWork) {
@@ -301,7 +343,7 @@ final class SimulatedCluster {
     machine.downSinceMillis = nowMillis();
     while (machine.runningCount() > 0) {
       int task = machine.nextToFinish();
-      machine.remove(task, tasks.memoryMb(task), heapIndexes, nowMicros);
+      remove(task, machine);
       kill(task);
     }
     for (int task = 0; task < nextTask; task++) {

@@ -28,6 +28,9 @@ final class SimulatedNode {
 
   private static final int IN_FLIGHT_MAX = 20_000;
 
+  /** After this time, the smoothed loads are within 0.1% of a constant load. */
+  private static final int CONVERGENCE_SECONDS = 60;
+
   final NodeName name;
   final Machine machine;
   final InFlightLoad<Integer> inFlightLoad =
@@ -49,6 +52,8 @@ final class SimulatedNode {
   private SmoothedLoads loads = SmoothedLoads.NONE;
   private HostId host;
   private long seq;
+  private double lastLoad;
+  private long sampledAtMillis;
 
   SimulatedNode(NodeName name, Machine machine, int tableCapacity) {
     this.name = name;
@@ -70,12 +75,28 @@ final class SimulatedNode {
   }
 
   /** Updates the smoothed loads. Called once per second. */
-  void sample(double load) {
+  void sample(double load, long nowMillis) {
+    sampledAtMillis = nowMillis;
     loads = loads.withSample(load);
+  }
+
+  /** Takes the samples that were skipped while the load was constant, then applies the new load. */
+  void catchUp(double load, long nowMillis) {
+    long seconds = (nowMillis - sampledAtMillis) / 1_000;
+    sampledAtMillis += 1_000 * seconds;
+    if (seconds > CONVERGENCE_SECONDS) {
+      loads = new SmoothedLoads(lastLoad, lastLoad);
+    } else {
+      for (int i = 0; i < seconds; i++) {
+        loads = loads.withSample(lastLoad);
+      }
+    }
+    refresh(load);
   }
 
   /** Applies a change in the node's own tasks without waiting for the next sample. */
   private void refresh(double load) {
+    lastLoad = load;
     loads = loads.withImmediateChange(load);
   }
 
@@ -117,11 +138,5 @@ final class SimulatedNode {
         /* headAgeMillis= */ 0,
         /* machine= */ null,
         /* foreign= */ 0);
-  }
-
-  static Resources request(int memoryMb, boolean isDeclared) {
-    return isDeclared && memoryMb > 0
-        ? Resources.of(Map.of(Resources.MEMORY_MB, (double) memoryMb))
-        : Resources.NONE;
   }
 }

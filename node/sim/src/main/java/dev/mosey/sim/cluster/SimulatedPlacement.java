@@ -29,15 +29,10 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Simulates the homes' queues and the hosts' capacity offers with the production placement classes.
+ * Simulates the homes' queues and the hosts' capacity offers with the production placement classes,
+ * for the single-core tasks of one user. Homes know only gossiped and probed loads.
  */
-final class SimulatedPlacement {
-  /** Mirrors the daemon's {@code queue-heads-max} setting. */
-  private static final int HEADS_MAX = 64;
-
-  /** Mirrors the daemon's {@code look-ahead} setting. */
-  private static final int LOOK_AHEAD = 64;
-
+final class SimulatedPlacement implements TaskPlacer {
   /** Mirrors the daemon's {@code invitations} setting. */
   private static final int INVITATIONS_MAX = 4;
 
@@ -55,8 +50,34 @@ final class SimulatedPlacement {
     this.driver = driver;
   }
 
+  @Override
+  public void onTaskArrived(int task) {
+    driver.onActivity();
+    SimulatedNode home = driver.node(cluster.tasks.home(task));
+    home.pendingTasks.add(task);
+    if (home.machine.isUp && home.pendingTasks.size() == 1) {
+      place(home);
+    }
+  }
+
+  @Override
+  public void onTaskFinished(int task, SimulatedNode host) {
+    driver.onActivity();
+    offerCapacity(host);
+  }
+
+  @Override
+  public void onGossipStep(SimulatedNode node) {
+    place(node);
+  }
+
+  @Override
+  public void onMigrationFinished() {
+    driver.onActivity();
+  }
+
   /** Places as many of a home's pending tasks as currently fit. */
-  void place(SimulatedNode home) {
+  private void place(SimulatedNode home) {
     Set<NodeName> decliningHosts = new HashSet<>();
     boolean mayPlaceMore = !home.pendingTasks.isEmpty();
     while (mayPlaceMore) {
@@ -141,10 +162,10 @@ final class SimulatedPlacement {
     return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.reservation());
   }
 
-  /** True if the host can accept a migrating task without using reserved capacity. */
-  boolean respectsReservation(NodeState host, Resources request) {
-    OfferedCapacity capacity = offeredCapacity(host);
-    return capacity.reservation() == null || capacity.fitCount(request) > 0;
+  @Override
+  public boolean respectsReservation(SimulatedNode host, int task) {
+    OfferedCapacity capacity = offeredCapacity(driver.currentState(host));
+    return capacity.reservation() == null || capacity.fitCount(driver.request(task)) > 0;
   }
 
   /** Updates the home's reservation request for its blocked jobs. */
@@ -205,7 +226,7 @@ final class SimulatedPlacement {
    * Offers freed capacity to homes with pending tasks, as the daemon does: first to the home that
    * holds the reservation, then to those with the longest queues.
    */
-  void offerCapacity(SimulatedNode host) {
+  private void offerCapacity(SimulatedNode host) {
     long now = cluster.nowMillis();
     host.table.merge(driver.report(host), now);
     List<LoadReport> homes = new ArrayList<>();

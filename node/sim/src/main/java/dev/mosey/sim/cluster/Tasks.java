@@ -1,6 +1,8 @@
 package dev.mosey.sim.cluster;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /** The tasks of a scenario in arrival order, stored in parallel arrays. */
 public final class Tasks {
@@ -9,6 +11,7 @@ public final class Tasks {
   private double[] cpuSeconds = new double[64];
   private int[] memoryMb = new int[64];
   private int[] home = new int[64];
+  private final List<BatchJob> jobsByTask = new ArrayList<>();
 
   /**
    * Appends a task.
@@ -36,6 +39,30 @@ public final class Tasks {
     this.cpuSeconds[size] = cpuSeconds;
     this.memoryMb[size] = memoryMb;
     this.home[size++] = home;
+  }
+
+  /** Appends the tasks of a batch job. A scenario has either only such tasks, or none. */
+  public void addJob(
+      BatchJob job, double arrivalSeconds, double runSeconds, int memoryMb, int home) {
+    for (int i = 0; i < job.taskCount(); i++) {
+      add(arrivalSeconds, runSeconds, memoryMb, home);
+      jobsByTask.add(job);
+    }
+  }
+
+  /** True if the tasks belong to batch jobs, and so reserve cores instead of sharing them. */
+  boolean isBatch() {
+    return !jobsByTask.isEmpty();
+  }
+
+  /** Returns the job of a batch task. */
+  public BatchJob job(int task) {
+    return jobsByTask.get(task);
+  }
+
+  /** Returns the number of cores that the task can keep busy. */
+  int cores(int task) {
+    return isBatch() ? job(task).cores() : 1;
   }
 
   public int size() {

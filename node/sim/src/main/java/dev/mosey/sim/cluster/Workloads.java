@@ -130,7 +130,7 @@ public final class Workloads {
     return machines;
   }
 
-  private static double capacity(List<MachineSpec> machines) {
+  static double capacity(List<MachineSpec> machines) {
     return machines.stream().mapToDouble(machine -> machine.cores() * machine.speed()).sum();
   }
 

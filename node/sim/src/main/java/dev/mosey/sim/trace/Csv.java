@@ -1,4 +1,4 @@
-package dev.mosey.sim.cluster;
+package dev.mosey.sim.trace;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -41,10 +41,10 @@ final class Csv {
       linesRead++;
       record.append('\n').append(continuation);
     }
-    return parseFields(record);
+    return parseFields(record, ',');
   }
 
-  static List<String> parseFields(CharSequence record) {
+  static List<String> parseFields(CharSequence record, char delimiter) {
     List<String> fields = new ArrayList<>();
     StringBuilder field = new StringBuilder();
     boolean inQuotes = false;
@@ -57,7 +57,7 @@ final class Csv {
         i++;
       } else if (c == '"') {
         inQuotes = !inQuotes;
-      } else if (c == ',' && !inQuotes) {
+      } else if (c == delimiter && !inQuotes) {
         fields.add(field.toString());
         field.setLength(0);
       } else {

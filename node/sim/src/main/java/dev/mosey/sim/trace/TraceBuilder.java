@@ -1,9 +1,13 @@
-package dev.mosey.sim.cluster;
+package dev.mosey.sim.trace;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.BufferedReader;
+import dev.mosey.sim.cluster.MachineSpec;
+import dev.mosey.sim.cluster.Network;
+import dev.mosey.sim.cluster.Scenario;
+import dev.mosey.sim.cluster.Tasks;
 import java.io.IOException;
+import java.io.LineNumberReader;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -12,14 +16,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Parses a trace into a scenario. {@link Traces} describes the two formats. */
+/**
+ * Parses JSON lines and the output of {@code mosq history --export} into a scenario.
+ *
+ * <p>A job from the history needs its measured CPU time on a machine of speed 1, and no memory.
+ * Jobs without CPU time (arrays, and jobs cancelled while pending) are skipped and counted. Each
+ * home and host gets a default machine, unless an earlier JSON line defines one.
+ */
 final class TraceBuilder {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final double THRASHING_FACTOR = 10;
   private static final int CORES = 4;
   private static final int MEMORY_MB = 16_384;
   private static final int SLOTS_PER_CORE = 8;
-  private static final int QUOTED_LENGTH_MAX = 40;
 
   /** The start of the CSV header of an exported history. */
   private static final String HISTORY_HEADER_PREFIX = "id,";
@@ -30,6 +39,10 @@ final class TraceBuilder {
   private int skippedJobs;
 
   private record TraceTask(double arrival, double cpu, int memoryMb, String home) {}
+
+  static boolean recognizes(String firstLine) {
+    return firstLine.strip().startsWith("{") || firstLine.startsWith(HISTORY_HEADER_PREFIX);
+  }
 
   /** Returns the current line number, for error messages. */
   int lineNumber() {
@@ -46,11 +59,11 @@ final class TraceBuilder {
   }
 
   /** Reads the whole trace. Throws IllegalArgumentException at the first invalid line. */
-  void read(BufferedReader reader) throws IOException {
-    for (String text = reader.readLine(); text != null; text = reader.readLine()) {
-      lineNumber++;
+  void read(String firstLine, LineNumberReader reader) throws IOException {
+    for (String text = firstLine; text != null; text = reader.readLine()) {
+      lineNumber = reader.getLineNumber();
       if (text.startsWith(HISTORY_HEADER_PREFIX)) {
-        readHistory(Csv.parseFields(text), new Csv(reader, lineNumber));
+        readHistory(Csv.parseFields(text, ','), new Csv(reader, lineNumber));
       } else if (!text.isBlank()) {
         addJsonEntry(JSON.readTree(text));
       }
@@ -139,8 +152,7 @@ final class TraceBuilder {
     } catch (NumberFormatException notANumber) {
       // Falls through to the out-of-range error.
     }
-    throw new IllegalArgumentException(
-        name + " '" + abbreviate(text) + "' is not a number from 0 to 1e9");
+    throw new Field(name, text).invalid("a number from 0 to 1e9");
   }
 
   private static double parseTime(String text) {
@@ -148,14 +160,8 @@ final class TraceBuilder {
       Instant time = Instant.parse(text == null ? "" : text);
       return time.getEpochSecond() + time.getNano() / 1e9;
     } catch (DateTimeException notATime) {
-      throw new IllegalArgumentException(
-          "submitted '" + abbreviate(String.valueOf(text)) + "' is not an ISO 8601 timestamp",
-          notATime);
+      throw new Field("submitted", String.valueOf(text)).invalid("an ISO 8601 timestamp");
     }
-  }
-
-  private static String abbreviate(String text) {
-    return text.length() <= QUOTED_LENGTH_MAX ? text : text.substring(0, QUOTED_LENGTH_MAX) + "...";
   }
 
   /** Builds the scenario, with {@code nodes} default machines if the trace names none. */

@@ -1,0 +1,22 @@
+package dev.mosey.sim.replay;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import dev.mosey.sim.cluster.QueueStatistics;
+import dev.mosey.sim.cluster.SimulationResult;
+
+/**
+ * The outcome of one replay. As JSON, it extends the statistics of any other run.
+ *
+ * @param load the factor by which the arrival rate was multiplied
+ * @param splitJobs the number of jobs that fitted no machine and became arrays
+ * @param oversizedJobs the number of jobs that fitted no machine and were skipped
+ * @param skippedRecords the number of the log's other records that were not replayed
+ */
+public record ReplayResult(
+    @JsonUnwrapped SimulationResult statistics,
+    @JsonUnwrapped QueueStatistics queue,
+    String machines,
+    double load,
+    int splitJobs,
+    int oversizedJobs,
+    int skippedRecords) {}

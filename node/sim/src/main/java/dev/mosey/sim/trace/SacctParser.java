@@ -1,0 +1,168 @@
+package dev.mosey.sim.trace;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Parses the output of {@code sacct -P}. Each array task, component of a heterogeneous job and run
+ * of a requeued job becomes one job.
+ */
+final class SacctParser {
+  static final String COMMAND =
+      "sacct -aXP -S now-30days -o "
+          + "JobID,User,Submit,Eligible,Start,End,Elapsed,NCPUS,NNodes,ReqMem,Timelimit,State";
+
+  private static final Pattern HEADER =
+      Pattern.compile("(?i)\\b(JobID|JobIDRaw|Submit|Elapsed)\\b");
+  private static final Pattern DATA = Pattern.compile("\\d");
+  private static final Set<String> UNFINISHED_STATES = Set.of("RUNNING", "SUSPENDED", "R", "S");
+
+  private final Set<String> seenRuns = new HashSet<>();
+  private SacctHeader header;
+
+  SacctParser(String headerLine) {
+    header = readHeader(headerLine);
+  }
+
+  static boolean isHeader(String line) {
+    return !DATA.matcher(line).find() && HEADER.matcher(line).find();
+  }
+
+  private static SacctHeader readHeader(String line) {
+    SacctHeader header = new SacctHeader(line);
+    List<String> missing = new ArrayList<>();
+    // Without IDs, steps would be mistaken for jobs.
+    if (!header.hasAny("JobID", "JobIDRaw")) {
+      missing.add("JobID");
+    }
+    if (!header.hasAny("Submit", "Eligible")) {
+      missing.add("Submit");
+    }
+    if (!header.hasAny("Elapsed", "ElapsedRaw")
+        && !(header.hasAny("Start") && header.hasAny("End"))) {
+      missing.add("Elapsed");
+    }
+    if (!header.hasAny("NCPUS", "AllocCPUS", "AllocTRES", "ReqCPUS", "ReqTRES")) {
+      missing.add("NCPUS");
+    }
+    if (!missing.isEmpty()) {
+      throw new IllegalArgumentException("missing sacct columns: " + String.join(", ", missing));
+    }
+    return header;
+  }
+
+  /** Adds a line to the log, or throws IllegalArgumentException. */
+  void parse(String line, JobLogBuilder log) {
+    if (isHeader(line)) {
+      header = readHeader(line); // Several exports may be concatenated.
+      return;
+    }
+    SacctHeader.Row row = header.row(line);
+    String id = text(row, "JobID", "JobIDRaw");
+    if (!DATA.matcher(id).lookingAt()) {
+      throw new Field("JobID", id).invalid("a job ID");
+    }
+    if (id.contains(".")) {
+      log.skip(SkipReason.STEP);
+    } else if (id.contains("[") || !hasStarted(row)) {
+      log.skip(SkipReason.NEVER_STARTED);
+    } else if (UNFINISHED_STATES.contains(state(row)) || isUnset(row, "End")) {
+      log.skip(SkipReason.UNFINISHED);
+    } else {
+      addFinishedJob(id, row, log);
+    }
+  }
+
+  /** Some versions of Slurm set the start time of a pending job when the job is cancelled. */
+  private boolean hasStarted(SacctHeader.Row row) {
+    return !isUnset(row, "Start")
+        && !state(row).equals("PENDING")
+        && !text(row, "NodeList").equals("None assigned")
+        && !(state(row).startsWith("CANCELLED") && runSeconds(row).orElse(0.0) == 0);
+  }
+
+  private void addFinishedJob(String id, SacctHeader.Row row, JobLogBuilder log) {
+    // The eligible time accounts for dependencies, holds and begin times.
+    Optional<Double> submit = row.first("Eligible", "Submit").map(Field::epochSeconds);
+    Optional<Double> run = runSeconds(row);
+    int cores =
+        row.first("NCPUS", "AllocCPUS")
+            .or(() -> resource(row, "cpu"))
+            .or(() -> row.first("ReqCPUS"))
+            .map(Field::count)
+            .orElse(0);
+    if (submit.isEmpty() || run.isEmpty() || cores == 0) {
+      log.skip(SkipReason.INCOMPLETE);
+      return;
+    }
+    double start = row.first("Start").map(Field::epochSeconds).orElse(submit.get());
+    int nodes = row.first("NNodes", "AllocNodes").map(Field::count).orElse(1);
+    double memoryMb =
+        resource(row, "mem")
+            .or(() -> row.first("ReqMem"))
+            .map(field -> field.memoryMb(cores, nodes))
+            .orElse(0.0);
+    double limit =
+        row.first("Timelimit")
+            .map(Field::durationSeconds)
+            .or(() -> row.first("TimelimitRaw").map(minutes -> 60 * minutes.number()))
+            .orElse(0.0);
+    if (seenRuns.add(text(row, "Cluster") + " " + id + " " + start)) {
+      log.add(
+          new LoggedJob(
+              submit.get(),
+              Math.max(0, start - submit.get()),
+              run.get(),
+              cores,
+              memoryMb,
+              limit,
+              text(row, "User", "UID", "Account")));
+    } else {
+      log.skip(SkipReason.DUPLICATE);
+    }
+  }
+
+  private static Optional<Double> runSeconds(SacctHeader.Row row) {
+    return row.first("ElapsedRaw")
+        .map(Field::number)
+        .or(() -> row.first("Elapsed").map(Field::durationSeconds))
+        .or(
+            () ->
+                row.first("Start")
+                    .flatMap(start -> row.first("End").map(end -> secondsBetween(start, end))));
+  }
+
+  private static double secondsBetween(Field start, Field end) {
+    double seconds = end.epochSeconds() - start.epochSeconds();
+    if (seconds < 0) {
+      throw end.invalid("after the job's start");
+    }
+    return seconds;
+  }
+
+  /** Finds an entry in a list of trackable resources, such as {@code cpu=4,mem=8G}. */
+  private static Optional<Field> resource(SacctHeader.Row row, String name) {
+    return Stream.of(text(row, "AllocTRES", "ReqTRES").split(","))
+        .filter(entry -> entry.startsWith(name + "="))
+        .map(entry -> new Field("TRES " + name, entry.substring(name.length() + 1)))
+        .findFirst();
+  }
+
+  private boolean isUnset(SacctHeader.Row row, String column) {
+    return header.hasAny(column) && row.first(column).isEmpty();
+  }
+
+  private static String state(SacctHeader.Row row) {
+    return text(row, "State").toUpperCase(Locale.ROOT);
+  }
+
+  private static String text(SacctHeader.Row row, String... columns) {
+    return row.first(columns).map(Field::text).orElse("");
+  }
+}

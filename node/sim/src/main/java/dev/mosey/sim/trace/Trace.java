@@ -1,0 +1,4 @@
+package dev.mosey.sim.trace;
+
+/** A recorded workload. */
+public sealed interface Trace permits JobLog, TaskTrace {}

@@ -118,7 +118,8 @@ class PackageIT {
           .run(Duration.ofMinutes(5), "lintian", "--fail-on", "error,warning", deb.toString())
           .ok();
       String lifecycleScript = getClass().getResource("debian-systems.sh").getPath();
-      String systems = mosey.root().resolve("target/systems").toString();
+      // deploy/afternoon keeps systems with more packages in target/systems.
+      String systems = mosey.root().resolve("target/minimal-systems").toString();
       mosey
           .run(
               Duration.ofMinutes(40),

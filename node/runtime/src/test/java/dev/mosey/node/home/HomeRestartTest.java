@@ -41,7 +41,7 @@ class HomeRestartTest {
         home.submit(spec(new ArraySpec(1, FINISHED_ARRAY_SIZE, 1, 0), "true"));
       }
       submit(home, FINISHED_SINGLE_JOBS, "ended");
-      ConditionWait.until(() -> home.read(HomeView::liveTaskCount) == 0);
+      awaitAllFinished(home);
       home.placeOn(null);
       submit(home, PENDING_JOBS, "waiting");
     }
@@ -82,6 +82,17 @@ class HomeRestartTest {
       assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(400);
       assertThat(home.find(new JobId(TestHome.ALPHA, 400)).orElseThrow().command())
           .containsExactly("echo", "499".repeat(10_000));
+    }
+  }
+
+  /** Times out only if no task finishes, because the total time depends on the machine. */
+  private static void awaitAllFinished(TestHome home) {
+    while (true) {
+      long remaining = home.read(HomeView::liveTaskCount);
+      if (remaining == 0) {
+        return;
+      }
+      ConditionWait.until(() -> home.read(HomeView::liveTaskCount) < remaining);
     }
   }
 

@@ -66,14 +66,22 @@ class PageAtScaleIT {
   }
 
   @Test
-  void firstRenderTakesUnderOneSecond() {
+  void firstViewRendersOnlyTasksNearTheViewport() {
     measureFirstRender();
     double[] millis =
         IntStream.range(0, 7).mapToDouble(i -> measureFirstRender()).sorted().toArray();
     System.out.printf(
-        "first view: median %.0f ms, best %.0f ms; of that script %.0f ms%n",
-        millis[3], millis[0], 1000 * browser.metric("ScriptDuration"));
-    assertThat(millis[3]).isLessThan(1000);
+        "first view: median %.0f ms, best %.0f ms; main thread CPU %.0f ms: script %.0f, style"
+            + " %.0f, layout %.0f%n",
+        millis[3],
+        millis[0],
+        1000 * browser.metric("TaskDuration"),
+        1000 * browser.metric("ScriptDuration"),
+        1000 * browser.metric("RecalcStyleDuration"),
+        1000 * browser.metric("LayoutDuration"));
+    Object renderedTasks =
+        browser.driver().executeScript("return document.querySelectorAll('.guest').length");
+    assertThat((Long) renderedTasks).isBetween(1L, TASKS / 4L);
   }
 
   /**

@@ -16,8 +16,7 @@ import java.util.stream.Collectors;
 public final class PendingReasons {
   public static final Reason HELD = new Reason(Cause.HELD, "held until released");
 
-  public static final Reason FROZEN =
-      new Reason(Cause.FROZEN, "frozen manually; resume it with 'migrate ID continue'");
+  public static final Reason FROZEN = new Reason(Cause.FROZEN, "frozen manually");
 
   public static final Reason MAY_HAVE_RUN =
       new Reason(

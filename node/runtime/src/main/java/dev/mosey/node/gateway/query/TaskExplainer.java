@@ -212,6 +212,9 @@ public final class TaskExplainer {
     }
     boolean isHeld = reasonCode(reason.cause()).equals(Cause.HELD.word());
     String hint = isHeld ? "; run 'mosq release " + job.id() + "' to release it" : "";
+    if (reason.cause() == Cause.FROZEN) {
+      hint = "; run 'migrate " + job.id() + " continue' to resume it";
+    }
     return job.id() + ": " + reason.reason().text() + hint;
   }
 

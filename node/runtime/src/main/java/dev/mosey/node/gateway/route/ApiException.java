@@ -13,6 +13,9 @@ public class ApiException extends RuntimeException {
   private static final String DEFAULT_HINT =
       "see the command's --help, or GET /mosey/v1/openapi.json for the HTTP API";
 
+  /** Names no command or route, because the web page's forms show it too. */
+  private static final String REFUSAL_HINT = "correct the request and try again";
+
   private final transient Problem problem;
   private final String allowHeader;
 
@@ -65,12 +68,12 @@ public class ApiException extends RuntimeException {
 
   /** Creates a 422 error with the default hint. */
   public static ApiException refused(String title) {
-    return refused(title, DEFAULT_HINT);
+    return refused(title, REFUSAL_HINT);
   }
 
   /** Creates a 422 error. A null hint is replaced by the default hint. */
   public static ApiException refused(String title, String hint) {
-    return new ApiException(422, "refused", title, hint == null ? DEFAULT_HINT : hint);
+    return new ApiException(422, "refused", title, hint == null ? REFUSAL_HINT : hint);
   }
 
   public static ApiException notFound(String title, String hint) {

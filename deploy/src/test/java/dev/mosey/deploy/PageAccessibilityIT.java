@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.openqa.selenium.Keys;
@@ -41,12 +40,6 @@ class PageAccessibilityIT extends WebPageTestSupport {
           "toolbar",
           "region",
           "navigation");
-
-  @AfterEach
-  void resetEmulation() {
-    browser.executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
-    browser.executeCdpCommand("Emulation.setEmulatedMedia", Map.of("features", List.of()));
-  }
 
   /** Populates every view and runs the check on each. */
   private static void checkEveryView(Runnable check) {
@@ -172,12 +165,6 @@ class PageAccessibilityIT extends WebPageTestSupport {
       return [...new Set(faint)];
       """;
 
-  private static void setColourScheme(String scheme) {
-    Map<String, String> mediaFeature = Map.of("name", "prefers-color-scheme", "value", scheme);
-    browser.executeCdpCommand(
-        "Emulation.setEmulatedMedia", Map.of("features", List.of(mediaFeature)));
-  }
-
   @Test
   void textHasEnoughContrastInLightAndDarkThemes() {
     checkEveryView(
@@ -189,12 +176,6 @@ class PageAccessibilityIT extends WebPageTestSupport {
                 .isEmpty();
           }
         });
-  }
-
-  private static void setViewport(int width, int height) {
-    browser.executeCdpCommand(
-        "Emulation.setDeviceMetricsOverride",
-        Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", width < 600));
   }
 
   /** A script that lists elements that overflow the right edge, wrap or are too small to tap. */

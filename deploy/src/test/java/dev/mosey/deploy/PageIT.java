@@ -89,6 +89,41 @@ class PageIT extends WebPageTestSupport {
   }
 
   @Test
+  void offersRetryOnlyIfDependencyCanStillSucceed() {
+    String first = submit("--hold", "--name", "chain", "--", "sleep", "100");
+    String second = submit("--after", first, "--name", "chain", "--", "true");
+    mosey.run("mosq", "cancel", first).ok();
+    navigateTo("job/" + second);
+    awaitText(".status", "did not succeed");
+    assertThat(text(".actions button")).isEmpty();
+    awaitText(".actions", "its dependency " + first);
+
+    navigateTo("ended?q=chain");
+    type(rowSelector(second) + " input", Keys.SPACE);
+    awaitText(".bulk", "its dependency " + first);
+    type(rowSelector(first) + " input", Keys.SPACE);
+    awaitActions("Retry (2)");
+
+    navigateTo("job/" + second);
+    awaitText(".job .actions", "its dependency " + first);
+    mosey.run("mosq", "retry", first).ok();
+    awaitActions("Retry");
+  }
+
+  @Test
+  void frozenJobShowsHowToResumeIt() {
+    String script = "trap 'exit 85' TERM; echo ready; sleep 100 & wait";
+    String id = submit("--move", "checkpoint", "--", "sh", "-c", script);
+    navigateTo("job/" + id);
+    awaitText(".stream", "ready");
+    press("Freeze");
+    awaitText(".status", "frozen manually");
+    assertThat(text(".status")).doesNotContain("ID");
+    type("summary", Keys.ENTER);
+    awaitText(".why", "'migrate " + id + " continue'");
+  }
+
+  @Test
   void searchesAndSortsLists() {
     submit("--name", "ape", "--", "sleep", "100");
     submit("--name", "zebra", "--", "sleep", "100");
@@ -112,6 +147,7 @@ class PageIT extends WebPageTestSupport {
     awaitText(".same", "--array 5-1");
     browser.findElement(By.cssSelector("dialog [type=submit]")).sendKeys(Keys.ENTER);
     awaitText("dialog [role=alert]", "FIRST <= LAST");
+    assertThat(text("dialog [role=alert]")).doesNotContain("--help", "openapi");
     assertThat(browser.findElement(By.cssSelector("dialog textarea")).getDomProperty("value"))
         .isEqualTo("echo much");
     press("Close");

@@ -156,12 +156,75 @@ class PageStatesIT extends WebPageTestSupport {
     awaitText(".said .bad", "n0.7: cancelled again");
   }
 
+  private static void failBulkAction() {
+    navigateTo("jobs");
+    type("thead input", Keys.SPACE);
+    press("Freeze (2)");
+    awaitText(".said .bad", "request failed");
+  }
+
+  @Test
+  void errorCoversNoControlsOnPhoneAndClosesOnNavigation() {
+    setViewport(375, 667);
+    failBulkAction();
+    String findCovered =
+        """
+        scrollTo(0, 0);
+        const message = document.querySelector(".said p").getBoundingClientRect();
+        return [".top", ".bulk"].filter((selector) => {
+          const { top, bottom } = document.querySelector(selector).getBoundingClientRect();
+          return top < message.bottom && bottom > message.top;
+        }).join();
+        """;
+    assertThat(browser.executeScript(findCovered)).isEqualTo("");
+    browser.findElement(By.linkText("Overview")).click();
+    awaitText(".nodes", "n0");
+    assertThat(text(".said")).isEmpty();
+  }
+
+  @Test
+  void errorExpires() {
+    browser.executeScript(
+        """
+        const set = setTimeout, clear = clearTimeout;
+        window.timers = new Map();
+        window.setTimeout = (callback, millis) => {
+          const id = set(callback, millis);
+          if (millis > 10000) { timers.set(id, callback); }
+          return id;
+        };
+        window.clearTimeout = (id) => { timers.delete(id); clear(id); };
+        """);
+    failBulkAction();
+    browser.executeScript("[...timers.values()].forEach((callback) => callback())");
+    mosey.await("the error to expire", () -> text(".said"), String::isEmpty);
+  }
+
+  @Test
+  void failedAndHeldDifferInHue() {
+    cluster.respond("jobs", Map.of("items", List.of(job(8, "held", Map.of()))));
+    awaitText(rowSelector("n0.8"), "held");
+    String hueDifference =
+        """
+        const [failed, held] = [".badge.failed", ".badge.held"].map((selector) => {
+          const badge = document.querySelector(selector);
+          badge.style.outlineColor = "oklch(from " + getComputedStyle(badge).color + " l c h)";
+          return parseFloat(getComputedStyle(badge).outlineColor.split(" ")[2]);
+        });
+        return Math.round(180 - Math.abs(180 - Math.abs(failed - held)));
+        """;
+    for (String scheme : List.of("light", "dark")) {
+      setColourScheme(scheme);
+      assertThat((Long) browser.executeScript(hueDifference)).as(scheme).isGreaterThan(60);
+    }
+  }
+
   @Test
   void offersOnlyCancelWhileHomeIsUnreachable() {
     String script =
         """
         const [homeState, done] = arguments;
-        import(location.origin + "/page/actions.js").then(({ JobActions }) => JobActions({
+        import(location.origin + "/page/actions.js").then(({ ActionButtons }) => ActionButtons({
           steer: { store: { nodes: [{ name: "n1", state: homeState }] } },
           jobs: [
             { id: "n1.1", home: "n1", state: "running", cause: "home_unreachable" },

@@ -3,6 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -60,6 +61,24 @@ abstract class WebPageTestSupport {
   @AfterEach
   void assertNoScriptErrors() {
     assertThat(session.scriptErrors()).isEmpty();
+  }
+
+  @AfterEach
+  void resetEmulation() {
+    browser.executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
+    browser.executeCdpCommand("Emulation.setEmulatedMedia", Map.of("features", List.of()));
+  }
+
+  static void setColourScheme(String scheme) {
+    Map<String, String> mediaFeature = Map.of("name", "prefers-color-scheme", "value", scheme);
+    browser.executeCdpCommand(
+        "Emulation.setEmulatedMedia", Map.of("features", List.of(mediaFeature)));
+  }
+
+  static void setViewport(int width, int height) {
+    browser.executeCdpCommand(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", width < 600));
   }
 
   /** Returns the text of all elements that match the selector. */

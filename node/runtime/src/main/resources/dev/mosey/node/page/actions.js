@@ -1,7 +1,8 @@
 // Decides which actions apply to a job, and runs them on one job or on a selection.
 import { send, Unreachable } from "./api.js";
+import { blockingIds, DependencyWatch, retryable } from "./dependencies.js";
 import { count, local } from "./format.js";
-import { button, div, input, label } from "./html.js";
+import { button, div, h, input, label, span } from "./html.js";
 import { isMine, priorityMin } from "./login.js";
 import { askWhere, canMigrate, migrationTargets } from "./move.js";
 import { countTasks, FAILED, isOver, PENDING, RUNNING } from "./states.js";
@@ -70,9 +71,7 @@ const confirmCancel = (steer, jobs) => steer.ask({
     post("cancel"), (done) => "Cancelling " + describe(done)),
 });
 
-/** Retries the oldest job first, because later ones may depend on it. */
-const retry = (steer, jobs) => apply(steer, jobs.toSorted((one, other) => new Date(one.submitted) - new Date(other.submitted)),
-  post("retry"), (done) => "Requeued " + describe(done));
+const retry = (steer, jobs) => apply(steer, jobs, post("retry"), (done) => "Requeued " + describe(done));
 
 const confirmRetryAll = (steer, jobs) => steer.ask({
   title: "Retry all tasks of " + describe(jobs) + "?", does: "Yes, retry",
@@ -100,7 +99,10 @@ const isRepeatable = (job) => job.cant_move !== "attached";
 const lacksHome = (store, job) => ["home_unreachable", "cancelled_on_host"].includes(job.cause)
   && store.nodes.some((node) => node.name === job.home && node.state !== "up");
 
-/** @type {{name: string, worksOnHost?: boolean, appliesTo: (job: Job) => boolean, run: (steer: Steer, jobs: Job[]) => void, style?: string}[]} */
+/**
+ * @type {{name: string, worksOnHost?: boolean, needsDependencies?: boolean, appliesTo: (job: Job) => boolean,
+ *   run: (steer: Steer, jobs: Job[]) => void, style?: string}[]}
+ */
 const ACTIONS = [
   { name: "Hold", appliesTo: isJobWith(["waiting"]),
     run: (steer, jobs) => apply(steer, jobs, post("hold"),
@@ -112,27 +114,36 @@ const ACTIONS = [
     run: (steer, jobs) => apply(steer, jobs, migrate("freeze"), (done) => "Suspended " + describe(done)) },
   { name: "Resume", appliesTo: (job) => !job.array && job.state === "frozen" && !(job.frozen === "owner" && job.host),
     run: (steer, jobs) => apply(steer, jobs, migrate("continue"), (done) => "Resumed " + describe(done)) },
-  { name: "Retry", appliesTo: (job) => isRepeatable(job) && !job.array && isOver(job) && job.state !== "done", run: retry },
+  { name: "Retry", needsDependencies: true,
+    appliesTo: (job) => isRepeatable(job) && !job.array && isOver(job) && job.state !== "done", run: retry },
   { name: "Retry failed tasks", appliesTo: (job) => Boolean(job.array) && countTasks(job, FAILED) > 0,
     run: (steer, jobs) => apply(steer, jobs, post("retry", { failed_only: true }),
       (done) => "Requeued the failed tasks of " + describe(done)) },
-  { name: "Retry all tasks", appliesTo: (job) => Boolean(job.array) && isOver(job) && countTasks(job, ["cancelled"]) > 0, run: confirmRetryAll },
+  { name: "Retry all tasks", needsDependencies: true,
+    appliesTo: (job) => Boolean(job.array) && isOver(job) && countTasks(job, ["cancelled"]) > 0, run: confirmRetryAll },
   { name: "Cancel", worksOnHost: true, appliesTo: (job) => !isOver(job), run: confirmCancel, style: "danger" },
 ];
 
 /**
  * Offers each action that applies to at least one of the jobs, with a count if there are several.
- * @param {{steer: Steer, jobs: Job[]}} properties
+ * @param {{steer: Steer, jobs: Job[], dependencies: import("./dependencies.js").JobsById}} properties
  */
-export function JobActions({ steer, jobs }) {
+export function ActionButtons({ steer, jobs, dependencies }) {
   const { store } = steer, allowed = store.link === "lost" ? [] : jobs.filter(isMine);
   const withHome = allowed.filter((job) => !lacksHome(store, job));
   const isMigratable = jobs.length === 1 && withHome.some((job) => canMigrate(job) && migrationTargets(store, job).length > 0);
+  const blockingId = jobs.length === 1 && withHome.flatMap((job) => blockingIds(job, dependencies)).find((id) => dependencies.has(id));
   return div({ class: "actions", role: "toolbar", "aria-label": "Actions for " + describe(jobs) },
+    blockingId && span({ class: "quiet" }, "To retry this job, first retry its dependency " + blockingId + "."),
     isMigratable && button({ type: "button", onClick: () => askWhere(steer, store, jobs[0]) }, "Migrate"),
-    ACTIONS.map(({ name, worksOnHost, appliesTo, run, style }) => {
-      const targets = (worksOnHost ? allowed : withHome).filter(appliesTo);
+    ACTIONS.map(({ name, worksOnHost, needsDependencies, appliesTo, run, style }) => {
+      const candidates = (worksOnHost ? allowed : withHome).filter(appliesTo);
+      const targets = needsDependencies ? retryable(candidates, dependencies) : candidates;
       return targets.length > 0 && button({ key: name, type: "button", class: style, onClick: () => run(steer, targets) },
         name + (jobs.length > 1 ? " (" + targets.length + ")" : ""));
     }));
 }
+
+/** @param {{steer: Steer, jobs: Job[]}} properties */
+export const JobActions = ({ steer, jobs }) =>
+  h(DependencyWatch, { jobs, view: (dependencies) => h(ActionButtons, { steer, jobs, dependencies }) });

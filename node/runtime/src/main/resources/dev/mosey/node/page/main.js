@@ -48,7 +48,7 @@ const VIEW_NAMES = { overview: "Overview", jobs: "Jobs", moves: "Migrations" };
 const Top = () => header({ class: "top" },
   h1(a({ href: "#/" }, "Mosey")),
   store.link !== "locked" && [
-    nav({ "aria-label": "Views" }, Object.entries(VIEW_NAMES).map(([view, name]) =>
+    nav({ "aria-label": "Views", onClick: () => steer.say(null) }, Object.entries(VIEW_NAMES).map(([view, name]) =>
       a({ href: view === "overview" ? "#/" : "#/" + view, "aria-current": view === store.route.view ? "page" : null }, name))),
     h(Summary),
   ],
@@ -96,11 +96,11 @@ function View() {
 
 const Page = () => h(Fragment, null,
   h(Top),
+  h(Said),
   notices().map((text) => p({ class: "notice", role: "alert", key: text }, text)),
   store.link === "locked"
     ? main({ "aria-label": "Log in" }, h(Login, { entered, refused: store.refused }))
     : main({ tabIndex: -1, "aria-label": viewName() }, h(View)),
-  h(Said),
   store.question && h(Question, { key: store.question.title, question: store.question, close: () => steer.ask(null) }));
 
 let asked = false;

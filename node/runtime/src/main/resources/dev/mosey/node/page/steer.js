@@ -1,8 +1,8 @@
 // What can be done, each with its question where it costs something, and what came of it.
-import { send } from "./api.js";
+import { send, toBeSeen } from "./api.js";
 import { button, Component, createRef, dialog, div, form, h, h2, p } from "./html.js";
 
-const SAID_MS = 12_000;
+const SAID_MS = 12_000, ERROR_MS = 30_000;
 
 export const inWords = (refused) => refused.message + (refused.hint ? " (" + refused.hint + ")" : "");
 
@@ -17,12 +17,14 @@ export class Steer {
     this.look = look;
   }
 
-  /** What went well need not be read for long; what was refused stays until it is closed. */
-  say(text, bad = false) {
-    clearTimeout(this.fades);
-    this.store.said = text && { text, bad };
-    if (text && !bad && !text.endsWith(" ...")) { this.fades = setTimeout(() => this.say(null), SAID_MS); }
+  /** Shows a message. A progress message stays until replaced; the timeout of others starts once the tab is visible. */
+  async say(text, bad = false) {
+    const message = text && { text, bad };
+    this.store.said = message;
     this.changed();
+    if (!text || !bad && text.endsWith(" ...")) { return; }
+    await toBeSeen();
+    setTimeout(() => { if (this.store.said === message) { this.say(null); } }, bad ? ERROR_MS : SAID_MS);
   }
 
   /** question: { title, text or text(), does, danger, stays, body(), run() }; stays: until run() has an answer. */

@@ -11,6 +11,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Fills a daemon's queue to its limit with 2 KB jobs, then measures its memory use and its restart
@@ -25,14 +26,22 @@ final class BacklogBench {
 
   private BacklogBench() {}
 
-  static List<BenchResult> run(Path distribution, boolean quick) throws Exception {
+  static void run(Path distribution, boolean quick, BenchReport report) throws Exception {
     int jobs = quick ? QUICK_JOBS : JOBS;
     try (BenchCluster cluster = new BenchCluster(distribution, 1)) {
-      fillQueue(cluster, jobs);
+      fillQueue(cluster, jobs, report);
       double filledMebibytes = ProcessUsage.residentMebibytes(cluster.daemons());
+      report.add(
+          new BenchResult(
+              "backlog",
+              "resident after submitting %,d jobs".formatted(jobs),
+              filledMebibytes,
+              "MiB",
+              1));
       Measurements restartSeconds = new Measurements();
       Measurements residentMebibytes = new Measurements();
       for (int i = 0; i < RESTARTS; i++) {
+        report.step("restart", i + 1, RESTARTS);
         ProcessHandle daemon = cluster.daemons().getFirst();
         daemon.destroyForcibly();
         cluster.await("the daemon to exit", () -> !daemon.isAlive());
@@ -44,12 +53,10 @@ final class BacklogBench {
       if (!cluster.get("alpha", "jobs/alpha." + jobs).path("state").asText().equals("held")) {
         throw new DemoFailure("the last job is no longer held");
       }
-      String jobsLabel = "%,d jobs".formatted(jobs);
-      return List.of(
+      report.add(
           new BenchResult(
-              "backlog", "resident after submitting " + jobsLabel, filledMebibytes, "MiB", 1),
-          new BenchResult(
-              "backlog", "start after kill -9", restartSeconds.median(), "s", "< 7", RESTARTS),
+              "backlog", "start after kill -9", restartSeconds.median(), "s", "< 7", RESTARTS));
+      report.add(
           new BenchResult(
               "backlog",
               "resident after the restart",
@@ -60,7 +67,9 @@ final class BacklogBench {
     }
   }
 
-  private static void fillQueue(BenchCluster cluster, int jobs) throws Exception {
+  private static void fillQueue(BenchCluster cluster, int jobs, BenchReport report)
+      throws Exception {
+    AtomicInteger submitted = new AtomicInteger();
     Callable<Void> client =
         () -> {
           byte[] randomBytes = new byte[ARGUMENT_LENGTH / 2];
@@ -69,6 +78,7 @@ final class BacklogBench {
             ThreadLocalRandom.current().nextBytes(randomBytes);
             List<String> command = List.of("echo", HexFormat.of().formatHex(randomBytes));
             cluster.post("alpha", "jobs", Map.of("command", command, "cwd", "/", "hold", true));
+            report.step("job", submitted.incrementAndGet(), jobs);
           }
           return null;
         };

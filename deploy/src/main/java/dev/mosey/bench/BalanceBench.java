@@ -43,13 +43,13 @@ final class BalanceBench {
   }
 
   /** Runs on a dedicated cluster whose nodes each have one core of speed 1 and sixteen slots. */
-  static List<BenchResult> run(Path distribution, boolean quick) throws IOException {
+  static void run(Path distribution, boolean quick, BenchReport report) throws IOException {
     try (BenchCluster cluster = BenchCluster.withSingleCoreNodes(distribution, NODES)) {
-      return new BalanceBench(cluster, distribution, quick ? 0.05 : 1).run(quick ? 1 : 2);
+      new BalanceBench(cluster, distribution, quick ? 0.05 : 1).run(quick ? 1 : 2, report);
     }
   }
 
-  private List<BenchResult> run(int rounds) throws IOException {
+  private void run(int rounds, BenchReport report) throws IOException {
     Measurements balancedMakespans = new Measurements();
     Measurements staticMakespans = new Measurements();
     Measurements slurmMakespans = new Measurements();
@@ -61,6 +61,7 @@ final class BalanceBench {
             : SlurmCluster.start(cluster.directory().resolve("slurm"), NODES, 1);
     try {
       for (int round = 0; round < rounds; round++) {
+        report.step("round", round + 1, rounds);
         long migrationsBefore = countMigrations();
         balancedMakespans.add(measureMakespan("opportunity-cost"));
         migrationCounts.add((double) (countMigrations() - migrationsBefore));
@@ -76,17 +77,16 @@ final class BalanceBench {
       slurm.ifPresent(SlurmCluster::close);
     }
     double lowerBound = taskDurations().stream().mapToDouble(seconds -> seconds).sum() / NODES;
-    List<BenchResult> results = new ArrayList<>();
-    results.add(
+    report.add(
         new BenchResult("balance", "lower bound, work freely divisible", lowerBound, "s", 1));
-    results.add(
+    report.add(
         new BenchResult(
             "balance",
             "lower bound, equal CPU share per task",
             equalShareMakespan(taskDurations()),
             "s",
             1));
-    results.add(
+    report.add(
         new BenchResult(
             "balance",
             "makespan, 12 tasks from 1 of 4 nodes",
@@ -94,21 +94,20 @@ final class BalanceBench {
             "s",
             "< %.1f".formatted(lowerBound * TARGET_RATIO),
             rounds));
-    results.add(new BenchResult("balance", "migrations", migrationCounts.median(), "", rounds));
+    report.add(new BenchResult("balance", "migrations", migrationCounts.median(), "", rounds));
     if (staticMakespans.count() > 0) {
-      results.add(
+      report.add(
           new BenchResult("balance", "makespan, policy static", staticMakespans.median(), "s", 1));
     }
-    results.add(
+    report.add(
         slurmMakespans.count() > 0
             ? new BenchResult(
                 "balance", "Slurm, queued on 4 nodes", slurmMakespans.median(), "s", rounds)
             : BenchResult.absent(
                 "balance", "Slurm, queued on 4 nodes: " + SlurmCluster.unavailableReason()));
-    results.add(
+    report.add(
         new BenchResult(
             "balance", "until a new node runs 3 of 12 tasks", measureJoin(), "s", "< 10", 1));
-    return results;
   }
 
   /** Returns the number of successful migrations in the cluster so far. */

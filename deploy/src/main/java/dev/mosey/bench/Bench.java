@@ -1,19 +1,17 @@
 package dev.mosey.bench;
 
-import com.fasterxml.jackson.databind.SerializationFeature;
 import dev.mosey.demo.DemoFailure;
-import dev.mosey.protocol.json.Json;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Runs the named benchmarks, or all by default, prints a table and writes the results as JSON.
@@ -21,14 +19,16 @@ import java.util.Map;
  * shared machine are unreliable.
  */
 public final class Bench {
+  private static final int PROGRESS_SECONDS = 10;
+
   private interface Benchmark {
-    List<BenchResult> run(boolean quick) throws Exception;
+    void run(boolean quick, BenchReport report) throws Exception;
   }
 
   private final Path distribution;
   private final Path outputDirectory;
 
-  /** The three-node cluster shared by the benchmarks, or null until first used. */
+  /** The three-node cluster of the current benchmark, or null if it uses none. */
   private BenchCluster cluster;
 
   private int migrationsMax = Integer.MAX_VALUE;
@@ -39,7 +39,7 @@ public final class Bench {
   }
 
   /** {@code Bench DISTRIBUTION OUTPUT-FOLDER [--quick] [--moves=N] [NAME...]}. */
-  public static void main(String[] arguments) throws IOException {
+  public static void main(String[] arguments) {
     Bench bench =
         new Bench(Path.of(arguments[0]).toAbsolutePath(), Path.of(arguments[1]).toAbsolutePath());
     Map<String, Benchmark> benchmarks = bench.benchmarks();
@@ -67,95 +67,79 @@ public final class Bench {
 
   /** Runs the named benchmarks and returns true if all of them completed. */
   private boolean runBenchmarks(
-      Map<String, Benchmark> benchmarks, Collection<String> names, boolean quick)
-      throws IOException {
-    List<BenchResult> results = new ArrayList<>();
+      Map<String, Benchmark> benchmarks, Collection<String> names, boolean quick) {
+    Path file = outputDirectory.resolve("bench.json");
+    BenchReport report = new BenchReport(file, quick, System.out);
     boolean allCompleted = true;
-    printHeader();
-    try {
+    try (ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor()) {
+      timer.scheduleWithFixedDelay(
+          () -> System.err.println(report.progress()),
+          PROGRESS_SECONDS,
+          PROGRESS_SECONDS,
+          TimeUnit.SECONDS);
+      int position = 0;
       for (String name : names) {
+        report.begin(name, ++position, names.size());
         try {
-          List<BenchResult> benchmarkResults = benchmarks.get(name).run(quick);
-          benchmarkResults.forEach(Bench::print);
-          results.addAll(benchmarkResults);
+          benchmarks.get(name).run(quick, report);
         } catch (DemoFailure e) {
           System.err.println("bench: " + name + ": " + e.getMessage());
           allCompleted = false;
         } catch (Exception e) {
           System.err.println("bench: " + name + ": " + e);
           allCompleted = false;
+        } finally {
+          stopCluster();
         }
       }
-    } finally {
-      if (cluster != null) {
-        cluster.close();
-      }
     }
-    writeJson(outputDirectory, results, quick);
+    System.out.println("also as JSON: " + file);
     return allCompleted;
   }
 
   private Map<String, Benchmark> benchmarks() {
     Map<String, Benchmark> benchmarks = new LinkedHashMap<>();
-    benchmarks.put("spawn", SpawnBench::run);
-    benchmarks.put("home", quick -> HomeBench.run(outputDirectory, quick));
-    benchmarks.put("size", quick -> SizeBench.run(outputDirectory, quick));
-    benchmarks.put("backlog", quick -> BacklogBench.run(distribution, quick));
-    benchmarks.put("crowd", quick -> ClusterFormationBench.run(distribution, quick));
-    benchmarks.put("idle", quick -> IdleBench.run(cluster(), quick));
-    benchmarks.put("start", quick -> StartBench.run(cluster(), quick));
-    benchmarks.put("typed", quick -> CommandLatencyBench.run(cluster(), quick));
-    benchmarks.put("pipe", quick -> PipeBench.run(distribution, quick));
-    benchmarks.put("files", quick -> FilesBench.run(distribution, quick));
-    benchmarks.put("throughput", quick -> ThroughputBench.run(cluster(), quick));
+    benchmarks.put("spawn", (quick, report) -> report.addAll(SpawnBench.run(quick)));
+    benchmarks.put("home", (quick, report) -> report.addAll(HomeBench.run(outputDirectory, quick)));
+    benchmarks.put("size", (quick, report) -> report.addAll(SizeBench.run(outputDirectory, quick)));
+    benchmarks.put("backlog", (quick, report) -> BacklogBench.run(distribution, quick, report));
     benchmarks.put(
-        "moves", quick -> MigrationBench.run(cluster(), distribution, quick, migrationsMax));
-    benchmarks.put("live", quick -> LiveBench.run(cluster(), distribution, quick, migrationsMax));
-    benchmarks.put("list", quick -> ListBench.run(cluster(), quick));
-    benchmarks.put("history", quick -> HistoryBench.run(distribution, quick));
-    benchmarks.put("slurm", quick -> SlurmBench.run(cluster(), distribution, quick));
-    benchmarks.put("balance", quick -> BalanceBench.run(distribution, quick));
+        "crowd", (quick, report) -> report.addAll(ClusterFormationBench.run(distribution, quick)));
+    benchmarks.put("idle", (quick, report) -> report.addAll(IdleBench.run(startCluster(), quick)));
+    benchmarks.put(
+        "start", (quick, report) -> report.addAll(StartBench.run(startCluster(), quick)));
+    benchmarks.put(
+        "typed", (quick, report) -> CommandLatencyBench.run(startCluster(), quick, report));
+    benchmarks.put("pipe", (quick, report) -> report.addAll(PipeBench.run(distribution, quick)));
+    benchmarks.put("files", (quick, report) -> FilesBench.run(distribution, quick, report));
+    benchmarks.put(
+        "throughput", (quick, report) -> ThroughputBench.run(distribution, quick, report));
+    benchmarks.put(
+        "moves",
+        (quick, report) ->
+            MigrationBench.run(startCluster(), distribution, quick, migrationsMax, report));
+    benchmarks.put(
+        "live",
+        (quick, report) ->
+            LiveBench.run(startCluster(), distribution, quick, migrationsMax, report));
+    benchmarks.put("list", (quick, report) -> report.addAll(ListBench.run(startCluster(), quick)));
+    benchmarks.put("history", (quick, report) -> HistoryBench.run(distribution, quick, report));
+    benchmarks.put(
+        "slurm", (quick, report) -> SlurmBench.run(startCluster(), distribution, quick, report));
+    benchmarks.put("balance", (quick, report) -> BalanceBench.run(distribution, quick, report));
     return benchmarks;
   }
 
-  private BenchCluster cluster() throws IOException {
-    if (cluster == null) {
-      cluster = new BenchCluster(distribution, 3);
+  /** No benchmark inherits warm daemons or a queue, so its figures do not depend on the order. */
+  private void stopCluster() {
+    if (cluster != null) {
+      cluster.close();
+      cluster = null;
     }
+  }
+
+  private BenchCluster startCluster() throws IOException {
+    cluster = new BenchCluster(distribution, 3);
     return cluster;
-  }
-
-  private static void printHeader() {
-    System.out.printf(
-        "%-11s %-40s %10s %-4s %-8s %s%n", "BENCH", "FIGURE", "VALUE", "", "AIM", "SAMPLES");
-  }
-
-  private static void print(BenchResult result) {
-    System.out.printf(
-        Locale.ROOT,
-        "%-11s %-40s %10s %-4s %-8s %d%s%n",
-        result.bench(),
-        result.name(),
-        result.isAbsent() ? "absent" : String.format(Locale.ROOT, "%.2f", result.value()),
-        result.unit(),
-        result.aim() == null ? "" : result.aim(),
-        result.samples(),
-        result.meetsTarget() ? "" : "  missed");
-  }
-
-  private static void writeJson(Path outputDirectory, List<BenchResult> results, boolean quick)
-      throws IOException {
-    Map<String, Object> report = new LinkedHashMap<>();
-    report.put("at", Instant.now().toString());
-    report.put("quick", quick);
-    report.put("cores", Runtime.getRuntime().availableProcessors());
-    report.put("load_average", Files.readString(Path.of("/proc/loadavg")).split(" ")[0]);
-    report.put("figures", results);
-    Files.createDirectories(outputDirectory);
-    Path file = outputDirectory.resolve("bench.json");
-    Files.writeString(
-        file,
-        Json.MAPPER.writer().with(SerializationFeature.INDENT_OUTPUT).writeValueAsString(report));
-    System.out.println("also as JSON: " + file);
   }
 }

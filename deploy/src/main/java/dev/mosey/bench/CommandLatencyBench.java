@@ -6,7 +6,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,16 +33,15 @@ final class CommandLatencyBench {
 
   private CommandLatencyBench() {}
 
-  static List<BenchResult> run(BenchCluster cluster, boolean quick)
+  static void run(BenchCluster cluster, boolean quick, BenchReport report)
       throws IOException, InterruptedException {
-    List<BenchResult> results = new ArrayList<>();
     // Slurm starts too slowly for a quick run.
     Optional<SlurmCluster> slurm =
         quick
             ? Optional.empty()
             : SlurmCluster.start(Files.createTempDirectory("mosey-bench-slurm-"), 1, 1);
     try {
-      Map<String, TimedCommand> commands = buildCommands(cluster, slurm, results);
+      Map<String, TimedCommand> commands = buildCommands(cluster, slurm, report);
       Map<String, Measurements> latencies = new LinkedHashMap<>();
       for (int round = -WARMUP_ROUNDS; round < (quick ? QUICK_ROUNDS : ROUNDS); round++) {
         for (Map.Entry<String, TimedCommand> entry : commands.entrySet()) {
@@ -57,21 +55,19 @@ final class CommandLatencyBench {
           (label, samples) -> {
             String target = commands.get(label).target;
             int count = samples.count();
-            results.add(
+            report.add(
                 new BenchResult(NAME, label + ", p50", samples.median(), "ms", target, count));
-            results.add(
-                new BenchResult(NAME, label + ", p95", samples.quantile(0.95), "ms", count));
+            report.add(new BenchResult(NAME, label + ", p95", samples.quantile(0.95), "ms", count));
           });
     } finally {
       slurm.ifPresent(SlurmCluster::close);
     }
-    results.addAll(measureShellLoops(cluster, quick));
-    results.addAll(measurePipes(cluster, quick));
-    return results;
+    measureShellLoops(cluster, quick, report);
+    measurePipes(cluster, quick, report);
   }
 
   /** Measures the submit rate of a shell loop while the jobs run, against its plain spawn rate. */
-  private static List<BenchResult> measureShellLoops(BenchCluster cluster, boolean quick)
+  private static void measureShellLoops(BenchCluster cluster, boolean quick, BenchReport report)
       throws IOException, InterruptedException {
     int count = quick ? QUICK_ROUNDS : ROUNDS * LOOP_ROUNDS;
     Map<String, Measurements> rates = new LinkedHashMap<>();
@@ -82,20 +78,17 @@ final class CommandLatencyBench {
         rates.computeIfAbsent(command, _ -> new Measurements()).add(count * 1e3 / millis);
       }
     }
-    List<BenchResult> results = new ArrayList<>();
     rates.forEach(
         (command, samples) -> {
           boolean isMosey = command.startsWith("mosq");
           String label = (isMosey ? "" : "baseline: ") + command + ", in a shell's loop";
           String target = isMosey ? "> 100" : null;
-          results.add(
-              new BenchResult(NAME, label, samples.median(), "/s", target, samples.count()));
+          report.add(new BenchResult(NAME, label, samples.median(), "/s", target, samples.count()));
         });
-    return results;
   }
 
   private static Map<String, TimedCommand> buildCommands(
-      BenchCluster cluster, Optional<SlurmCluster> slurm, List<BenchResult> results) {
+      BenchCluster cluster, Optional<SlurmCluster> slurm, BenchReport report) {
     Map<String, TimedCommand> commands = new LinkedHashMap<>();
     commands.put("mosq list", new TimedCommand(cluster.shell.builder("mosq", "list"), "< 50"));
     commands.put(
@@ -116,7 +109,7 @@ final class CommandLatencyBench {
           "baseline: srun true",
           new TimedCommand(slurm.get().clientCommand("srun", "true"), /* target= */ null));
     } else if (SlurmCluster.unavailableReason() != null) {
-      results.add(
+      report.add(
           BenchResult.absent(NAME, "baseline: Slurm (" + SlurmCluster.unavailableReason() + ")"));
     }
     if (Files.isExecutable(Path.of("/usr/bin/tsp"))) {
@@ -124,7 +117,7 @@ final class CommandLatencyBench {
           "baseline: tsp -l",
           new TimedCommand(new ProcessBuilder("/usr/bin/tsp", "-l"), /* target= */ null));
     } else {
-      results.add(BenchResult.absent(NAME, "baseline: tsp (it is not installed)"));
+      report.add(BenchResult.absent(NAME, "baseline: tsp (it is not installed)"));
     }
     return commands;
   }
@@ -145,7 +138,7 @@ final class CommandLatencyBench {
   }
 
   /** Pipes a gigabyte of zeros through a remote program and through a local one. */
-  private static List<BenchResult> measurePipes(BenchCluster cluster, boolean quick)
+  private static void measurePipes(BenchCluster cluster, boolean quick, BenchReport report)
       throws IOException, InterruptedException {
     long bytes = quick ? QUICK_PIPE_BYTES : PIPE_BYTES;
     Map<String, String> variants = new LinkedHashMap<>();
@@ -161,14 +154,12 @@ final class CommandLatencyBench {
         rates.computeIfAbsent(variant.getKey(), _ -> new Measurements()).add(rate);
       }
     }
-    List<BenchResult> results = new ArrayList<>();
     rates.forEach(
         (variant, samples) -> {
           String target = variant.startsWith("baseline") ? null : "> 150";
-          results.add(
+          report.add(
               new BenchResult(NAME, variant, samples.median(), "MB/s", target, samples.count()));
         });
-    return results;
   }
 
   private static double measureThroughput(ProcessBuilder builder, long bytes)

@@ -81,22 +81,21 @@ final class FilesBench implements AutoCloseable {
     this.mebibytes = isQuick ? 16 : 1024;
   }
 
-  static List<BenchResult> run(Path distribution, boolean isQuick) throws Exception {
+  static void run(Path distribution, boolean isQuick, BenchReport report) throws Exception {
     boolean isSupported =
         new UnixSystem().getUid() == 0
             && Stream.of(NUMPY, SshServer.PROGRAM, Path.of("/usr/bin/sshfs"))
                 .allMatch(Files::exists);
     if (!isSupported) {
-      return List.of(BenchResult.absent(NAME, "needs root, python3-numpy, sshd, sshfs"));
+      report.add(BenchResult.absent(NAME, "needs root, python3-numpy, sshd, sshfs"));
+      return;
     }
-    List<BenchResult> results = new ArrayList<>();
     for (Duration delay : List.of(Duration.ZERO, Duration.ofMillis(1))) {
       try (FilesBench bench = new FilesBench(distribution, isQuick)) {
         bench.start(delay);
-        results.addAll(bench.measure(delay.isZero() ? "" : " +1 ms"));
+        bench.measure(delay.isZero() ? "" : " +1 ms", report);
       }
     }
-    return results;
   }
 
   private void start(Duration delay) throws IOException, InterruptedException {
@@ -139,13 +138,13 @@ final class FilesBench implements AutoCloseable {
     }
   }
 
-  private List<BenchResult> measure(String suffix) throws IOException, InterruptedException {
-    List<BenchResult> results = new ArrayList<>();
+  private void measure(String suffix, BenchReport report) throws IOException, InterruptedException {
     long firstTaskNanos = timeOnHome("mosrun -r beta true");
-    results.add(
+    report.add(
         new BenchResult(NAME, "first task, new mount" + suffix, firstTaskNanos / 1e6, "ms", 1));
     for (TestCase testCase : TEST_CASES) {
-      System.err.println("bench: " + testCase.name() + suffix);
+      report.step(
+          testCase.name() + suffix + ", case", TEST_CASES.indexOf(testCase) + 1, TEST_CASES.size());
       boolean isWarm = testCase.localRatio() > 0;
       Map<String, Measurements> times = new LinkedHashMap<>();
       for (int round = isWarm ? -2 : 0; round < (isQuick ? 1 : isWarm ? 7 : 3); round++) {
@@ -164,7 +163,7 @@ final class FilesBench implements AutoCloseable {
               : times.get("sshfs").median();
       times.forEach(
           (variant, samples) ->
-              results.add(toResult(testCase.name() + suffix, variant, samples, targetMillis)));
+              report.add(toResult(testCase.name() + suffix, variant, samples, targetMillis)));
     }
     Map<String, Measurements> startTimes =
         Map.of("plain", new Measurements(), "mosey", new Measurements());
@@ -173,14 +172,13 @@ final class FilesBench implements AutoCloseable {
       startTimes.get("mosey").add(timeOnHome("mosrun -r beta true") / 1e6);
     }
     for (String variant : List.of("plain", "mosey")) {
-      results.add(
+      report.add(
           toResult(
               "start a task" + suffix,
               variant,
               startTimes.get(variant),
               startTimes.get("plain").median() + 10));
     }
-    return results;
   }
 
   private static BenchResult toResult(

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.demo.Shell;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,7 +21,7 @@ final class HistoryBench {
 
   private HistoryBench() {}
 
-  static List<BenchResult> run(Path distribution, boolean quick) throws IOException {
+  static void run(Path distribution, boolean quick, BenchReport report) throws IOException {
     int rounds = quick ? 3 : 40;
     int arrayTasks = quick ? 500 : ARRAY_TASKS;
     try (BenchCluster cluster = new BenchCluster(distribution, 1)) {
@@ -37,16 +36,18 @@ final class HistoryBench {
       }
       medians(queries, rounds); // Warms up the node and the tools.
       Map<String, Double> small = medians(queries, rounds);
+      small.forEach(
+          (name, millis) ->
+              report.add(
+                  new BenchResult(
+                      "history", name + ", " + SMALL_TASKS + " tasks", millis, "ms", rounds)));
       for (int i = 0; i < ARRAYS; i++) {
+        report.step("filling the history, array", i + 1, ARRAYS);
         addCancelledArray(cluster, arrayTasks);
       }
       Map<String, Double> large = medians(queries, rounds);
-      List<BenchResult> results = new ArrayList<>();
       for (String name : queries.keySet()) {
-        results.add(
-            new BenchResult(
-                "history", name + ", " + SMALL_TASKS + " tasks", small.get(name), "ms", rounds));
-        results.add(
+        report.add(
             new BenchResult(
                 "history",
                 name + ", " + (SMALL_TASKS + ARRAYS * arrayTasks) + " tasks",
@@ -55,7 +56,6 @@ final class HistoryBench {
                 "< " + Math.round(1.5 * small.get(name) + 2),
                 rounds));
       }
-      return results;
     }
   }
 

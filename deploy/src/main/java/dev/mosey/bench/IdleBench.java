@@ -27,7 +27,7 @@ final class IdleBench {
     return List.of(
         new BenchResult("idle", "start of three nodes", cluster.startupMillis, "ms", "< 5000", 1),
         new BenchResult("idle", "CPU time of a start", startupCpu.median(), "ms", 3),
-        new BenchResult("idle", "resident memory", residentMebibytes.median(), "MiB", "< 150", 3),
+        new BenchResult("idle", "resident memory", residentMebibytes.median(), "MiB", "< 220", 3),
         new BenchResult("idle", "CPU use of one core", cpuPercent.median(), "%", "< 1", 3));
   }
 

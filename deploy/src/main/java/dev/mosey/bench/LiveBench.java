@@ -77,24 +77,24 @@ final class LiveBench {
   private LiveBench() {}
 
   /** Measures the start overhead, and the downtime for each memory size. */
-  static List<BenchResult> run(
-      BenchCluster cluster, Path distribution, boolean quick, int migrationsMax)
+  static void run(
+      BenchCluster cluster, Path distribution, boolean quick, int migrationsMax, BenchReport report)
       throws IOException {
     if (!cluster.get("alpha", "nodes/alpha").path("labels").toString().contains("\"live\"")) {
-      return List.of(BenchResult.absent("live", "live migration is unavailable on this machine"));
+      report.add(BenchResult.absent("live", "live migration is unavailable on this machine"));
+      return;
     }
-    List<BenchResult> results =
-        new ArrayList<>(measureStartOverhead(cluster, quick ? QUICK_STARTS : STARTS));
+    report.addAll(measureStartOverhead(cluster, quick ? QUICK_STARTS : STARTS));
     for (Size size : SIZES) {
       int migrations = Math.min(migrationsMax, quick ? size.quickMigrations : size.migrations);
-      results.addAll(measureDowntime(cluster, distribution, size, migrations));
+      report.addAll(measureDowntime(cluster, distribution, size, migrations, report));
     }
-    return results;
   }
 
   /** Alternates baseline restores with migrations, so that both see the same machine load. */
   private static List<BenchResult> measureDowntime(
-      BenchCluster cluster, Path distribution, Size size, int migrations) throws IOException {
+      BenchCluster cluster, Path distribution, Size size, int migrations, BenchReport report)
+      throws IOException {
     Path workDirectory = Files.createTempDirectory(cluster.directory(), "by-hand-");
     List<String> command =
         new ArrayList<>(
@@ -114,6 +114,7 @@ final class LiveBench {
       id = submit(cluster, size);
       BenchCluster.pause(1_000L * size.startupSeconds());
       for (int i = 1; i <= migrations; i++) {
+        report.step(size.name + ", migration", i, migrations);
         BenchCluster.pause(1_000);
         requests.write("move\n");
         requests.flush();

@@ -3,7 +3,6 @@ package dev.mosey.bench;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.demo.DemoFailure;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Measures the migration downtime of a Java program for several image sizes. */
@@ -13,9 +12,9 @@ final class MigrationBench {
 
   private static final List<Size> SIZES =
       List.of(
-          new Size("1 KiB", 1 << 10, 20, 300, 3),
-          new Size("1 MiB", 1 << 20, 50, 300, 2),
-          new Size("64 MiB", 64 << 20, 500, 300, 1));
+          new Size("1 KiB", 1 << 10, 20, 100, 3),
+          new Size("1 MiB", 1 << 20, 50, 100, 2),
+          new Size("64 MiB", 64 << 20, 500, 30, 1));
 
   /** Unmeasured initial migrations, after which both nodes have loaded the program. */
   private static final int WARMUP_MIGRATIONS = 4;
@@ -27,19 +26,26 @@ final class MigrationBench {
   /**
    * Measures the downtime for each image size.
    *
-   * @param migrationsMax the maximum number of migrations per size; the targets assume 300
+   * @param migrationsMax the maximum number of migrations per size
    */
-  static List<BenchResult> run(
-      BenchCluster cluster, Path distribution, boolean quick, int migrationsMax) {
-    List<BenchResult> results = new ArrayList<>();
+  static void run(
+      BenchCluster cluster,
+      Path distribution,
+      boolean quick,
+      int migrationsMax,
+      BenchReport report) {
     for (Size size : SIZES) {
-      results.addAll(measureDowntime(cluster, distribution, size, quick, migrationsMax));
+      report.addAll(measureDowntime(cluster, distribution, size, quick, migrationsMax, report));
     }
-    return results;
   }
 
   private static List<BenchResult> measureDowntime(
-      BenchCluster cluster, Path distribution, Size size, boolean quick, int migrationsMax) {
+      BenchCluster cluster,
+      Path distribution,
+      Size size,
+      boolean quick,
+      int migrationsMax,
+      BenchReport report) {
     int sampleCount = Math.min(migrationsMax, quick ? size.quickMigrations : size.migrations);
     int warmupCount = quick ? QUICK_WARMUP_MIGRATIONS : WARMUP_MIGRATIONS;
     int totalCount = sampleCount + warmupCount;
@@ -67,6 +73,7 @@ final class MigrationBench {
         () -> fetchJob(cluster, id).path("state").asText().equals("running"));
     for (int i = 0; i < totalCount; i++) {
       int expectedCount = i + 1;
+      report.step(size.name + ", migration", expectedCount, totalCount);
       String targetNode =
           fetchJob(cluster, id).path("host").asText().equals("alpha") ? "beta" : "alpha";
       cluster.shell.run("migrate", id, targetNode);

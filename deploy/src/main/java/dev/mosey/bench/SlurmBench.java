@@ -6,7 +6,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,9 +31,11 @@ final class SlurmBench {
   private final BenchCluster cluster;
   private final Path distribution;
   private final Path script;
-  private final List<BenchResult> results = new ArrayList<>();
+  private final BenchReport report;
 
-  private SlurmBench(BenchCluster cluster, Path distribution) throws IOException {
+  private SlurmBench(BenchCluster cluster, Path distribution, BenchReport report)
+      throws IOException {
+    this.report = report;
     this.cluster = cluster;
     this.distribution = distribution;
     this.script = extract("slurm.sh", cluster);
@@ -47,9 +48,9 @@ final class SlurmBench {
     }
   }
 
-  static List<BenchResult> run(BenchCluster cluster, Path distribution, boolean quick)
+  static void run(BenchCluster cluster, Path distribution, boolean quick, BenchReport report)
       throws IOException, InterruptedException {
-    SlurmBench bench = new SlurmBench(cluster, distribution);
+    SlurmBench bench = new SlurmBench(cluster, distribution, report);
     // Slurm starts too slowly for a quick run.
     Optional<SlurmCluster> slurm =
         quick
@@ -63,23 +64,23 @@ final class SlurmBench {
       slurm.ifPresent(SlurmCluster::close);
     }
     if (slurm.isPresent()) {
-      bench.results.addAll(SlurmConformance.run(distribution));
+      SlurmConformance.run(distribution, report);
     } else if (SlurmCluster.unavailableReason() != null) {
-      bench.results.add(
+      report.add(
           BenchResult.absent(NAME, "baseline: Slurm (" + SlurmCluster.unavailableReason() + ")"));
     }
-    return bench.results;
   }
 
   private void compare(String suite, Optional<SlurmCluster> slurm, int rounds)
       throws IOException, InterruptedException {
     if (suite.equals("snakemake") && !Files.isExecutable(Path.of("/usr/bin/snakemake"))) {
-      results.add(BenchResult.absent(NAME, "Snakemake (it is not installed)"));
+      report.add(BenchResult.absent(NAME, "Snakemake (it is not installed)"));
       return;
     }
     Map<String, Measurements> times = new LinkedHashMap<>();
     int differenceCount = 0;
     for (int round = 0; round < rounds; round++) {
+      report.step(suite + ", round", round + 1, rounds);
       List<String> moseyLines =
           runTimed(
               "", times, moseyCommand(cluster, distribution, "bash", script.toString(), suite));
@@ -91,15 +92,15 @@ final class SlurmBench {
     }
     times.forEach(
         (labelPrefix, samples) ->
-            results.add(
+            report.add(
                 new BenchResult(
                     NAME, labelPrefix + SUITE_LABELS.get(suite), samples.median(), "s", rounds)));
     if (slurm.isPresent() && suite.equals("make")) {
       double ratio = times.get("").median() / times.get(BASELINE).median();
-      results.add(new BenchResult(NAME, "make: time relative to Slurm", ratio, "x", "< 1", rounds));
+      report.add(new BenchResult(NAME, "make: time relative to Slurm", ratio, "x", "< 1", rounds));
     }
     if (slurm.isPresent()) {
-      results.add(
+      report.add(
           new BenchResult(NAME, suite + ": lines that differ", differenceCount, "", "< 1", rounds));
     }
   }

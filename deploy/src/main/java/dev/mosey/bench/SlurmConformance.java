@@ -4,7 +4,6 @@ import dev.mosey.demo.DemoFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -31,20 +30,19 @@ final class SlurmConformance {
   }
 
   /**
-   * Returns the number of differing cases per topic, and prints the differences. Requires Slurm.
+   * Reports the number of differing cases per topic, and prints the differences. Requires Slurm.
    */
-  static List<BenchResult> run(Path distribution) throws IOException, InterruptedException {
+  static void run(Path distribution, BenchReport report) throws IOException, InterruptedException {
     try (BenchCluster mosey = BenchCluster.withOneNode(distribution, CORES)) {
       SlurmCluster slurm =
           SlurmCluster.start(
                   Files.createTempDirectory("mosey-bench-slurm-"), mosey.nodeNames(), CORES)
               .orElseThrow();
       try {
-        List<BenchResult> results = new ArrayList<>();
         for (String topic : TOPICS) {
-          results.add(new SlurmConformance(mosey, slurm, distribution).compare(topic));
+          report.step("comparing " + topic + ", topic", TOPICS.indexOf(topic) + 1, TOPICS.size());
+          report.add(new SlurmConformance(mosey, slurm, distribution).compare(topic));
         }
-        return results;
       } finally {
         slurm.close();
       }

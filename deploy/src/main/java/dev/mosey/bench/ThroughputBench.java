@@ -12,23 +12,31 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.DoubleSupplier;
 
 /**
- * Measures the throughput of no-op commands on three nodes, both as one array and as individual
- * jobs. The baselines, in interleaved runs, are {@code xargs -P2} and task-spooler if installed.
+ * Measures the throughput of no-op commands, as one array and as individual jobs, on new and on
+ * warm daemons. The baselines, in interleaved runs, are {@code xargs -P2}, task-spooler and GNU
+ * parallel. One node matches their two slots; three nodes add the cost of coordination.
  */
 final class ThroughputBench {
+  private static final String NAME = "throughput";
+  private static final int COLD_ROUNDS = 3;
+  private static final int WARMUP_ROUNDS = 2;
   private static final int ROUNDS = 5;
   private static final int ARRAY_SIZE = 2000;
   private static final int CLIENTS = 8;
 
-  private final BenchCluster cluster;
+  private final BenchReport report;
   private final int taskCount;
+  private final String prefix;
+  private BenchCluster cluster;
   private int nextSocketId;
 
-  private ThroughputBench(BenchCluster cluster, int taskCount) {
-    this.cluster = cluster;
+  private ThroughputBench(BenchReport report, int taskCount, String prefix) {
+    this.report = report;
     this.taskCount = taskCount;
+    this.prefix = prefix;
   }
 
   private interface Runner {
@@ -36,71 +44,124 @@ final class ThroughputBench {
     void run(int count) throws Exception;
   }
 
+  /** One way to run the commands, with its samples. */
   private record Variant(
-      String name, Runner runner, int count, String rateTarget, String cpuTarget) {
-    /** Creates a variant without targets. */
-    Variant(String name, Runner runner, int count) {
-      this(name, runner, count, /* rateTarget= */ null, /* cpuTarget= */ null);
+      String name,
+      Runner runner,
+      int count,
+      DoubleSupplier cpuClock,
+      Measurements rates,
+      Measurements cpuTimes) {
+    Variant(String name, Runner runner, int count, DoubleSupplier cpuClock) {
+      this(name, runner, count, cpuClock, new Measurements(), new Measurements());
+    }
+
+    void sample() throws Exception {
+      double cpuBefore = cpuClock.getAsDouble();
+      long startNanos = System.nanoTime();
+      runner.run(count);
+      rates.add(count * 1e9 / (System.nanoTime() - startNanos));
+      cpuTimes.add((cpuClock.getAsDouble() - cpuBefore) / count);
     }
   }
 
-  static List<BenchResult> run(BenchCluster cluster, boolean quick) throws Exception {
-    ThroughputBench bench = new ThroughputBench(cluster, quick ? ARRAY_SIZE / 10 : ARRAY_SIZE);
-    return bench.measure(quick ? 1 : ROUNDS);
+  static void run(Path distribution, boolean quick, BenchReport report) throws Exception {
+    for (int nodeCount : List.of(1, 3)) {
+      ThroughputBench bench =
+          new ThroughputBench(
+              report, quick ? ARRAY_SIZE / 10 : ARRAY_SIZE, nodeCount == 1 ? "one node: " : "");
+      bench.measure(distribution, nodeCount, quick);
+    }
   }
 
-  private List<BenchResult> measure(int rounds) throws Exception {
-    List<Variant> variants = new ArrayList<>();
-    variants.add(new Variant("one array", this::runArray, taskCount, "> 500", "< 4"));
-    variants.add(new Variant("one by one", this::runIndividualJobs, taskCount / 2));
-    variants.add(new Variant("baseline: xargs -P2", this::runXargs, taskCount));
-    if (isOnPath("tsp")) {
-      variants.add(new Variant("baseline: task-spooler", this::runTaskSpooler, taskCount / 10));
-    }
-    for (Variant variant : variants) {
-      variant.runner.run(variant.count);
-    }
-    List<Measurements> rates = new ArrayList<>();
-    List<Measurements> cpuTimes = new ArrayList<>();
-    variants.forEach(
-        variant -> {
-          rates.add(new Measurements());
-          cpuTimes.add(new Measurements());
-        });
-    for (int round = 0; round < rounds; round++) {
-      for (int i = 0; i < variants.size(); i++) {
-        Variant variant = variants.get(i);
-        double cpuBefore = cpuMillis();
-        long startNanos = System.nanoTime();
-        variant.runner.run(variant.count);
-        rates.get(i).add(variant.count * 1e9 / (System.nanoTime() - startNanos));
-        cpuTimes.get(i).add((cpuMillis() - cpuBefore) / variant.count);
+  /** Starts a cluster for each cold sample, and keeps the last one for the warm samples. */
+  private void measure(Path distribution, int nodeCount, boolean quick) throws Exception {
+    Variant array = new Variant("cold array", this::runArray, taskCount, this::clusterCpuMillis);
+    Variant xargs = xargs();
+    int rounds = quick ? 1 : COLD_ROUNDS;
+    for (int round = 1; round <= rounds; round++) {
+      report.step(prefix + "cold round", round, rounds);
+      try (BenchCluster newCluster = new BenchCluster(distribution, nodeCount)) {
+        cluster = newCluster;
+        array.sample();
+        xargs.sample();
+        if (round == rounds) {
+          reportMedians(array);
+          reportRatio("cold array, rate", array.rates, xargs.rates, "> 0.7");
+          measureWarm(quick ? 0 : WARMUP_ROUNDS, quick ? 1 : ROUNDS);
+        }
       }
     }
-    List<BenchResult> results = new ArrayList<>();
-    for (int i = 0; i < variants.size(); i++) {
-      Variant variant = variants.get(i);
-      results.add(
-          new BenchResult(
-              "throughput", variant.name, rates.get(i).median(), "/s", variant.rateTarget, rounds));
-      results.add(
-          new BenchResult(
-              "throughput",
-              variant.name + ", CPU per job",
-              cpuTimes.get(i).median(),
-              "ms",
-              variant.cpuTarget,
-              rounds));
-    }
-    return results;
   }
 
-  /** Returns the CPU time of the daemons' process trees and of this JVM's reaped children. */
-  private double cpuMillis() throws IOException {
-    String stat = Files.readString(Path.of("/proc/self/stat"));
-    String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-    double childrenMillis = (Long.parseLong(fields[13]) + Long.parseLong(fields[14])) * 10.0;
-    return ProcessUsage.cpuMillis(cluster.daemons()) + childrenMillis;
+  private void measureWarm(int warmupRounds, int rounds) throws Exception {
+    Variant array = new Variant("one array", this::runArray, taskCount, this::clusterCpuMillis);
+    Variant jobs =
+        new Variant("one by one", this::runIndividualJobs, taskCount / 2, this::clusterCpuMillis);
+    Variant xargs = xargs();
+    List<Variant> variants = new ArrayList<>(List.of(array, xargs, jobs));
+    // The jobs of task-spooler detach from their parent, so their CPU time cannot be counted.
+    addIfInstalled(
+        variants,
+        "tsp",
+        new Variant(
+            "baseline: task-spooler", this::runTaskSpooler, taskCount / 10, () -> Double.NaN));
+    addIfInstalled(
+        variants,
+        "parallel",
+        new Variant(
+            "baseline: GNU parallel",
+            count -> runForEachLine(count, "parallel", "--plain", "-j2", "/bin/true"),
+            taskCount / 4,
+            ProcessUsage::reapedChildrenCpuMillis));
+    for (int round = 1; round <= warmupRounds; round++) {
+      report.step(prefix + "warm-up round", round, warmupRounds);
+      runArray(array.count);
+      runIndividualJobs(jobs.count);
+    }
+    for (int round = 1; round <= rounds; round++) {
+      report.step(prefix + "warm round", round, rounds);
+      for (Variant variant : variants) {
+        variant.sample();
+      }
+    }
+    variants.forEach(this::reportMedians);
+    reportRatio("one array, rate", array.rates, xargs.rates, "> 0.85");
+    reportRatio("one array, CPU time", array.cpuTimes, xargs.cpuTimes, "< 1.3");
+  }
+
+  private Variant xargs() {
+    return new Variant(
+        "baseline: xargs -P2",
+        count -> runForEachLine(count, "xargs", "-P2", "-n1", "/bin/true"),
+        taskCount,
+        ProcessUsage::reapedChildrenCpuMillis);
+  }
+
+  private void addIfInstalled(List<Variant> variants, String program, Variant variant) {
+    if (isOnPath(program)) {
+      variants.add(variant);
+    } else {
+      report.add(BenchResult.absent(NAME, prefix + variant.name + " (not installed)"));
+    }
+  }
+
+  private void reportMedians(Variant variant) {
+    String name = prefix + variant.name;
+    int samples = variant.rates.count();
+    report.add(new BenchResult(NAME, name, variant.rates.median(), "/s", samples));
+    report.add(
+        new BenchResult(NAME, name + ", CPU per job", variant.cpuTimes.median(), "ms", samples));
+  }
+
+  private void reportRatio(String name, Measurements mosey, Measurements xargs, String target) {
+    double ratio = mosey.median() / xargs.median();
+    report.add(
+        new BenchResult(NAME, prefix + name + " / xargs", ratio, "x", target, mosey.count()));
+  }
+
+  private double clusterCpuMillis() {
+    return ProcessUsage.cpuMillis(cluster.daemons());
   }
 
   private void runArray(int count) {
@@ -138,17 +199,17 @@ final class ThroughputBench {
     return cluster.post(node, "jobs", job).path("id").asText();
   }
 
-  private void runXargs(int count) throws IOException, InterruptedException {
-    Process process = new ProcessBuilder("xargs", "-P2", "-n1", "/bin/true").start();
+  private static void runForEachLine(int count, String... command)
+      throws IOException, InterruptedException {
+    Process process = new ProcessBuilder(command).start();
     try (OutputStream in = process.getOutputStream()) {
       in.write("x\n".repeat(count).getBytes(StandardCharsets.US_ASCII));
     }
     if (process.waitFor() != 0) {
-      throw new DemoFailure("xargs failed");
+      throw new DemoFailure(command[0] + " failed");
     }
   }
 
-  /** Starts a new task-spooler server for each run, so that its CPU time can be counted. */
   private void runTaskSpooler(int count) throws IOException, InterruptedException {
     Path socket = cluster.directory().resolve("tsp-" + nextSocketId++);
     String script =

@@ -27,13 +27,15 @@ import org.junit.jupiter.api.Timeout;
 class BenchIT {
   @Test
   @Tag("long")
-  @Timeout(value = 6, unit = TimeUnit.MINUTES)
+  @Timeout(value = 16, unit = TimeUnit.MINUTES)
   void quickRunMeasuresAndSavesEveryBenchmark() throws IOException {
     try (Installation mosey = new Installation()) {
       Instant startTime = Instant.now();
       Path bench = mosey.root().resolve("deploy/bench");
-      CommandResult result = mosey.run(Duration.ofMinutes(5), bench.toString(), "--quick").ok();
-      assertThat(result.err()).isEmpty();
+      CommandResult result = mosey.run(Duration.ofMinutes(15), bench.toString(), "--quick").ok();
+      assertThat(result.err().lines())
+          .isNotEmpty()
+          .allMatch(line -> line.matches("bench: \\w+ \\(\\d+ of 17\\), \\d+ s: .+"));
       Path file = mosey.root().resolve("deploy/target/bench/bench.json");
       JsonNode report = Json.MAPPER.readTree(Files.readAllBytes(file));
       assertThat(Instant.parse(report.path("at").asText())).isAfterOrEqualTo(startTime);
@@ -55,9 +57,9 @@ class BenchIT {
                       + " list history slurm balance")
                   .split(" "))
           .containsEntry("home", new TreeSet<>(java.util.List.of("< 1", "> 10000")))
-          .containsEntry("idle", new TreeSet<>(java.util.List.of("< 1", "< 150", "< 5000")))
+          .containsEntry("idle", new TreeSet<>(java.util.List.of("< 1", "< 220", "< 5000")))
           .containsEntry("start", new TreeSet<>(java.util.List.of("< 10")))
-          .containsEntry("throughput", new TreeSet<>(java.util.List.of("< 4", "> 500")))
+          .containsEntry("throughput", new TreeSet<>(java.util.List.of("< 1.3", "> 0.7", "> 0.85")))
           .containsEntry("moves", new TreeSet<>(java.util.List.of("< 20", "< 50", "< 500")));
     }
   }

@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 public final class ProcessFollower {
   private static final long POLL_MIN_NANOS = Duration.ofMillis(4).toNanos();
   private static final long POLL_MAX_NANOS = Duration.ofMillis(100).toNanos();
+  private static final int QUERY_BURST = 16;
 
   /** Catches changes caused only by the passage of time, such as a host becoming unreachable. */
   private static final long RECHECK_NANOS = Duration.ofSeconds(2).toNanos();
@@ -35,7 +36,8 @@ public final class ProcessFollower {
       Supplier<CompletableFuture<T>> query,
       Predicate<T> condition,
       long deadlineNanos) {
-    return await(processId, query, condition, deadlineNanos, System.nanoTime());
+    return await(
+        processId, query, condition, deadlineNanos, System.nanoTime(), /* queryCount= */ 0);
   }
 
   private <T> CompletableFuture<T> await(
@@ -43,7 +45,8 @@ public final class ProcessFollower {
       Supplier<CompletableFuture<T>> query,
       Predicate<T> condition,
       long deadlineNanos,
-      long startNanos) {
+      long startNanos,
+      int queryCount) {
     // Subscribe before querying, so that a change in between is not missed.
     CompletableFuture<Void> nextChange = new CompletableFuture<>();
     queries.actors().home().tell(new Home.NextChange(processId, nextChange));
@@ -61,10 +64,27 @@ public final class ProcessFollower {
               return nextChange
                   .completeOnTimeout(
                       null, Math.min(remainingNanos, RECHECK_NANOS), TimeUnit.NANOSECONDS)
-                  .exceptionallyCompose(notLocal -> backOff(System.nanoTime() - startNanos))
+                  .handle((ignored, notLocal) -> notLocal != null || isBusy(queryCount, startNanos))
+                  .thenCompose(
+                      shouldPoll ->
+                          shouldPoll
+                              ? backOff(System.nanoTime() - startNanos)
+                              : CompletableFuture.<Void>completedFuture(null))
                   .thenComposeAsync(
-                      ignored -> await(processId, query, condition, deadlineNanos, startNanos));
+                      ignored ->
+                          await(
+                              processId,
+                              query,
+                              condition,
+                              deadlineNanos,
+                              startNanos,
+                              queryCount + 1));
             });
+  }
+
+  /** True if changes arrive faster than polls would, as in an array of short tasks. */
+  private static boolean isBusy(int queryCount, long startNanos) {
+    return queryCount > QUERY_BURST + (System.nanoTime() - startNanos) / POLL_MAX_NANOS;
   }
 
   private static void unsubscribeIf(boolean isDone, CompletableFuture<Void> nextChange) {

@@ -56,6 +56,17 @@ public record NodeName(@JsonValue String value) implements Comparable<NodeName> 
     return new NodeName(value);
   }
 
+  // The generated methods use method handles, which are slow with the daemon's C1 compiler.
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof NodeName name && value.equals(name.value);
+  }
+
+  @Override
+  public int hashCode() {
+    return value.hashCode();
+  }
+
   @Override
   public int compareTo(NodeName other) {
     return value.compareTo(other.value);

@@ -54,7 +54,12 @@ public final class ByteText {
 
   /** True if the string contains no escaped bytes. */
   public static boolean isText(String text) {
-    return text.codePoints().noneMatch(ByteText::isEscapedByte);
+    for (int i = 0; i < text.length(); i++) {
+      if (isEscapedByte(text.charAt(i)) && isEscapedByte(text.codePointBefore(i + 1))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static boolean isEscapedByte(int codePoint) {

@@ -249,6 +249,9 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
 
   /** Returns a copy with every amount multiplied by the factor. */
   public Resources times(int factor) {
+    if (factor == 1) {
+      return this;
+    }
     SortedMap<String, Double> result = new TreeMap<>(amounts);
     result.replaceAll((name, amount) -> amount * factor);
     return new Resources(result);

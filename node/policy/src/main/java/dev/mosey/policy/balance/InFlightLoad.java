@@ -8,6 +8,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Tracks tasks that were sent to other nodes but do not appear in their load reports yet, so that
@@ -106,20 +107,25 @@ public final class InFlightLoad<K> {
 
   private NodeState applyTo(NodeState state, Map<K, Entry> targetEntries, long nowMillis) {
     long sampledAtMillis = nowMillis - state.ageMillis();
-    Map<Resources, Integer> countsByRequest = new LinkedHashMap<>();
+    List<Resources> requests = new ArrayList<>();
     List<K> reportedKeys = new ArrayList<>();
     targetEntries.forEach(
         (key, entry) -> {
           if (sampledAtMillis >= entry.sentAtMillis() + reportDelayMillis) {
             reportedKeys.add(key);
           } else {
-            countsByRequest.merge(entry.request(), 1, Integer::sum);
+            requests.add(entry.request());
           }
         });
     reportedKeys.forEach(this::remove);
+    // Consecutive tasks of an array share one request, so they are added in one step.
     NodeState result = state;
-    for (Map.Entry<Resources, Integer> requestCount : countsByRequest.entrySet()) {
-      result = result.withArrivals(requestCount.getKey(), requestCount.getValue());
+    int start = 0;
+    for (int end = 1; end <= requests.size(); end++) {
+      if (end == requests.size() || !Objects.equals(requests.get(start), requests.get(end))) {
+        result = result.withArrivals(requests.get(start), end - start);
+        start = end;
+      }
     }
     return result;
   }

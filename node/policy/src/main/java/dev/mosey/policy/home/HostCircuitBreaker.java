@@ -70,7 +70,7 @@ public final class HostCircuitBreaker {
     healthByHost.forEach((node, health) -> copy.healthByHost.put(node, health.copy()));
     copy.foreignHosts.putAll(foreignHosts);
     copy.lastBlockedHosts = lastBlockedHosts;
-    successesByJob.forEach((job, nodes) -> copy.successesByJob.put(job, new HashMap<>(nodes)));
+    copy.successesByJob.putAll(successesByJob);
     return copy;
   }
 
@@ -146,7 +146,11 @@ public final class HostCircuitBreaker {
     HostHealth health = healthOf(node);
     health.lastSuccessMillis = nowMillis;
     health.failures.clear();
-    successesByJob.computeIfAbsent(task.job(), job -> new HashMap<>()).put(node, nowMillis);
+    // Copies of the breaker share the inner maps, so these are replaced and never modified.
+    Map<NodeName, Long> successes =
+        new HashMap<>(successesByJob.getOrDefault(task.job(), Map.of()));
+    successes.put(node, nowMillis);
+    successesByJob.put(task.job(), successes);
     if (successesByJob.size() > TRACKED_JOBS_MAX) {
       Iterator<Long> oldest = successesByJob.keySet().iterator();
       oldest.next();

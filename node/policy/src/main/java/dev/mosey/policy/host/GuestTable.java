@@ -199,11 +199,11 @@ final class GuestTable {
     NavigableMap<Integer, Guest> byIncarnation =
         guests.computeIfAbsent(guest.id(), id -> new TreeMap<>());
     Guest previous = byIncarnation.put(guest.incarnation(), guest);
-    updateAllocation(
-        previous != null && previous.phase().usesCapacity(),
-        previous == null ? null : previous.spec(),
-        -1);
-    updateAllocation(guest.phase().usesCapacity(), guest.spec(), 1);
+    // The request of an attempt never changes.
+    boolean usedCapacity = previous != null && previous.phase().usesCapacity();
+    if (usedCapacity != guest.phase().usesCapacity()) {
+      updateAllocation(true, guest.spec(), usedCapacity ? -1 : 1);
+    }
   }
 
   void remove(Guest guest) {

@@ -29,6 +29,21 @@ public final class HeldOffers {
     boolean unresponsive;
     long receivedAtMillis;
     final ArrayDeque<InFlightPlacement> inFlight = new ArrayDeque<>();
+
+    int inFlightCount() {
+      return inFlight.stream().mapToInt(InFlightPlacement::taskCount).sum();
+    }
+
+    void removeOldest(long taskCount) {
+      long remaining = taskCount;
+      while (remaining > 0 && !inFlight.isEmpty()) {
+        InFlightPlacement oldest = inFlight.removeFirst();
+        remaining -= oldest.taskCount();
+        if (remaining < 0) {
+          inFlight.addFirst(oldest.withTaskCount((int) -remaining));
+        }
+      }
+    }
   }
 
   /**
@@ -36,7 +51,11 @@ public final class HeldOffers {
    * host with a reservation; {@code job} may be null.
    */
   private record InFlightPlacement(
-      Resources request, JobId job, boolean canBackfill, long placedAtMillis) {}
+      Resources request, int taskCount, JobId job, boolean canBackfill, long placedAtMillis) {
+    InFlightPlacement withTaskCount(int count) {
+      return new InFlightPlacement(request, count, job, canBackfill, placedAtMillis);
+    }
+  }
 
   /**
    * The remaining capacity that the home may use on a host.
@@ -82,10 +101,7 @@ public final class HeldOffers {
     } else if (host.session() < previous.host().session() || invitation.seq() <= previous.seq()) {
       return false;
     } else {
-      long acceptedCount = invitation.placed() - previous.placed();
-      while (acceptedCount-- > 0 && !entry.inFlight.isEmpty()) {
-        entry.inFlight.removeFirst();
-      }
+      entry.removeOldest(invitation.placed() - previous.placed());
     }
     entry.invitation = invitation;
     entry.unresponsive = false;
@@ -100,23 +116,21 @@ public final class HeldOffers {
     KeptRoom reservation = entry == null ? null : currentReservation(entry, nowMillis);
     boolean canBackfill = OfferedCapacity.canUseReservation(reservation, job, spec);
     recordPlacement(
-        host, new InFlightPlacement(spec.resources(), job, canBackfill, nowMillis), taskCount);
+        host, new InFlightPlacement(spec.resources(), taskCount, job, canBackfill, nowMillis));
   }
 
   /** Records placements by resource request alone, without regard to reservations. */
   void recordPlacement(NodeName host, Resources request, int taskCount, long nowMillis) {
     recordPlacement(
         host,
-        new InFlightPlacement(request, /* job= */ null, /* canBackfill= */ false, nowMillis),
-        taskCount);
+        new InFlightPlacement(
+            request, taskCount, /* job= */ null, /* canBackfill= */ false, nowMillis));
   }
 
-  private void recordPlacement(NodeName host, InFlightPlacement placement, int taskCount) {
+  private void recordPlacement(NodeName host, InFlightPlacement placement) {
     HostEntry entry = entriesByHost.get(host);
     if (entry != null) {
-      for (int i = 0; i < taskCount; i++) {
-        entry.inFlight.addLast(placement);
-      }
+      entry.inFlight.addLast(placement);
     }
   }
 
@@ -138,7 +152,7 @@ public final class HeldOffers {
   /** Returns the number of placements that the host has not accepted yet. */
   public int inFlightCount(NodeName host) {
     HostEntry entry = entriesByHost.get(host);
-    return entry == null ? 0 : entry.inFlight.size();
+    return entry == null ? 0 : entry.inFlightCount();
   }
 
   /** Removes the hosts that do not match the predicate, such as unreachable ones. */
@@ -191,12 +205,13 @@ public final class HeldOffers {
     Resources totalFree = reservation == null ? free : reservation.free();
     boolean isReservedJobPlaced = false;
     for (InFlightPlacement placement : entry.inFlight) {
-      totalFree = totalFree.minus(placement.request());
+      Resources request = placement.request().times(placement.taskCount());
+      totalFree = totalFree.minus(request);
       if (reservation != null && reservation.job().equals(placement.job())) {
         isReservedJobPlaced = true;
       } else if (!placement.canBackfill()) {
-        free = free.minus(placement.request());
-        remainingSlots--;
+        free = free.minus(request);
+        remainingSlots -= placement.taskCount();
       }
     }
     HostId host = entry.invitation.host();
@@ -204,7 +219,7 @@ public final class HeldOffers {
       int prefetchSlots = Math.max(0, entry.invitation.ahead() + Math.min(0, remainingSlots));
       return new Credit(host, Math.max(0, remainingSlots), free, prefetchSlots);
     }
-    int totalSlots = Math.max(0, reservation.slots() - entry.inFlight.size());
+    int totalSlots = Math.max(0, reservation.slots() - entry.inFlightCount());
     KeptRoom remainingReservation =
         new KeptRoom(
             reservation.job(),

@@ -9,7 +9,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Defines the frames between daemon and keeper, which {@code node/keeper/src/mosd-keeper.c}
@@ -72,6 +71,7 @@ final class Frames {
   private static final Set<String> RESERVED_VARIABLES =
       Set.of(OrphanSweep.FENCE_VARIABLE, GROUPS_VARIABLE, SESSION_VARIABLE);
 
+  private static final int STRINGS_CAPACITY = 4 << 10;
   private static final int RETAINED_BYTES_MAX = 1 << 20;
 
   private ByteBuffer buffer = ByteBuffer.allocate(16 << 10);
@@ -173,28 +173,17 @@ final class Frames {
 
   /** Encodes the payload of a SPAWN frame. The caller must check its size. */
   static byte[] spawnPayload(WorkloadSpec spec, String fence) {
-    byte[] directory = bytes(spec.directory() == null ? "" : spec.directory().toString());
-    byte[] stdin =
-        bytes(
-            spec.stdin() instanceof WorkloadSpec.Input.FromFile file ? file.path().toString() : "");
-    byte[][] arguments = spec.command().stream().map(Frames::bytes).toArray(byte[][]::new);
-    Stream<byte[]> jobVariables =
-        spec.environment().entrySet().stream()
-            .filter(entry -> !RESERVED_VARIABLES.contains(entry.getKey()))
-            .map(Frames::variable);
+    StringBuilder strings = new StringBuilder(STRINGS_CAPACITY);
+    strings.append(spec.directory() == null ? "" : spec.directory()).append('\0');
+    strings
+        .append(spec.stdin() instanceof WorkloadSpec.Input.FromFile file ? file.path() : "")
+        .append('\0');
+    spec.command().forEach(argument -> strings.append(argument).append('\0'));
+    int variableCount = appendVariables(strings, spec, fence);
+    byte[] stringBytes = ByteText.bytes(strings.toString());
     Account account = spec.account();
-    byte[][] variables =
-        Stream.concat(jobVariables, reservedVariables(account, fence)).toArray(byte[][]::new);
     int limitCount = spec.limits().size() + (account == null ? 0 : 2);
-    long size = 34L + 9L * limitCount + directory.length + stdin.length;
-    for (byte[] text : arguments) {
-      size += text.length;
-    }
-    for (byte[] text : variables) {
-      size += text.length;
-    }
-    size += 2 + arguments.length + variables.length;
-    ByteBuffer payload = ByteBuffer.allocate(Math.toIntExact(size));
+    ByteBuffer payload = ByteBuffer.allocate(34 + 9 * limitCount + stringBytes.length);
     int flags = spec.control() ? 2 : 0;
     int rows = 0;
     int columns = 0;
@@ -216,24 +205,31 @@ final class Frames {
         .putShort((short) rows)
         .putShort((short) columns)
         .putInt(limitCount)
-        .putInt(arguments.length)
-        .putInt(variables.length);
+        .putInt(spec.command().size())
+        .putInt(variableCount);
     if (account != null) {
       payload.put(LIMIT_USER).putLong(Integer.toUnsignedLong(account.uid()));
       payload.put(LIMIT_GROUP).putLong(Integer.toUnsignedLong(account.gid()));
     }
     spec.limits().forEach((limit, value) -> payload.put((byte) limit.number()).putLong(value));
-    payload.put(directory).put((byte) 0).put(stdin).put((byte) 0);
-    for (byte[] text : arguments) {
-      payload.put(text).put((byte) 0);
-    }
-    for (byte[] text : variables) {
-      payload.put(text).put((byte) 0);
-    }
-    return payload.array();
+    return payload.put(stringBytes).array();
   }
 
-  private static Stream<byte[]> reservedVariables(Account account, String fence) {
+  /** Appends the NUL-terminated environment variables, and returns their number. */
+  private static int appendVariables(StringBuilder strings, WorkloadSpec spec, String fence) {
+    int count = 0;
+    for (Map.Entry<String, String> variable : spec.environment().entrySet()) {
+      if (!RESERVED_VARIABLES.contains(variable.getKey())) {
+        strings.append(variable.getKey()).append('=').append(variable.getValue()).append('\0');
+        count++;
+      }
+    }
+    List<String> reserved = reservedVariables(spec.account(), fence);
+    reserved.forEach(variable -> strings.append(variable).append('\0'));
+    return count + reserved.size();
+  }
+
+  private static List<String> reservedVariables(Account account, String fence) {
     List<String> variables = new ArrayList<>();
     if (account != null) {
       variables.add(GROUPS_VARIABLE + "=" + account.formatGroupIds());
@@ -242,18 +238,10 @@ final class Frames {
               helper -> variables.add(SESSION_VARIABLE + "=" + account.name() + "\n" + helper));
     }
     variables.add(OrphanSweep.FENCE_VARIABLE + "=" + fence);
-    return variables.stream().map(Frames::bytes);
-  }
-
-  private static byte[] variable(Map.Entry<String, String> entry) {
-    return bytes(entry.getKey() + "=" + entry.getValue());
+    return variables;
   }
 
   private static long nanos(long millis) {
     return Math.multiplyExact(millis, 1_000_000L);
-  }
-
-  private static byte[] bytes(String text) {
-    return ByteText.bytes(text);
   }
 }

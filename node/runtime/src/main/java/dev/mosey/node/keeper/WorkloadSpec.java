@@ -129,7 +129,9 @@ public record WorkloadSpec(
     environment.forEach(
         (name, value) -> {
           checkText("the name of an environment variable", name);
-          checkText("the environment variable " + name, value);
+          if (value.indexOf('\0') >= 0) {
+            throw containsNul("the environment variable " + name);
+          }
           if (name.isEmpty() || name.indexOf('=') >= 0) {
             throw new IllegalArgumentException("invalid environment variable name '" + name + "'");
           }
@@ -163,8 +165,12 @@ public record WorkloadSpec(
 
   private static void checkText(String description, String text) {
     if (text.indexOf('\0') >= 0) {
-      throw new IllegalArgumentException(description + " contains a NUL byte");
+      throw containsNul(description);
     }
+  }
+
+  private static IllegalArgumentException containsNul(String description) {
+    return new IllegalArgumentException(description + " contains a NUL byte");
   }
 
   /** Returns a builder for the command, with no input and 256 KiB of credit by default. */

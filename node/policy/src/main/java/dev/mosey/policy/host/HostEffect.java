@@ -17,8 +17,12 @@ public sealed interface HostEffect {
   /** Sends a message to another node or to the local home. */
   record Send(NodeName to, WireMessage message) implements HostEffect {}
 
-  /** Schedules a {@link HostInput.ReportDue}. Multiple requests are coalesced. */
-  record ReportSoon(NodeName home) implements HostEffect {}
+  /**
+   * Schedules a {@link HostInput.ReportDue}. Multiple requests are coalesced.
+   *
+   * @param slackMillis how long the report can wait for more changes without delaying any work
+   */
+  record ReportSoon(NodeName home, long slackMillis) implements HostEffect {}
 
   /**
    * Starts the workload under a keeper, which enforces the deadline even if this daemon fails. The

@@ -230,9 +230,9 @@ public final class HostMachine {
     return table.isOpen() ? table.freeSlots() : 0;
   }
 
-  /** True if prefetched guests are waiting for a slot. */
-  public boolean hasPrefetchedGuests() {
-    return !table.prefetchQueue.isEmpty();
+  /** Returns how long a change of free capacity may go unannounced without a slot becoming idle. */
+  public long capacitySlackMillis() {
+    return ReportSlack.ofFreedSlot(table);
   }
 
   /** Returns how many more guests the host will prefetch beyond its slots. */

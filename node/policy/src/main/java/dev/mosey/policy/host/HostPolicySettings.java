@@ -48,8 +48,8 @@ public record HostPolicySettings(
           /* checkpointMarginMillis= */ 2_000,
           /* sendTimesMax= */ 256,
           /* reportGuestsMax= */ 250,
-          /* prefetchMillis= */ 150,
-          /* prefetchMax= */ 64,
+          /* prefetchMillis= */ 250,
+          /* prefetchMax= */ 128,
           /* prefetchTimeoutMillis= */ 500,
           /* baseAgeMillis= */ 10_000);
 

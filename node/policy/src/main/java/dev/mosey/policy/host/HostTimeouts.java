@@ -66,8 +66,7 @@ final class HostTimeouts {
     boolean isLeaseValid = guest.lease().isValidAt(transition.now.bootMillis());
     switch (guest.phase()) {
       case QUEUED -> {
-        long waitedMillis = transition.now.epochMillis() - guest.arrivedAtMillis();
-        if (waitedMillis >= table.settings.prefetchTimeoutMillis()) {
+        if (table.prefetchQueue.hasTimedOut(guest, transition)) {
           table.prefetchQueue.resetEstimate();
           transition.refuse(
               GuestBuilder.of(guest),

@@ -17,10 +17,9 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 import dev.mosey.protocol.wire.WireMessage;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * The context for handling one host input. Holds the state, the time and the collected effects, and
@@ -32,7 +31,8 @@ final class HostTransition {
   final GuestTable table;
   final ClockReading now;
   private final List<HostEffect> effects = new ArrayList<>();
-  private final Set<NodeName> homesToReport = new LinkedHashSet<>();
+  private final Map<NodeName, Long> reportSlackByHome = new LinkedHashMap<>();
+  private final List<Guest> changedGuests = new ArrayList<>();
   private boolean hasChanged;
 
   HostTransition(GuestTable table, ClockReading now) {
@@ -41,7 +41,13 @@ final class HostTransition {
   }
 
   List<HostEffect> finish() {
-    homesToReport.forEach(home -> effects.add(new HostEffect.ReportSoon(home)));
+    for (Guest guest : changedGuests) {
+      // A guest may pass through several phases in one transition. Only the last one is reported.
+      Guest latest = table.guest(guest.id(), guest.incarnation());
+      reportSlackByHome.merge(
+          guest.id().home(), latest == null ? 0 : ReportSlack.of(latest, this), Math::min);
+    }
+    reportSlackByHome.forEach((home, slack) -> effects.add(new HostEffect.ReportSoon(home, slack)));
     if (hasChanged) {
       effects.add(new HostEffect.GuestsChanged());
     }
@@ -61,7 +67,7 @@ final class HostTransition {
   }
 
   void scheduleReport(NodeName home) {
-    homesToReport.add(home);
+    reportSlackByHome.put(home, 0L);
   }
 
   boolean isSuspendedForHome(Guest guest) {
@@ -73,7 +79,7 @@ final class HostTransition {
     Guest guest = builder.build();
     table.put(guest);
     hasChanged = true;
-    scheduleReport(guest.id().home());
+    changedGuests.add(guest);
     return guest;
   }
 
@@ -134,13 +140,13 @@ final class HostTransition {
    * would run out before the reply to the next report arrives.
    */
   void tryStart(Guest guest) {
+    if (guest.phase() != Guest.Phase.PREPARING) {
+      return;
+    }
     boolean hasOtherWorkload =
         table.guests(guest.id()).stream()
             .anyMatch(other -> other.incarnation() != guest.incarnation() && other.bodyThere());
-    if (guest.phase() != Guest.Phase.PREPARING
-        || !guest.imageReady()
-        || HostTimeouts.isLeaseExpiring(guest, this)
-        || hasOtherWorkload) {
+    if (!guest.imageReady() || HostTimeouts.isLeaseExpiring(guest, this) || hasOtherWorkload) {
       return;
     }
     Map<String, List<String>> devices = table.freeDevices(guest.spec().resources());
@@ -248,7 +254,8 @@ final class HostTransition {
               .toList();
     }
     long seq = connection.recordReportSent(now.bootMillis(), table.settings.sendTimesMax());
-    homesToReport.remove(home);
+    reportSlackByHome.remove(home);
+    changedGuests.removeIf(guest -> guest.id().home().equals(home));
     send(
         home,
         new Report(

@@ -181,7 +181,7 @@ final class OrdersHandler {
       return;
     } else if (!ignoresLoad(start, spec)
         && (!table.hasCapacity(spec) || !table.prefetchQueue.isEmpty())) {
-      if (table.prefetchQueue.remainingCapacity(table.capacity, table.settings) < 1) {
+      if (!table.prefetchQueue.canAccept(table.capacity, table.settings)) {
         transition.refuse(
             builder, RefusalCode.FULL, table.self.node() + " no longer has free capacity");
         return;

@@ -24,6 +24,7 @@ final class PrefetchQueue {
 
   private final Map<ProcessId, Integer> queuedGuests;
   private double meanRunTimeMillis;
+  private long lastExitEpochMillis;
 
   /** Creates an empty queue with no run time estimate. */
   PrefetchQueue() {
@@ -36,7 +37,9 @@ final class PrefetchQueue {
   }
 
   PrefetchQueue copy() {
-    return new PrefetchQueue(new LinkedHashMap<>(queuedGuests), meanRunTimeMillis);
+    PrefetchQueue copy = new PrefetchQueue(new LinkedHashMap<>(queuedGuests), meanRunTimeMillis);
+    copy.lastExitEpochMillis = lastExitEpochMillis;
+    return copy;
   }
 
   boolean isEmpty() {
@@ -44,12 +47,34 @@ final class PrefetchQueue {
   }
 
   /** Adds the run time of a finished guest to the average. */
-  void recordRunTime(long millis) {
-    double sampleMillis = Math.max(1, millis);
+  void recordRunTime(long startEpochMillis, long exitEpochMillis) {
+    lastExitEpochMillis = exitEpochMillis;
+    double sampleMillis = Math.max(1, exitEpochMillis - startEpochMillis);
     meanRunTimeMillis =
         meanRunTimeMillis == UNKNOWN
             ? sampleMillis
             : meanRunTimeMillis + SMOOTHING_FACTOR * (sampleMillis - meanRunTimeMillis);
+  }
+
+  /** Estimates how long the queued guests will keep all slots busy; 0 if that is unknown. */
+  long queuedWorkMillis(Capacity capacity) {
+    return meanRunTimeMillis == UNKNOWN
+        ? 0
+        : (long) (queuedGuests.size() * meanRunTimeMillis / Math.max(1, capacity.slots()));
+  }
+
+  /**
+   * True if a queued guest should return to its home. It stays while short tasks keep finishing,
+   * because it would only join another queue.
+   */
+  boolean hasTimedOut(Guest guest, HostTransition transition) {
+    HostPolicySettings settings = transition.table.settings;
+    long nowMillis = transition.now.epochMillis();
+    boolean isAdvancing =
+        meanRunTimeMillis != UNKNOWN
+            && Math.abs(nowMillis - lastExitEpochMillis) < settings.prefetchMillis()
+            && queuedWorkMillis(transition.table.capacity) < settings.prefetchTimeoutMillis();
+    return !isAdvancing && nowMillis - guest.arrivedAtMillis() >= settings.prefetchTimeoutMillis();
   }
 
   /** Discards the run time estimate after a prefetched guest has timed out. */
@@ -57,10 +82,20 @@ final class PrefetchQueue {
     meanRunTimeMillis = UNKNOWN;
   }
 
-  /** Returns how many more guests can be prefetched. */
+  /** Returns how many more guests the host offers to prefetch. */
   int remainingCapacity(Capacity capacity, HostPolicySettings settings) {
-    double targetSize = capacity.slots() * settings.prefetchMillis() / meanRunTimeMillis;
-    return Math.max(0, (int) Math.min(targetSize, settings.prefetchMax()) - queuedGuests.size());
+    return Math.max(0, targetSize(capacity, settings) - queuedGuests.size());
+  }
+
+  /** Allows twice the target size, which may have shrunk since the host made its offer. */
+  boolean canAccept(Capacity capacity, HostPolicySettings settings) {
+    return queuedGuests.size()
+        < Math.min(2 * targetSize(capacity, settings), settings.prefetchMax());
+  }
+
+  private int targetSize(Capacity capacity, HostPolicySettings settings) {
+    double size = capacity.slots() * settings.prefetchMillis() / meanRunTimeMillis;
+    return (int) Math.min(size, settings.prefetchMax());
   }
 
   /** Appends a guest that was just added to the table in phase QUEUED. */

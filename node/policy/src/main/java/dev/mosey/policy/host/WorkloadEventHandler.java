@@ -176,7 +176,7 @@ final class WorkloadEventHandler {
       builder.outputAcknowledged = event.outputAcknowledged();
       builder.endedAtMillis = event.epochMillis();
       if (guest.startedAtMillis() > 0) {
-        table.prefetchQueue.recordRunTime(event.epochMillis() - guest.startedAtMillis());
+        table.prefetchQueue.recordRunTime(guest.startedAtMillis(), event.epochMillis());
       }
       transition.finishAttempt(
           builder,

@@ -218,7 +218,7 @@ class HostMachineTest {
   @Test
   void sendsReportOnOrdersForEarlierSession() {
     sendOrders(BOOKS, new HostId(BETA.node(), 0), 1, startOrder(1, null));
-    assertThat(effects).containsExactly(new HostEffect.ReportSoon(HOME));
+    assertThat(effects).containsExactly(new HostEffect.ReportSoon(HOME, /* slackMillis= */ 0));
   }
 
   @Test

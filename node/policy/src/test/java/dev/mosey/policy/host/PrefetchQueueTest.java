@@ -128,7 +128,7 @@ class PrefetchQueueTest {
   void derivesPrefetchDepthFromRuntime() {
     start(1);
     runToCompletion(1, 5);
-    assertThat(host.freePrefetchSlots()).isEqualTo(150 / 5);
+    assertThat(host.freePrefetchSlots()).isEqualTo(250 / 5);
     start(2);
     runToCompletion(2, 10_000);
     assertThat(host.freePrefetchSlots()).as("after a long task").isZero();
@@ -145,10 +145,68 @@ class PrefetchQueueTest {
     nowMillis += 1;
     handle(new HostInput.Tick());
     assertThat(host.guest(id(3), 1).refusal()).isEqualTo(RefusalCode.FULL);
-    assertThat(host.hasPrefetchedGuests()).isFalse();
+    assertThat(host.allGuests()).extracting(Guest::phase).doesNotContain(Phase.QUEUED);
     assertThat(host.freePrefetchSlots()).as("the running task is not short").isZero();
     runToCompletion(2, 5);
     assertThat(host.freePrefetchSlots()).as("a short task has finished").isPositive();
+  }
+
+  @Test
+  void keepsQueuedTasksWhileShortTasksFinish() {
+    start(1);
+    runToCompletion(1, 5);
+    start(2, 3, 4);
+    nowMillis += 600;
+    runToCompletion(2, 5);
+    handle(new HostInput.Tick());
+    assertThat(phase(4)).isEqualTo(Phase.QUEUED);
+
+    nowMillis += 250;
+    handle(new HostInput.Tick());
+    assertThat(phase(4)).as("behind a long task").isEqualTo(Phase.REFUSED);
+  }
+
+  @Test
+  void acceptsTwiceTheOfferedDepth() {
+    start(1);
+    runToCompletion(1, 250);
+    assertThat(host.freePrefetchSlots()).isEqualTo(1);
+    start(2, 3, 4, 5);
+    assertThat(phase(4)).isEqualTo(Phase.QUEUED);
+    assertThat(phase(5)).isEqualTo(Phase.REFUSED);
+  }
+
+  @Test
+  void delaysOnlyReportsThatNoWorkWaitsFor() {
+    start(1);
+    assertThat(lastReportSlack()).as("start").isEqualTo(Long.MAX_VALUE);
+    start(9);
+    assertThat(lastReportSlack()).as("refusal").isZero();
+    runToCompletion(1, 10);
+    assertThat(lastReportSlack()).as("exit that leaves the slot idle").isZero();
+
+    start(2, 3, 4, 5);
+    runToCompletion(2, 10);
+    assertThat(lastReportSlack()).as("exit with 20 ms of queued work").isEqualTo(10);
+    assertThat(host.capacitySlackMillis()).isEqualTo(10);
+  }
+
+  @Test
+  void reportsAtOnceIfTaskNeedsLease() {
+    List<Order> orders = List.of(new Order.Start(id(1), 1, null, 0, 10_000, null, false));
+    Map<Long, JobSpec> specs = Map.of(1L, JobFixtures.job().spec());
+    handle(new HostInput.OrdersReceived(new Orders(BOOKS, 1, JobFixtures.BETA, 0, orders, specs)));
+
+    assertThat(phase(1)).isEqualTo(Phase.PREPARING);
+    assertThat(lastReportSlack()).isZero();
+  }
+
+  private long lastReportSlack() {
+    return effects.stream()
+        .filter(HostEffect.ReportSoon.class::isInstance)
+        .map(effect -> ((HostEffect.ReportSoon) effect).slackMillis())
+        .toList()
+        .getLast();
   }
 
   @Test

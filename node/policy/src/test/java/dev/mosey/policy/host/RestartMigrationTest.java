@@ -86,7 +86,7 @@ class RestartMigrationTest {
     assertThat(effects).anyMatch(HostEffect.KillWorkload.class::isInstance);
     assertThat(reportedState()).isEqualTo(RUNNING_STATE);
     exitWorkload(Exit.signal(9));
-    assertThat(effects).contains(new HostEffect.ReportSoon(HOME));
+    assertThat(effects).contains(new HostEffect.ReportSoon(HOME, /* slackMillis= */ 0));
     assertThat(reportedState())
         .isEqualTo(new GuestState.AsksToMove(1, GAMMA, null, OutputEnds.NONE, "hand", 0, 9));
   }

@@ -38,7 +38,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -87,7 +86,7 @@ final class HostActor {
   private final Map<Key, ActorRef<ProcessCommand>> guestActors = new HashMap<>();
   private final Map<ProcessId, List<ActorRef<MoveOutcome>>> migrationWaiters = new HashMap<>();
   private final Map<NodeName, Long> reportedAtMillis = new HashMap<>();
-  private final Set<NodeName> reportsScheduled = new HashSet<>();
+  private final CoalescingTimers<Command> batchTimers;
 
   /** The latest migration offer per task whose reply waits for this node's preparations. */
   private final Map<ProcessId, HostInput.OfferReceived> pendingOffers = new HashMap<>();
@@ -99,7 +98,6 @@ final class HostActor {
   private final HostHandover handover;
   private ActorRef<Integer> shutdownReplyTo;
   private HostInput.Mode mode = HostInput.Mode.OPEN;
-  private boolean isNotificationScheduled;
   private int ticks;
   private int pendingAdoptions;
 
@@ -109,6 +107,7 @@ final class HostActor {
       ProcessHost.Dependencies dependencies) {
     this.context = context;
     this.timers = timers;
+    this.batchTimers = new CoalescingTimers<>(context.getSelf(), timers);
     this.dependencies = dependencies;
     this.workloadFactory =
         new WorkloadFactory(dependencies, () -> context.getSelf().tell(new NotifyWatchers()));
@@ -219,7 +218,7 @@ final class HostActor {
               resumeKeeperIfAllAdopted();
             }
             case ReportNow report -> {
-              reportsScheduled.remove(report.home());
+              batchTimers.onReceived(report);
               report(report.home());
             }
             case NotifyWatchers ignored -> notifyWatchers();
@@ -281,7 +280,7 @@ final class HostActor {
   private void onGuestActorStopped(GuestActorStopped stopped) {
     guestActors.remove(stopped.key(), stopped.actor());
     if (hasLeft(stopped.key())) {
-      reportSoon(stopped.key().id().home());
+      reportSoon(stopped.key().id().home(), /* slackMillis= */ 0);
     }
   }
 
@@ -376,7 +375,7 @@ final class HostActor {
     switch (effect) {
       case HostEffect.Send send ->
           dependencies.transport().send(send.to(), outgoing.prepare(send.message()));
-      case HostEffect.ReportSoon report -> reportSoon(report.home());
+      case HostEffect.ReportSoon report -> reportSoon(report.home(), report.slackMillis());
       case HostEffect.StartWorkload start -> startGuest(start);
       case HostEffect.PauseWorkload pause ->
           sendToGuest(pause.id(), pause.incarnation(), toPauseCommand(pause));
@@ -414,12 +413,7 @@ final class HostActor {
       }
       case HostEffect.RememberBooks books -> dependencies.stateStore().saveBooks(books.books());
       case HostEffect.MigrationFinished result -> onMigrationFinished(result);
-      case HostEffect.GuestsChanged ignored -> {
-        if (!isNotificationScheduled) {
-          isNotificationScheduled = true;
-          timers.startSingleTimer(new NotifyWatchers(), batchingDelay());
-        }
-      }
+      case HostEffect.GuestsChanged ignored -> notifyWatchersSoon();
     }
   }
 
@@ -455,26 +449,24 @@ final class HostActor {
     return actor;
   }
 
-  private void reportSoon(NodeName home) {
-    if (reportsScheduled.contains(home)) {
-      return;
-    }
-    long delayMillis = batchingDelay().toMillis();
-    long elapsedMillis = monotonicMillis() - reportedAtMillis.getOrDefault(home, -delayMillis);
-    reportsScheduled.add(home);
-    if (elapsedMillis >= delayMillis) {
-      context.getSelf().tell(new ReportNow(home));
-    } else {
-      timers.startSingleTimer(
-          home, new ReportNow(home), Duration.ofMillis(delayMillis - elapsedMillis));
-    }
+  private void reportSoon(NodeName home, long slackMillis) {
+    long nowMillis = monotonicMillis();
+    long pauseEndMillis =
+        reportedAtMillis.getOrDefault(home, 0L) + dependencies.settings().reportPause().toMillis();
+    long delayMillis = Math.max(pauseEndMillis - nowMillis, batchingDelayMillis(slackMillis));
+    batchTimers.request(new ReportNow(home), delayMillis, nowMillis);
   }
 
-  /** While prefetched tasks are queued, no slot is idle, so updates can be batched for longer. */
-  private Duration batchingDelay() {
-    return machine.hasPrefetchedGuests()
-        ? dependencies.settings().reportPauseBusy()
-        : dependencies.settings().reportPause();
+  private void notifyWatchersSoon() {
+    long delayMillis =
+        Math.max(
+            dependencies.settings().reportPause().toMillis(),
+            batchingDelayMillis(machine.capacitySlackMillis()));
+    batchTimers.request(new NotifyWatchers(), delayMillis, monotonicMillis());
+  }
+
+  private long batchingDelayMillis(long slackMillis) {
+    return Math.min(slackMillis, dependencies.settings().reportPauseBusy().toMillis());
   }
 
   private void report(NodeName home) {
@@ -553,7 +545,7 @@ final class HostActor {
   }
 
   private void notifyWatchers() {
-    isNotificationScheduled = false;
+    batchTimers.onReceived(new NotifyWatchers());
     ProcessHost.Guests view = workloadFactory.view(machine);
     watchers.forEach(watcher -> watcher.tell(view));
     completeShutdownIfIdle();

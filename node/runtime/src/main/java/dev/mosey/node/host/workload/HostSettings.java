@@ -93,12 +93,11 @@ public record HostSettings(
     ConfigSection checkpoint = host.subsection("checkpoint");
     int spoolBytes = (int) Math.min(output.bytes("spool-max"), 1 << 30);
     int window = readWindow(output, spoolBytes);
-    Duration reportInterval = host.duration("report-every");
     return new HostSettings(
         host.integer("nice"),
         host.integer("processes-max"),
-        readReportPause(host, "report-pause", reportInterval),
-        readReportPause(host, "report-pause-busy", reportInterval),
+        readReportPause(host),
+        host.duration("report-pause-busy"),
         window,
         Math.max(window, spoolBytes),
         output.duration("resend"),
@@ -117,9 +116,10 @@ public record HostSettings(
     return Math.min(window, Math.max(windowMin, spoolBytes));
   }
 
-  private static Duration readReportPause(ConfigSection host, String key, Duration reportInterval) {
+  private static Duration readReportPause(ConfigSection host) {
+    String key = "report-pause";
     Duration pause = host.duration(key);
-    if (pause.compareTo(reportInterval) > 0) {
+    if (pause.compareTo(host.duration("report-every")) > 0) {
       host.addError(
           key, key + " is longer than report-every", "lower " + key + " or raise report-every");
     }

@@ -1,6 +1,7 @@
 package dev.mosey.policy.place;
 
 import dev.mosey.policy.balance.BalancePolicy;
+import dev.mosey.policy.balance.HostSelection;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.balance.PricingContext;
 import dev.mosey.protocol.id.NodeName;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Ranks hosts by a policy's preference for placing one more task. */
 public final class HostRanking {
@@ -38,6 +40,7 @@ public final class HostRanking {
   /**
    * A host and its sort keys.
    *
+   * @param coresLeft the unreserved cores after the placement if the task is packed, otherwise 0
    * @param recentPlacements the number of recent placements on the host
    * @param localityRank 0 for the home, 1 for a host that has the job's files cached, otherwise 2
    * @param randomKey a random key that tends to be smaller for hosts with more free cores
@@ -45,12 +48,13 @@ public final class HostRanking {
   private record RatedHost(
       NodeName name,
       double price,
+      double coresLeft,
       double load,
       int recentPlacements,
       int localityRank,
       double randomKey) {
     static RatedHost unrated(NodeName name, double randomKey) {
-      return new RatedHost(name, 0, 0, 0, 0, randomKey);
+      return new RatedHost(name, 0, 0, 0, 0, 0, randomKey);
     }
   }
 
@@ -70,12 +74,22 @@ public final class HostRanking {
       Resources request,
       long turn,
       RandomGenerator random) {
-    return rank(policy, home, states, request, turn, Map.of(), host -> false, random);
+    return rank(
+        policy,
+        home,
+        states,
+        request,
+        packs(policy, request, states.stream()),
+        turn,
+        Map.of(),
+        host -> false,
+        random);
   }
 
   /**
    * Ranks the hosts, rotating among equally good ones.
    *
+   * @param isPacked true to prefer the fullest of the equally priced hosts (best fit)
    * @param recentPlacements the number of recent placements by host; absent means none
    * @param isWarm whether a host has the job's files cached
    */
@@ -84,12 +98,14 @@ public final class HostRanking {
       NodeName home,
       List<NodeState> states,
       Resources request,
+      boolean isPacked,
       long turn,
       Map<NodeName, Integer> recentPlacements,
       Predicate<NodeName> isWarm,
       RandomGenerator random) {
     return switch (policy.hostSelection()) {
-      case PRICE -> rankByPrice(policy, home, states, request, recentPlacements, isWarm, random);
+      case PRICE ->
+          rankByPrice(policy, home, states, request, isPacked, recentPlacements, isWarm, random);
       case RANDOM -> {
         List<RatedHost> ratedHosts = new ArrayList<>();
         for (NodeState state : states) {
@@ -109,11 +125,43 @@ public final class HostRanking {
     };
   }
 
+  /**
+   * True if tasks with this request fill one host before they use the next. Spreading them would
+   * leave a few cores free on every host, and no host with enough for a wide job. Single-core tasks
+   * are packed only while multi-core tasks run, and tasks that reserve no cores never are.
+   */
+  static boolean packs(BalancePolicy policy, Resources request, Stream<NodeState> hosts) {
+    return policy.hostSelection() == HostSelection.PRICE
+        && (request.cores() > 1
+            || request.cores() > 0 && hosts.anyMatch(HostRanking::runsMultiCoreTask));
+  }
+
+  private static boolean runsMultiCoreTask(NodeState state) {
+    // A node may offer more or fewer cores than it has. Older nodes do not publish that number.
+    double offeredCores = state.totalResources().get(Resources.NODE_CORES);
+    double reservedCores = (offeredCores > 0 ? offeredCores : state.cores()) - state.free().cores();
+    return state.running() > 0 && reservedCores > state.running();
+  }
+
+  /** Returns how many tasks, from 1 to {@code max}, a host can take before its price rises. */
+  static int countAtSamePrice(
+      BalancePolicy policy, NodeState host, Resources request, int max, PricingContext pricing) {
+    NodeState state = host.withLoad(estimateLoad(host));
+    double priceMax = TIE_FACTOR * policy.price(state, request, pricing);
+    int count = 1;
+    while (count < max
+        && policy.price(state.withArrivals(request, count), request, pricing) <= priceMax) {
+      count++;
+    }
+    return count;
+  }
+
   private static List<NodeName> rankByPrice(
       BalancePolicy policy,
       NodeName home,
       List<NodeState> states,
       Resources request,
+      boolean isPacked,
       Map<NodeName, Integer> recentPlacements,
       Predicate<NodeName> isWarm,
       RandomGenerator random) {
@@ -136,6 +184,7 @@ public final class HostRanking {
           new RatedHost(
               state.name(),
               price,
+              isPacked ? state.free().cores() - state.sized(request).cores() : 0,
               estimate.loadAfter(request),
               recentPlacements.getOrDefault(state.name(), 0),
               state.name().equals(home) ? 0 : isWarm.test(state.name()) ? 1 : 2,
@@ -152,6 +201,7 @@ public final class HostRanking {
     int placementsMax = ratedHosts.stream().mapToInt(RatedHost::recentPlacements).max().orElse(0);
     ratedHosts.sort(
         Comparator.comparingDouble((RatedHost host) -> Math.max(tiePrice, host.price()))
+            .thenComparingDouble(RatedHost::coresLeft)
             .thenComparingInt(
                 host -> host.load() <= tieLoad ? host.recentPlacements() : placementsMax)
             .thenComparingInt(host -> host.load() <= tieLoad ? host.localityRank() : 2)

@@ -2,6 +2,7 @@ package dev.mosey.policy.place;
 
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.balance.PricingContext;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
@@ -25,7 +27,8 @@ import java.util.random.RandomGenerator;
  * host with the lowest price, where it should finish soonest. Ties go to the least loaded host,
  * then to the home, which needs no lease or transfer, then to a random host. Immediate tasks, which
  * start regardless of load, rotate among equal hosts. An array's tasks are distributed in one step,
- * in proportion to capacity.
+ * in proportion to capacity. Tasks that are {@linkplain HostRanking#packs packed} instead fill the
+ * best hosts in turn, and ties go to the fullest host.
  */
 public final class Placement {
   private final BalancePolicy policy;
@@ -250,11 +253,18 @@ public final class Placement {
     return hasAlternative ? head.failedNodes() : Set.of();
   }
 
-  /** Divides the tasks among the hosts in proportion to how many fit. Omits hosts that get none. */
+  /** Packs the tasks, or divides them in proportion to how many fit. Omits hosts that get none. */
   private Map<NodeName, Integer> divideTasks(
       QueueHead head, Map<NodeName, Integer> fitCounts, int totalFitCount, int taskCount) {
     if (taskCount == 1) {
       return Map.of(rankHosts(head, fitCounts).getFirst(), 1);
+    }
+    Optional<Map<NodeName, Integer>> packedShares =
+        taskCount < totalFitCount && isPacked(head)
+            ? fillBestHosts(head, fitCounts, taskCount)
+            : Optional.empty();
+    if (packedShares.isPresent()) {
+      return packedShares.get();
     }
     Map<NodeName, Integer> shares = new TreeMap<>();
     int assignedCount = 0;
@@ -278,15 +288,49 @@ public final class Placement {
     return shares;
   }
 
+  /** Fills hosts in rank order. Returns empty if the tasks would then compete for CPU or memory. */
+  private Optional<Map<NodeName, Integer>> fillBestHosts(
+      QueueHead head, Map<NodeName, Integer> fitCounts, int taskCount) {
+    PricingContext pricing = PricingContext.of(statesOf(fitCounts.keySet()));
+    Map<NodeName, Integer> shares = new LinkedHashMap<>();
+    int remaining = taskCount;
+    for (NodeName name : rankHosts(head, fitCounts)) {
+      int share =
+          HostRanking.countAtSamePrice(
+              policy,
+              capacities.get(name).state(),
+              head.spec().resources(),
+              Math.min(fitCounts.get(name), remaining),
+              pricing);
+      shares.put(name, share);
+      remaining -= share;
+      if (remaining == 0) {
+        return Optional.of(shares);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private List<NodeState> statesOf(Set<NodeName> hosts) {
+    return hosts.stream().map(name -> capacities.get(name).state()).toList();
+  }
+
+  private boolean isPacked(QueueHead head) {
+    return !head.runsNow()
+        && HostRanking.packs(
+            policy,
+            head.spec().resources(),
+            capacities.values().stream().map(OfferedCapacity::state));
+  }
+
   /** Ranks the hosts for one more task, best first. */
   private List<NodeName> rankHosts(QueueHead head, Map<NodeName, Integer> fitCounts) {
-    List<NodeState> states =
-        fitCounts.keySet().stream().map(name -> capacities.get(name).state()).toList();
     return HostRanking.rank(
         policy,
         home,
-        states,
+        statesOf(fitCounts.keySet()),
         head.spec().resources(),
+        isPacked(head),
         head.id().number() + head.tasks().getFirst().from(),
         head.runsNow() ? recentPlacements : Map.of(),
         host -> isWarm.test(head.spec(), host),

@@ -53,9 +53,11 @@ public final class ProbeSelector {
             .filter(state -> isImmediate ? !state.isSubmitOnly() : state.fits(request))
             .toList();
     long freshMillis = isImmediate ? IMMEDIATE_FRESH_MILLIS : HostRanking.FRESH_MILLIS;
+    // A fuller peer wins a tie with the home if the task is packed.
+    boolean isPacked = !isImmediate && HostRanking.packs(policy, request, states.stream());
     if (probesMax == 0
         || policy.hostSelection() != HostSelection.PRICE
-        || taskCount == 1 && isHomeBest(policy, home, candidates, hasOffer, request)) {
+        || taskCount == 1 && !isPacked && isHomeBest(policy, home, candidates, hasOffer, request)) {
       return List.of();
     }
     boolean hasChoice = candidates.size() > 1;

@@ -124,6 +124,7 @@ class HostRankingTest {
                     ALPHA,
                     hosts,
                     Resources.NONE,
+                    /* isPacked= */ false,
                     seed,
                     Map.of(),
                     GAMMA::equals,

@@ -17,6 +17,7 @@ import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.place.Placement.Matches;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.event.BooksEvent.Run;
+import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
@@ -33,6 +34,8 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PlacementTest {
   private static final BalancePolicy POLICY = new ThresholdPolicy(Tunes.DEFAULTS);
@@ -100,6 +103,49 @@ class PlacementTest {
     assertThat(matches.assignments())
         .hasSize(3)
         .allMatch(assignment -> assignment.tasks().size() == 1);
+    assertThat(matches.blockedHeads()).isEmpty();
+  }
+
+  /** Returns a freshly probed host with eight cores, on which at most one task runs. */
+  private static OfferedCapacity probedHost(String name, int reservedCores, int busyCores) {
+    int running = Math.min(1, reservedCores);
+    Resources free = Resources.of(8 - reservedCores, 10_000);
+    NodeState state =
+        new NodeState(
+            new HostId(NodeName.of(name), 7),
+            busyCores / 8.0,
+            1,
+            8,
+            8,
+            running,
+            free,
+            16_000,
+            16_000,
+            true,
+            0,
+            60_000);
+    return new OfferedCapacity(state, 8 - running, free, 0);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "multi-core task takes the fuller host, 1, 2, 1, 1, 1",
+    "single-core task joins a multi-core task, 1, 1, 4, 4, 1",
+    "single-core tasks alone are spread, 1, 1, 1, 1, 0",
+    "task without a core request is spread, 1, 0, 4, 4, 0",
+    "external load outweighs packing, 1, 2, 4, 8, 0",
+    "array fills the fuller host first, 4, 2, 2, 2, 3",
+    "array fills only idle cores, 4, 2, 2, 6, 1",
+    "array that exceeds the idle cores is spread, 6, 2, 2, 6, 3",
+  })
+  void packsTasksThatReserveCores(
+      String name, int tasks, int cores, int reservedOnBeta, int busyOnBeta, int expectedOnBeta) {
+    Matches matches =
+        match(
+            List.of(head(1, tasks, Resources.of(cores, 0))),
+            probedHost("alpha", 0, 0),
+            probedHost("beta", reservedOnBeta, busyOnBeta));
+    assertThat(tasksPerNode(matches).getOrDefault("beta", 0)).as(name).isEqualTo(expectedOnBeta);
     assertThat(matches.blockedHeads()).isEmpty();
   }
 

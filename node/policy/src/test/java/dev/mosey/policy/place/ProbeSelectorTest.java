@@ -97,6 +97,23 @@ class ProbeSelectorTest {
   }
 
   @Test
+  void probesEqualPeerForPackedTask() {
+    List<NodeState> states = List.of(node(ALPHA, 1, 0, 0), node(BETA, 1, 0, 3_000));
+    assertThat(
+            ProbeSelector.select(
+                POLICY,
+                ALPHA,
+                states,
+                ALL_NODES::contains,
+                Resources.of(2, 0),
+                1,
+                false,
+                8,
+                new SplittableRandom(1)))
+        .containsExactly(BETA);
+  }
+
+  @Test
   void skipsNodesThatCannotBeatHome() {
     assertThat(
             selectTargets(POLICY, ALL_NODES, 1, 8, node(ALPHA, 1, 1, 0), node(BETA, 1, 0, 3_000)))

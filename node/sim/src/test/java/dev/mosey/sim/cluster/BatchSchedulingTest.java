@@ -67,6 +67,16 @@ class BatchSchedulingTest {
     assertThat(starts("1x8", policy)).isEqualTo("0 100 2 200");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"fcfs", "easy", "static", "opportunity-cost"})
+  void smallJobsLeaveWholeMachineForWideJob(String policy) {
+    for (int i = 0; i < 4; i++) {
+      submit(i, 2, 100, 0);
+    }
+    submit(4, 8, 100, 0);
+    assertThat(starts("2x8", policy)).isEqualTo("0 1 2 3 4");
+  }
+
   @Test
   void easyReservesMachineThatIsFreeSoonest() {
     submit(0, 5, 900, 900);

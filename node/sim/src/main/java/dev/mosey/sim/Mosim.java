@@ -47,7 +47,9 @@ public final class Mosim {
                 + " model of programs, machines, the network and faults.",
             "Simulations are deterministic: the random seed is printed, and the same seed gives the"
                 + " same result.",
-            "Policies: " + String.join(", ", Simulation.POLICIES) + ".",
+            "Policies: "
+                + String.join(", ", Simulation.POLICIES)
+                + "; for job logs, fcfs and easy replace the oracle.",
             "Workloads: "
                 + Stream.concat(Workloads.NAMES.stream(), Stream.of("scale"))
                     .map(name -> name + " (" + Workloads.describe(name) + ")")

@@ -55,7 +55,7 @@ final class ReplayCommand {
       Option.flag(
           "--skip-bad-lines", "Report and skip a job log's invalid lines instead of stopping.");
   private static final Option PLOT =
-      Option.value("--plot", "FILE", "Write an SVG chart of a job log's results to FILE.")
+      Option.value("--plot", "FILE", "Write an SVG bar chart comparing the policies on a job log.")
           .of(Values.FILE);
 
   /** The options that apply only to job logs. */
@@ -64,6 +64,8 @@ final class ReplayCommand {
 
   private static final List<String> DEFAULT_POLICIES =
       List.of("fcfs", "easy", "static", "opportunity-cost");
+  private static final int DEFAULT_NODE_CORES_MIN = 8;
+  private static final int DEFAULT_NODES_MAX = 16;
   private static final int FACTOR_MAX = 1_000;
 
   private ReplayCommand() {}
@@ -147,7 +149,7 @@ final class ReplayCommand {
 
   private static List<MachineList> clusters(Parsed<SimulatorInvocation> parsed, JobLog log) {
     if (!parsed.has(MACHINES)) {
-      long defaultNodes = Math.clamp(log.cores() / 8, 1, 16);
+      long defaultNodes = Math.clamp(log.cores() / DEFAULT_NODE_CORES_MIN, 1, DEFAULT_NODES_MAX);
       return List.of(
           MachineList.equal(
               parsed.number(RunCommand.NODES, defaultNodes, 2, Simulation.LARGE_CLUSTER_NODES),

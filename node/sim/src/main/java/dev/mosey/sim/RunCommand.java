@@ -18,7 +18,10 @@ import dev.mosey.sim.trace.TaskTrace;
 import dev.mosey.sim.trace.Trace;
 import dev.mosey.sim.trace.Traces;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +53,8 @@ final class RunCommand {
                   + " 'mosq history --export', or JSON lines. FILE may be gzipped.")
           .of(Values.FILE);
   static final Option SVG =
-      Option.value("--svg", "FILE", "Write a chart of each node's load to FILE; requires --policy.")
+      Option.value(
+              "--svg", "FILE", "Write a heat map of each node's load to FILE; requires --policy.")
           .of(Values.FILE);
   private static final Values WORKLOADS = Values.words(workloads());
 
@@ -102,6 +106,9 @@ final class RunCommand {
       return 0;
     }
     rejectJobLogOptions(parsed, policy);
+    if (trace instanceof TaskTrace recorded) {
+      printWarnings(invocation, recorded, nodes);
+    }
     List<SimulationResult> results = new ArrayList<>();
     for (String name : policy.equals("all") ? Simulation.POLICIES : List.of(policy)) {
       Simulation.Result output =
@@ -139,6 +146,17 @@ final class RunCommand {
           option + " requires a job log",
           "pass an SWF file or the output of 'sacct -P' to --trace");
     }
+  }
+
+  private static void printWarnings(SimulatorInvocation invocation, TaskTrace trace, int nodes) {
+    List<String> warnings = new ArrayList<>(trace.warnings());
+    if (invocation.arguments().has(TASKS)) {
+      warnings.add("ignoring --tasks, because the trace lists the tasks");
+    }
+    if (invocation.arguments().has(NODES) && trace.scenario().machines().size() != nodes) {
+      warnings.add("ignoring --nodes, because the trace lists the machines");
+    }
+    warnings.forEach(warning -> invocation.err().println("mosim: warning: " + warning));
   }
 
   static void writeHeatmap(Parsed<SimulatorInvocation> parsed, Simulation.Result result) {
@@ -192,9 +210,15 @@ final class RunCommand {
     try {
       Files.writeString(file, text);
     } catch (IOException e) {
+      String reason =
+          switch (e) {
+            case NoSuchFileException _ -> "no such directory";
+            case AccessDeniedException _ -> "permission denied";
+            case FileSystemException other -> other.getReason();
+            case IOException other -> other.getMessage();
+          };
       throw Failure.usage(
-          "cannot write " + file + ": " + e.getClass().getSimpleName(),
-          "specify a file in a writable directory");
+          "cannot write " + file + ": " + reason, "specify a file in a writable directory");
     }
   }
 
@@ -202,7 +226,7 @@ final class RunCommand {
     return result.workload()
         + ", "
         + result.nodes()
-        + " nodes, "
+        + (result.nodes() == 1 ? " node, " : " nodes, ")
         + result.tasks()
         + " tasks, seed "
         + result.seed()

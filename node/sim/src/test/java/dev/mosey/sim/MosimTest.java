@@ -187,6 +187,23 @@ class MosimTest {
     assertThat(err.toString(StandardCharsets.UTF_8)).contains("line 2: cpu is missing");
   }
 
+  @Test
+  void warnsAboutIgnoredInputAndKeepsP95AboveMedian(@TempDir Path directory) throws IOException {
+    Path trace =
+        Files.writeString(
+            directory.resolve("day.jsonl"),
+            """
+            {"machine": "alpha", "slots": 1}
+            {"arrival": 0, "cpu": 10, "memroy": 1}
+            {"arrival": 0, "cpu": 10, "home": "zz"}
+            """);
+    assertThat(run(("run --json --nodes 5 --tasks 1 --trace " + trace).split(" "))).isZero();
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("memroy", "zz", "--nodes", "--tasks");
+    assertThat(
+            new ObjectMapper().readTree(out.toByteArray()).at("/items/0/p95_slowdown").asDouble())
+        .isGreaterThanOrEqualTo(2);
+  }
+
   private int replayJobLog(Path directory, String options) throws IOException {
     Path log =
         Files.writeString(

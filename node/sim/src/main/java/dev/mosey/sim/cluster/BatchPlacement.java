@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Places batch jobs by passing offers, assignments and reservation requests between {@link
@@ -27,6 +28,8 @@ import java.util.random.RandomGenerator;
 final class BatchPlacement implements TaskPlacer {
   /** Limits the rounds of one instant in which reservations change but no task starts. */
   private static final int IDLE_ROUNDS_MAX = 4;
+
+  private static final long STALL_MILLIS = 60_000;
 
   private final SimulatedCluster cluster;
   private final RandomGenerator random;
@@ -100,6 +103,11 @@ final class BatchPlacement implements TaskPlacer {
       }
     }
     long quietMillis = cluster.nowMillis() - changedAtMillis;
+    if (quietMillis > STALL_MILLIS
+        && !nextJobs.isEmpty()
+        && Stream.of(cluster.machines).allMatch(machine -> machine.demandCores == 0)) {
+      throw new Violation("jobs are pending although all machines are idle", cluster.nowMillis());
+    }
     if (!driver.skipsIdleTime()) {
       alarm.setAfter(HomeFairShare.HOLD_TIMEOUT_MILLIS);
     } else if (nextJobs.keySet().stream()

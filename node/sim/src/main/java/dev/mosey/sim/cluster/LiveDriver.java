@@ -181,7 +181,8 @@ final class LiveDriver implements Driver, StepClock.Listener {
               .anyMatch(machine -> MigrationFilter.mayMigrateNow(cluster, machine));
     }
     return !isFaultFree
-        || !cluster.allStarted()
+        || !skipsIdleTime && !cluster.allArrived()
+        || cluster.checker.pendingCount() > 0
         || cluster.migratingCount() > 0
         || migrates && MigrationFilter.mayEverMigrate(cluster);
   }

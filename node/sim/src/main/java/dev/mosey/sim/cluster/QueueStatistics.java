@@ -44,7 +44,7 @@ public record QueueStatistics(
     return new QueueStatistics(
         jobs,
         Arrays.stream(waits).sum() / jobs,
-        waits[(int) Math.ceilDiv(95L * jobs, 100) - 1],
+        waits[ResultRecorder.p95Index(jobs)],
         turnaroundSum / jobs,
         slowdownSum / jobs,
         work / capacity);

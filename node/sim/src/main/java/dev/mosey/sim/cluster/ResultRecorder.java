@@ -101,7 +101,7 @@ final class ResultRecorder {
         makespan,
         Arrays.stream(sorted).sum() / count,
         sorted.length == 0 ? 0 : sorted[count / 2],
-        sorted.length == 0 ? 0 : sorted[(int) (0.95 * (count - 1))],
+        sorted.length == 0 ? 0 : sorted[p95Index(count)],
         totalResponseSeconds / count,
         migrationCount / (double) count,
         migrationCount == 0 ? 0 : returnCount / (double) migrationCount,
@@ -111,6 +111,11 @@ final class ResultRecorder {
         evaluatedCount == 0 ? 0 : realisedGainSum / evaluatedCount,
         ageCount == 0 ? 0 : ageSum / ageCount / 1_000,
         ageMax / 1_000.0);
+  }
+
+  /** Returns the nearest rank of the 95th percentile among this many sorted values. */
+  static int p95Index(int count) {
+    return (int) Math.ceilDiv(95L * count, 100) - 1;
   }
 
   LoadHeatmap toHeatmap(String title) {

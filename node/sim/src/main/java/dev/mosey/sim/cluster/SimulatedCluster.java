@@ -164,9 +164,9 @@ final class SimulatedCluster {
     return nowMicros / 1_000;
   }
 
-  /** True if all tasks have been submitted and none is pending. */
-  boolean allStarted() {
-    return nextTask == tasks.size() && checker.pendingCount() == 0;
+  /** True once all tasks have been submitted. */
+  boolean allArrived() {
+    return nextTask == tasks.size();
   }
 
   int migratingCount() {

@@ -29,6 +29,7 @@ final class SacctHeader {
       Set.of("", "unknown", "none", "n/a", "unlimited", "partition_limit", "invalid");
 
   private final char delimiter;
+  private final boolean isQuoted;
   private final List<String> columns;
   private final int[] freeTextIndexes;
 
@@ -38,6 +39,7 @@ final class SacctHeader {
       throw new IllegalArgumentException("the columns have no delimiter; run sacct with -P");
     }
     delimiter = line.charAt(matcher.start());
+    isQuoted = line.startsWith("\"");
     columns = split(line.toLowerCase(Locale.ROOT));
     freeTextIndexes =
         IntStream.range(0, columns.size())
@@ -48,7 +50,9 @@ final class SacctHeader {
   /** Only spreadsheets quote fields. In sacct's own output, a quote is part of a job's name. */
   private List<String> split(String line) {
     List<String> fields =
-        delimiter == '|' ? List.of(line.split("\\|", -1)) : Csv.parseFields(line, delimiter);
+        delimiter == '|' && !isQuoted
+            ? List.of(line.split("\\|", -1))
+            : Csv.parseFields(line, delimiter);
     return fields.stream().map(String::strip).toList();
   }
 

@@ -8,13 +8,16 @@ import dev.mosey.sim.cluster.Scenario;
 import dev.mosey.sim.cluster.Tasks;
 import java.io.IOException;
 import java.io.LineNumberReader;
+import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Parses JSON lines and the output of {@code mosq history --export} into a scenario.
@@ -29,12 +32,16 @@ final class TraceBuilder {
   private static final int CORES = 4;
   private static final int MEMORY_MB = 16_384;
   private static final int SLOTS_PER_CORE = 8;
+  private static final Set<String> MACHINE_KEYS =
+      Set.of("machine", "cores", "speed", "memory", "slots");
+  private static final Set<String> TASK_KEYS = Set.of("arrival", "cpu", "memory", "home");
 
   /** The start of the CSV header of an exported history. */
   private static final String HISTORY_HEADER_PREFIX = "id,";
 
   private final Map<String, MachineSpec> machines = new LinkedHashMap<>();
   private final List<TraceTask> tasks = new ArrayList<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
   private int lineNumber;
   private int skippedJobs;
 
@@ -47,6 +54,10 @@ final class TraceBuilder {
   /** Returns the current line number, for error messages. */
   int lineNumber() {
     return lineNumber;
+  }
+
+  List<String> warnings() {
+    return List.copyOf(warnings);
   }
 
   int taskCount() {
@@ -75,7 +86,13 @@ final class TraceBuilder {
   }
 
   private void addJsonEntry(JsonNode json) {
-    if (json.hasNonNull("machine")) {
+    boolean isMachine = json.hasNonNull("machine");
+    for (Map.Entry<String, JsonNode> property : json.properties()) {
+      if (!(isMachine ? MACHINE_KEYS : TASK_KEYS).contains(property.getKey())) {
+        warnings.add("ignoring the unknown key '" + property.getKey() + "'");
+      }
+    }
+    if (isMachine) {
       int cores = (int) parseNumber(json, "cores", CORES, 1, 100_000);
       machines.put(
           json.get("machine").asText(),
@@ -100,11 +117,18 @@ final class TraceBuilder {
     if (node == null && !Double.isNaN(defaultValue)) {
       return defaultValue;
     }
-    if (node == null || !node.isNumber() || node.asDouble() < min || node.asDouble() > max) {
-      throw new IllegalArgumentException(
-          name + (node == null ? " is missing" : " is not a number in the allowed range"));
+    if (node == null) {
+      throw new IllegalArgumentException(name + " is missing");
+    }
+    if (!node.isNumber() || node.asDouble() < min || node.asDouble() > max) {
+      throw new Field(name, node.toString())
+          .invalid("a number from " + plain(min) + " to " + plain(max));
     }
     return node.asDouble();
+  }
+
+  private static String plain(double number) {
+    return BigDecimal.valueOf(number).stripTrailingZeros().toPlainString();
   }
 
   private void readHistory(List<String> headers, Csv csv) throws IOException {
@@ -177,6 +201,9 @@ final class TraceBuilder {
     double firstArrival = tasks.getFirst().arrival();
     Tasks scenarioTasks = new Tasks();
     for (TraceTask task : tasks) {
+      if (!machines.isEmpty() && !task.home().isEmpty() && !machines.containsKey(task.home())) {
+        warnings.add("the home '" + task.home() + "' is not a listed machine; using another");
+      }
       int home = homes.computeIfAbsent(task.home(), homeName -> homes.size()) % count;
       scenarioTasks.add(task.arrival() - firstArrival, task.cpu(), task.memoryMb(), home);
     }

@@ -154,7 +154,9 @@ public final class Traces {
           "run 'mosq history --export' after some jobs have finished");
     }
     return new TaskTrace(
-        builder.build(String.valueOf(file.getFileName()), nodes), builder.skippedJobs());
+        builder.build(String.valueOf(file.getFileName()), nodes),
+        builder.skippedJobs(),
+        builder.warnings());
   }
 
   private static String describe(Path file, int line, Exception error) {

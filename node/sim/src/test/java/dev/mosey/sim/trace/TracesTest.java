@@ -126,6 +126,7 @@ class TracesTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "\"JobID\"|Submit|Elapsed|NCPUS|Timelimit\n\"1\"|1000000000|01:30|\"2048\"|02:00",
         "JobIDRaw|Submit|ElapsedRaw|AllocTRES|TimelimitRaw\n1|1000000000|90|billing=9,cpu=2048|2",
         "ncpus,elapsed,timelimit,submit,jobid\n2K,01:30,00:02:00,\"2001-09-09 03:46:40+02:00\",1",
         "sacct: warning\n"

@@ -8,9 +8,6 @@ public final class CachePolicy {
   /** Data is fetched and cached in pieces of this size. */
   public static final int CHUNK_BYTES = 256 << 10;
 
-  /** Twice the age at which the kernel writes dirty pages back by default. */
-  private static final long WRITEBACK_MILLIS = 60_000;
-
   private static final int READ_AHEAD_CHUNKS_MAX = 16;
 
   private CachePolicy() {}
@@ -54,18 +51,5 @@ public final class CachePolicy {
   /** Returns how many chunks to prefetch after this many were read in sequence. */
   public static int readAheadChunks(int sequentialChunks) {
     return sequentialChunks < 1 ? 0 : Math.min(READ_AHEAD_CHUNKS_MAX, 2 * sequentialChunks);
-  }
-
-  /**
-   * Returns whether an attempt may continue after the file server has lost its session.
-   *
-   * @param hasUnansweredChange whether a change was sent that may or may not have been executed
-   * @param changeAgeMillis from the attempt's last change to the last contact with the home
-   */
-  public static boolean survivesNewSession(
-      boolean holdsLock, boolean hasUnansweredChange, boolean hasRebooted, long changeAgeMillis) {
-    return !holdsLock
-        && !hasUnansweredChange
-        && (!hasRebooted || changeAgeMillis > WRITEBACK_MILLIS);
   }
 }

@@ -1,6 +1,6 @@
 package dev.mosey.policy.files;
 
-/** Decides which file locks a task may take again after its home has shut down. */
+/** Decides which file locks a task may take again after its home has restarted. */
 public final class LockRecovery {
   private LockRecovery() {}
 

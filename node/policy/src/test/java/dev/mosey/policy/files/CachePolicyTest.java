@@ -14,14 +14,6 @@ class CachePolicyTest {
   }
 
   @Test
-  void homeRebootLosesOnlyAttemptsWithUnsyncedWrites() {
-    assertThat(CachePolicy.survivesNewSession(false, false, true, 61_000)).isTrue();
-    assertThat(CachePolicy.survivesNewSession(false, false, true, 10_000)).isFalse();
-    assertThat(CachePolicy.survivesNewSession(false, false, false, 0)).isTrue();
-    assertThat(CachePolicy.survivesNewSession(false, true, false, 61_000)).isFalse();
-  }
-
-  @Test
   void unlockingMiddleOfRangeKeepsBothEnds() {
     ByteRanges locks = new ByteRanges();
     locks.lock(0, Long.MAX_VALUE, true);

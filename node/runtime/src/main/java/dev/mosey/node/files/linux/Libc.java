@@ -42,6 +42,7 @@ public enum Libc {
   SOCKET,
   STATX,
   SYMLINKAT,
+  SYNC,
   SYNCFS,
   TRUNCATE,
   UMASK,

@@ -13,6 +13,7 @@ final class Attempt {
   final long number;
 
   final AttemptKey key;
+  final UncommittedChanges uncommitted = new UncommittedChanges();
   Outcome outcome = Outcome.DELIVERED;
 
   /** Explains an outcome other than {@code DELIVERED}. */
@@ -29,7 +30,6 @@ final class Attempt {
   /** True once a change or lock request has been sent to the home for this attempt. */
   boolean hasChanges;
 
-  long lastChangeMillis = Long.MIN_VALUE / 2;
   long transferredBytes;
   long waitedMillis;
 

@@ -5,7 +5,6 @@ import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Op;
-import dev.mosey.policy.files.CachePolicy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -63,6 +62,7 @@ final class AttemptLifecycle {
       case "enter" ->
           attach(
               request.attempt,
+              /* hasUnknownChanges= */ false,
               () -> reply(request, request.attempt.isLost() ? request.attempt.reason : ""));
       case "checkpoint" -> checkpoint(request, request.attempt, /* carriesLocks= */ false);
       case "migrate" -> checkpoint(request, request.attempt, /* carriesLocks= */ true);
@@ -94,9 +94,9 @@ final class AttemptLifecycle {
   }
 
   /** Afterwards the attempt sees everything that was written on the home before. */
-  private void attach(Attempt attempt, Runnable callback) {
+  private void attach(Attempt attempt, boolean hasUnknownChanges, Runnable callback) {
     HomeLink.Call call = home.begin(Op.ATTACH, attempt);
-    call.frame.put(attempt.key.toString());
+    call.frame.put(attempt.key.toString()).put(hasUnknownChanges);
     home.send(
         call,
         (errno, reply) -> {
@@ -141,14 +141,27 @@ final class AttemptLifecycle {
     listings.barrier(
         () ->
             home.send(
-                home.begin(Op.BARRIER, attempt), (errno, reply) -> reply(request, attempt.reason)));
+                home.begin(Op.BARRIER, attempt),
+                (errno, reply) -> afterCommit(attempt, () -> reply(request, attempt.reason))));
+  }
+
+  /** No mount restores the writes of an attempt that has finished or migrated. */
+  private void afterCommit(Attempt attempt, Runnable callback) {
+    if (isSettled(attempt)) {
+      callback.run();
+    } else {
+      attempt.uncommitted.waiters.add(callback);
+    }
+  }
+
+  private boolean isSettled(Attempt attempt) {
+    return attempt.uncommitted.isEmpty() && home.unansweredCalls(attempt).isEmpty();
   }
 
   /** Lets the home roll the attempt's later changes back to this moment. */
   private void mark(FuseRequest request, String mark) {
     HomeLink.Call call = home.begin(Op.MARK, request.attempt);
     call.frame.put(mark);
-    call.isRepeatable = true;
     home.send(
         call,
         (errno, reply) ->
@@ -158,7 +171,7 @@ final class AttemptLifecycle {
   }
 
   /**
-   * Runs the callback once the attempt's writes have reached the home and its files and locks are
+   * Runs the callback once the attempt's changes are on the home's disk and its files and locks are
    * released.
    */
   void finish(Attempt attempt, Runnable callback) {
@@ -167,6 +180,10 @@ final class AttemptLifecycle {
       callback.run();
       return;
     }
+    afterCommit(attempt, () -> detach(attempt, callback));
+  }
+
+  private void detach(Attempt attempt, Runnable callback) {
     home.send(
         home.begin(Op.DETACH, attempt),
         (errno, reply) -> {
@@ -177,12 +194,7 @@ final class AttemptLifecycle {
 
   /** A task need not wait for an absent home if its changes would survive even a crash there. */
   private boolean canFinishWithoutHome(Attempt attempt) {
-    return home.isUnreachable()
-        && CachePolicy.survivesNewSession(
-            !locks.ownersOf(attempt).isEmpty(),
-            home.hasUnanswered(attempt),
-            /* hasRebooted= */ true,
-            home.lastContactMillis() - attempt.lastChangeMillis);
+    return home.isUnreachable() && locks.ownersOf(attempt).isEmpty() && isSettled(attempt);
   }
 
   /** Unregisters an attempt and fails its pending requests. */
@@ -201,26 +213,15 @@ final class AttemptLifecycle {
    * lost.
    */
   void recover(Collection<HomeLink.Call> unanswered, HomeLink.SessionEnd end) {
-    boolean hasRebooted = end == HomeLink.SessionEnd.MACHINE_CRASHED;
-    for (Attempt attempt : attempts.all()) {
-      boolean isUncertain =
-          unanswered.stream()
-              .anyMatch(
-                  call -> call.attempt == attempt && call.wasTransmitted && !call.isRepeatable);
-      long changeAge = home.lastContactMillis() - attempt.lastChangeMillis;
-      boolean losesLock =
-          locks.ownersOf(attempt).stream()
-              .anyMatch(owner -> end != HomeLink.SessionEnd.SAVED || !owner.isReclaimable());
-      if (!CachePolicy.survivesNewSession(losesLock, isUncertain, hasRebooted, changeAge)) {
-        attempt.markLost(
-            "the home node's file server was restarted, so the task's "
-                + (losesLock ? "locks were released" : "last writes may be lost"));
-      } else if (!attempt.isLost()) {
-        attach(attempt, () -> {});
-      }
+    SessionRecovery recovery = new SessionRecovery(home, locks, unanswered, end);
+    attempts.all().forEach(recovery::loseIfUnrecoverable);
+    List<Attempt> survivors = attempts.all().stream().filter(attempt -> !attempt.isLost()).toList();
+    for (Attempt attempt : survivors) {
+      attach(attempt, end == HomeLink.SessionEnd.SERVER_CRASHED, () -> {});
     }
     handles.reopenAll();
-    attempts.all().stream().filter(attempt -> !attempt.isLost()).forEach(locks::reclaim);
+    survivors.forEach(recovery::verify);
+    recovery.restoreWrites();
     inodes.listedDirectories().forEach(listings::refresh);
   }
 }

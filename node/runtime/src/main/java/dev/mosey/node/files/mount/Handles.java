@@ -151,7 +151,7 @@ final class Handles {
         Op.OPEN,
         handle.attempt,
         handle.inode,
-        frame -> frame.put(handle.number).put(handle.flags).put(length),
+        call -> call.frame.put(handle.number).put(handle.flags).put(length),
         (errno, reply) -> {
           if (handle.state == Handle.State.RELEASED) {
             releaseAtHome(handle); // A repeated OPEN may have followed the first RELEASE.

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Sends requests to the file server and passes on its notices. While the home is unreachable,
@@ -51,6 +52,9 @@ final class HomeLink {
     void onSessionLost(Collection<Call> unanswered, SessionEnd end);
   }
 
+  /** A request that succeeds in a new session only if an unanswered change was not executed. */
+  record Check(Op op, Supplier<String> path, Consumer<Frame> fields) {}
+
   /** A request. The caller appends its fields to the frame before sending it. */
   static final class Call {
     final Op op;
@@ -63,6 +67,15 @@ final class HomeLink {
     /** Whether the request may have reached the server. */
     boolean wasTransmitted;
 
+    /** Null if the request is repeatable, or if its execution cannot be ruled out. */
+    Check check;
+
+    /** True for a write under a lock that the task has released since. */
+    boolean needsReleasedLock;
+
+    /** The position in the order of sending, in which the server executes requests. */
+    long sequence;
+
     private final long number;
     private final List<Runnable> callbacks = new ArrayList<>(0);
     private Reply reply;
@@ -73,7 +86,16 @@ final class HomeLink {
       this.attempt = attempt;
       this.frame =
           new Frame(capacity).put(op).put(number).put(attempt == null ? 0 : attempt.number);
-      this.isRepeatable = !op.isChange() || op == Op.FSYNC || op == Op.LOCK;
+      this.isRepeatable =
+          switch (op) {
+            case FSYNC, COMMIT, LOCK, MARK, SETATTR, FALLOCATE -> true;
+            default -> !op.isChange();
+          };
+    }
+
+    /** Returns whether repeating the request in a new session could double its effect. */
+    boolean isInDoubt() {
+      return wasTransmitted && !isRepeatable;
     }
 
     /** Runs after the reply has been handled. */
@@ -91,8 +113,10 @@ final class HomeLink {
   private boolean isWelcomed;
   private long nonce;
   private String bootId;
+  private long bootNanos;
   private List<String> hiddenPaths = List.of();
   private long lastCall;
+  private long lastSequence;
   private long reconnectMillis = RECONNECT_MILLIS_MIN;
   private long connectDueMillis;
   private long heartbeatDueMillis;
@@ -110,17 +134,24 @@ final class HomeLink {
     return socket;
   }
 
-  long lastContactMillis() {
-    return lastContactMillis;
+  /** Returns the sequence number of the latest request, including a buffered write. */
+  long lastSequence() {
+    listener.beforeRequest();
+    return lastSequence;
+  }
+
+  /** Returns the time at which the home's machine started, by the home's clock. */
+  long bootNanos() {
+    return bootNanos;
   }
 
   boolean isUnreachable() {
     return !isWelcomed || Mount.now() - lastContactMillis > 3 * HEARTBEAT_MILLIS;
   }
 
-  boolean hasUnanswered(Attempt attempt) {
+  List<Call> unansweredCalls(Attempt attempt) {
     listener.beforeRequest();
-    return unanswered.values().stream().anyMatch(call -> call.attempt == attempt);
+    return unanswered.values().stream().filter(call -> call.attempt == attempt).toList();
   }
 
   List<String> hiddenPaths() {
@@ -145,6 +176,7 @@ final class HomeLink {
     listener.beforeRequest();
     sendDeferred();
     call.reply = reply;
+    call.sequence = ++lastSequence;
     if (call.attempt != null && call.op != Op.ATTACH && call.op != Op.BARRIER) {
       call.attempt.hasChanges = true;
     }
@@ -161,10 +193,11 @@ final class HomeLink {
    * Sends a request about a file. A concurrent rename can make its path stale; the home reports the
    * rename before it answers, and the request is then sent again.
    */
-  void send(Op op, Attempt attempt, Inode inode, Consumer<Frame> fields, Reply reply) {
+  void send(Op op, Attempt attempt, Inode inode, Consumer<Call> prepare, Reply reply) {
     Call call = begin(op, attempt);
     Target target = inode.target();
-    fields.accept(target.write(call.frame));
+    target.write(call.frame);
+    prepare.accept(call);
     send(
         call,
         (errno, response) -> {
@@ -172,14 +205,14 @@ final class HomeLink {
           if (path.isEmpty() || path.equals(target.path())) {
             reply.accept(errno, response);
           } else {
-            send(op, attempt, inode, fields, reply);
+            send(op, attempt, inode, prepare, reply);
           }
         });
   }
 
   /** Sends a read-only request about a file. */
   void send(Op op, Inode inode, Consumer<Frame> fields, Reply reply) {
-    send(op, /* attempt= */ null, inode, fields, reply);
+    send(op, /* attempt= */ null, inode, call -> fields.accept(call.frame), reply);
   }
 
   /** Queues a request that has no reply. It is sent with the next request or on the next tick. */
@@ -250,8 +283,8 @@ final class HomeLink {
     if (call.attempt != null && errno == Op.FENCED && call.op != Op.DETACH) {
       call.attempt.markLost("the home node no longer assigns this attempt to this host");
     }
-    if (call.attempt != null && call.op.isChange()) {
-      call.attempt.lastChangeMillis = Mount.now();
+    if (errno == 0 && call.op.changesMetadata()) {
+      call.attempt.uncommitted.addUnrecoverable(call.sequence);
     }
     call.reply.accept(errno, fields);
     call.callbacks.forEach(Runnable::run);
@@ -261,6 +294,7 @@ final class HomeLink {
     long session = welcome.readLong();
     long received = welcome.readLong();
     String boot = welcome.readString();
+    bootNanos = welcome.readLong();
     hiddenPaths = welcome.readStrings();
     if (nonce != 0 && session != nonce) {
       if (welcome.hasMore() && welcome.readBoolean()) {

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
@@ -168,6 +169,9 @@ final class Locks {
     }
     owner.handle = lockRequest.handle();
     owner.attempt = lockRequest.request().attempt;
+    if (lockRequest.type() == Flags.F_RDLCK) {
+      onUnlock(owner); // The request may have downgraded an exclusive lock.
+    }
     owner.ranges.lock(lockRequest.first(), lockRequest.last(), lockRequest.type() == Flags.F_WRLCK);
     inodes.store(inode, attributes);
     if (isFirst || !isSharedMemory(inode)) {
@@ -191,6 +195,7 @@ final class Locks {
       callback.accept(0);
       return;
     }
+    onUnlock(owner);
     owner.ranges.unlock(lockRequest.first(), lockRequest.last());
     if (owner.ranges.isEmpty()) {
       release(lockRequest.request(), owner, callback);
@@ -225,8 +230,32 @@ final class Locks {
     }
   }
 
-  /** Takes an attempt's locks again in a new session, provided that the files are unchanged. */
-  void reclaim(Attempt attempt) {
+  /**
+   * After a crash, the lock's next holder could read the files before the mount has restored them.
+   * The writes made under the lock must therefore not be repeated.
+   */
+  private void onUnlock(Owner owner) {
+    if (owner.ranges.all().stream().noneMatch(ByteRanges.Range::isExclusive)) {
+      return;
+    }
+    UncommittedChanges changes = owner.attempt.uncommitted;
+    if (!changes.writes().isEmpty()) {
+      changes.discardWrites();
+    }
+    for (HomeLink.Call call : home.unansweredCalls(owner.attempt)) {
+      if (call.op == Op.WRITE) {
+        call.needsReleasedLock = true;
+        changes.addUnrecoverable(call.sequence);
+      }
+    }
+  }
+
+  /**
+   * Takes an attempt's locks again in a new session, unless another program has changed the files.
+   *
+   * @param oldestVersion returns a file's attributes before the attempt's uncommitted writes
+   */
+  void reclaim(Attempt attempt, Function<Inode, Attributes> oldestVersion) {
     for (Owner owner : ownersOf(attempt)) {
       String reason =
           "another program used the locked file "
@@ -234,6 +263,7 @@ final class Locks {
               + " while the home node's file server was stopped";
       for (ByteRanges.Range range : owner.ranges.all()) {
         HomeLink.Call call = home.begin(Op.RECLAIM_LOCK, attempt);
+        Attributes.write(call.frame, oldestVersion.apply(owner.inode));
         Attributes.write(call.frame, owner.inode.attributes)
             .put(owner.handle.number)
             .put(owner.id)
@@ -286,7 +316,11 @@ final class Locks {
 
   private void removeOwners(Inode inode, Predicate<Owner> filter) {
     List<Owner> fileOwners = owners.get(inode);
-    if (fileOwners != null && fileOwners.removeIf(filter) && fileOwners.isEmpty()) {
+    if (fileOwners == null) {
+      return;
+    }
+    fileOwners.stream().filter(filter).forEach(this::onUnlock);
+    if (fileOwners.removeIf(filter) && fileOwners.isEmpty()) {
       owners.remove(inode);
     }
   }

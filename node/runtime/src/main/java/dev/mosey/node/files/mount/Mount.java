@@ -35,6 +35,7 @@ public final class Mount {
   private final HomeLink home;
   private final RequestDispatcher dispatcher;
   private final Attempts attempts;
+  private final Commits commits;
   private final Frame hello;
   private FrameSocket control;
   private long connectedMillis = now();
@@ -51,6 +52,7 @@ public final class Mount {
     this.home = new HomeLink(id);
     this.dispatcher = new RequestDispatcher(device, poller, home, layout);
     this.attempts = dispatcher.attempts();
+    this.commits = new Commits(home, attempts);
     this.hello = layout.write(Frame.of(Control.MOUNT_HELLO).put(id).put(entry));
   }
 
@@ -107,12 +109,13 @@ public final class Mount {
         serveDaemon();
       }
       runTimers();
+      commits.maintain();
       home.maintain(attempts.all());
     }
   }
 
   private int timeoutMillis() {
-    if (dispatcher.hasTimedWork()) {
+    if (dispatcher.hasTimedWork() || commits.isThrottled()) {
       return TICK_MILLIS;
     }
     boolean isBusy =

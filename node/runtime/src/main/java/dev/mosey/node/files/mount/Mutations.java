@@ -55,7 +55,7 @@ final class Mutations {
         op,
         directory,
         name,
-        fields,
+        call -> fields.accept(call.frame),
         file -> {
           Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
           device.replyEntry(request, inode, directory.isWatched());
@@ -69,7 +69,10 @@ final class Mutations {
         Op.CREATE,
         directory,
         name,
-        frame -> frame.put(mode).put(umask).put(flags).put(number),
+        call -> {
+          call.frame.put(mode).put(umask).put(flags).put(number);
+          call.isRepeatable = (flags & Flags.O_EXCL) == 0;
+        },
         file -> {
           Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
           Handle handle = handles.add(number, inode, flags, request.attempt);
@@ -90,7 +93,7 @@ final class Mutations {
         Op.REMOVE,
         directory,
         name,
-        frame -> frame.put(isDirectory),
+        call -> call.frame.put(isDirectory),
         removedFile -> {
           updateLocal(removedFile);
           inodes.setEntry(directory, name, /* file= */ null, !request.isAnswered);
@@ -103,13 +106,13 @@ final class Mutations {
       Op op,
       Inode directory,
       String name,
-      Consumer<Frame> fields,
+      Consumer<HomeLink.Call> prepare,
       Consumer<Attributes> onSuccess) {
     home.send(
         op,
         request.attempt,
         directory,
-        frame -> fields.accept(frame.put(name)),
+        call -> prepare.accept(nameEntry(call, directory, name)),
         (errno, reply) -> {
           if (errno == 0) {
             onDirectoryChanged(request, directory, Attributes.read(reply));
@@ -120,13 +123,31 @@ final class Mutations {
         });
   }
 
+  /**
+   * Adds the name to a request. While that entry is unchanged, the request has not been executed.
+   */
+  private HomeLink.Call nameEntry(HomeLink.Call call, Inode directory, String name) {
+    call.frame.put(name);
+    boolean removesName = call.op == Op.REMOVE || call.op == Op.RENAME;
+    Inode entry = removesName ? inodes.listingOf(directory).entries.get(name) : null;
+    if (entry != null || !removesName) {
+      Attributes expected = entry == null ? null : entry.attributes;
+      call.check =
+          new HomeLink.Check(
+              Op.CHECK_ENTRY,
+              () -> directory.path() + "/" + name,
+              frame -> Attributes.write(directory.target().write(frame).put(name), expected));
+    }
+    return call;
+  }
+
   void rename(FuseRequest request, Inode from, String name, Inode to, String newName, int flags) {
     holdOpen(to, newName);
     home.send(
         Op.RENAME,
         request.attempt,
         from,
-        frame -> to.target().write(frame.put(name)).put(newName).put(flags),
+        call -> to.target().write(nameEntry(call, from, name).frame).put(newName).put(flags),
         (errno, reply) -> {
           if (errno != 0) {
             fail(request, name, errno);
@@ -236,7 +257,7 @@ final class Mutations {
         op,
         request.attempt,
         inode,
-        frame -> frame.putAll(fields),
+        call -> call.frame.putAll(fields),
         (errno, reply) -> {
           if (errno != 0) {
             device.reply(request, errno);
@@ -254,12 +275,17 @@ final class Mutations {
 
   /** The handle is null for a directory. */
   void sync(FuseRequest request, Inode inode, Handle handle) {
+    long sequence = home.lastSequence();
     home.send(
         Op.FSYNC,
         request.attempt,
         inode,
-        frame -> {},
-        (errno, reply) ->
-            device.reply(request, errno == 0 && handle != null ? handle.error : errno));
+        call -> {},
+        (errno, reply) -> {
+          if (errno == 0) {
+            request.attempt.uncommitted.onSynced(inode, sequence);
+          }
+          device.reply(request, errno == 0 && handle != null ? handle.error : errno);
+        });
   }
 }

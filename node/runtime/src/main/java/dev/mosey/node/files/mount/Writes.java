@@ -17,7 +17,12 @@ import java.util.Deque;
 final class Writes {
   private static final int WINDOW_BYTES = 8 << 20;
   private static final int FRAME_OVERHEAD_BYTES = 64;
-  private static final long APPEND = -1;
+
+  /** Counts toward the window, so that tiny writes cannot fill the heap during an outage. */
+  private static final int BATCH_OVERHEAD_BYTES = 64;
+
+  /** Enough of an append to tell it from those of other tasks. */
+  private static final int CHECKED_BYTES_MAX = 1_024;
 
   /** Writes that are sent in one request. */
   private static final class Batch {
@@ -30,6 +35,15 @@ final class Writes {
     Batch(Handle handle, HomeLink.Call call) {
       this.handle = handle;
       this.call = call;
+    }
+
+    ByteBuffer data() {
+      return call.frame.writtenBytes().slice(call.frame.size() - bytes, bytes);
+    }
+
+    void writeCheck(Frame frame) {
+      handle.inode.target().write(frame).put(handle.inode.attributes.size());
+      frame.putRest(data(), 0, Math.min(bytes, CHECKED_BYTES_MAX));
     }
   }
 
@@ -65,9 +79,9 @@ final class Writes {
     if (handle.attempt.isLost()) {
       return;
     }
-    Batch batch = batchFor(handle, appends ? APPEND : offset, length);
+    Batch batch = batchFor(handle, appends ? Op.APPEND : offset, length);
     batch.call.frame.putRest(in, in.position(), length);
-    batch.nextOffset = appends ? APPEND : offset + length;
+    batch.nextOffset = appends ? Op.APPEND : offset + length;
     batch.bytes += length;
     batch.hasMappedPages |= isWriteback;
     bytesInFlight += length;
@@ -96,7 +110,13 @@ final class Writes {
       bufferedBatch =
           new Batch(handle, home.begin(Op.WRITE, handle.attempt, length + FRAME_OVERHEAD_BYTES));
       bufferedBatch.call.frame.put(handle.number).put(offset);
-      bufferedBatch.call.isRepeatable = offset != APPEND;
+      bufferedBatch.call.isRepeatable = offset != Op.APPEND;
+      if (offset == Op.APPEND) {
+        bufferedBatch.call.check =
+            new HomeLink.Check(
+                Op.CHECK_NOT_APPENDED, handle.inode::path, bufferedBatch::writeCheck);
+      }
+      bytesInFlight += BATCH_OVERHEAD_BYTES;
       handle.inode.lastWrite = bufferedBatch.call;
     }
     return bufferedBatch;
@@ -122,17 +142,44 @@ final class Writes {
 
   private void onWriteReply(Batch batch, int errno, Frame reply) {
     Inode inode = batch.handle.inode;
-    bytesInFlight -= batch.bytes;
+    bytesInFlight -= batch.bytes + BATCH_OVERHEAD_BYTES;
     if (inode.lastWrite == batch.call) {
       inode.lastWrite = null;
     }
     if (errno == 0) {
-      inodes.update(inode, Attributes.read(reply)); // A difference means another writer.
-      inodes.store(inode, Attributes.read(reply));
+      Attributes before = Attributes.read(reply);
+      Attributes after = Attributes.read(reply);
+      inodes.update(inode, before); // A difference means another writer.
+      inodes.store(inode, after);
+      if (after.links() > 0) {
+        keepUntilCommitted(batch, reply.readLong(), before, after);
+      }
     } else {
       reject(batch.handle, errno, batch.hasMappedPages);
     }
     acknowledge();
+  }
+
+  private void keepUntilCommitted(Batch batch, long offset, Attributes before, Attributes after) {
+    Handle handle = batch.handle;
+    boolean isAppend = batch.nextOffset == Op.APPEND;
+    handle.attempt.uncommitted.add(
+        new UncommittedChanges.Write(
+            batch.call.sequence,
+            handle,
+            handle.inode.path(),
+            offset,
+            isAppend,
+            batch.data(),
+            before,
+            after));
+    if (batch.hasMappedPages) {
+      for (Handle other : handle.inode.openHandles()) {
+        if (other.isWritable() && other.attempt != handle.attempt) {
+          other.attempt.uncommitted.addForeign(home.lastSequence());
+        }
+      }
+    }
   }
 
   /** The kernel writes mapped pages through any writable handle, so they may be another task's. */

@@ -64,10 +64,13 @@ final class ChangeFeed implements Watches.Listener {
     this.wakeSession = wakeSession;
   }
 
+  static boolean isRemote(ExportTree tree, Descriptor file) {
+    return REMOTE_FILE_SYSTEMS.contains((int) tree.fileSystem(file).getLong(0));
+  }
+
   /** Returns false if changes cannot be reported. Must be called before the directory is read. */
   boolean watch(Descriptor directory, String path, FileId id) {
-    boolean isRemote = REMOTE_FILE_SYSTEMS.contains((int) tree.fileSystem(directory).getLong(0));
-    int watch = isRemote ? Watches.NONE : watches.add(directory.number(), this);
+    int watch = isRemote(tree, directory) ? Watches.NONE : watches.add(directory.number(), this);
     if (watch == Watches.NONE) {
       return false;
     }

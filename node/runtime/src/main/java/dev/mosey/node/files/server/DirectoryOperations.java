@@ -28,9 +28,12 @@ final class DirectoryOperations {
   private final OpenFiles files;
   private final ChangeFeed feed;
   private final UndoRecorder undo;
+  private final DirtyFiles dirtyFiles;
   private final NativeBuffer entries = new NativeBuffer(32 << 10);
 
-  DirectoryOperations(ExportTree tree, OpenFiles files, ChangeFeed feed, UndoRecorder undo) {
+  DirectoryOperations(
+      ExportTree tree, OpenFiles files, ChangeFeed feed, UndoRecorder undo, DirtyFiles dirtyFiles) {
+    this.dirtyFiles = dirtyFiles;
     this.undo = undo;
     this.tree = tree;
     this.files = files;
@@ -101,12 +104,18 @@ final class DirectoryOperations {
             case REMOVE -> remove(directory, target.path(), name, request.readBoolean());
             default -> add(op, directory, target.path(), name, request);
           };
-      Attributes.write(Attributes.write(reply, tree.describe(directory)), file);
+      reportChanged(attempt, tree.describe(directory), target.path(), reply);
+      reportChanged(attempt, file, target.path() + "/" + name, reply);
     } catch (Errno e) {
       // The request may have been based on a stale cache.
       feed.report(target, Map.of(name, false));
       throw e;
     }
+  }
+
+  private void reportChanged(long attempt, Attributes file, String path, Frame reply) {
+    dirtyFiles.add(attempt, file, path);
+    Attributes.write(reply, file);
   }
 
   private Attributes create(
@@ -189,7 +198,7 @@ final class DirectoryOperations {
     }
   }
 
-  void rename(Frame request, Frame reply) {
+  void rename(long attempt, Frame request, Frame reply) {
     Target from = Target.read(request);
     String name = request.readString();
     Target to = Target.read(request);
@@ -208,10 +217,13 @@ final class DirectoryOperations {
           from.path() + "/" + name, to.path() + "/" + newName, flags > RENAME_NOREPLACE);
       Libc.RENAMEAT2.call(
           source.number(), tree.name(name), destination.number(), tree.otherName(newName), flags);
-      Attributes.write(Attributes.write(reply, tree.describe(source)), tree.describe(destination));
-      Attributes.write(reply, tree.find(source.number(), name));
-      Attributes.write(reply, tree.find(destination.number(), newName));
-      Attributes.write(reply, replaced == null ? null : tree.find(replaced.number(), ""));
+      String newPath = to.path() + "/" + newName;
+      reportChanged(attempt, tree.describe(source), from.path(), reply);
+      reportChanged(attempt, tree.describe(destination), to.path(), reply);
+      reportChanged(attempt, tree.find(source.number(), name), from.path() + "/" + name, reply);
+      reportChanged(attempt, tree.find(destination.number(), newName), newPath, reply);
+      reportChanged(
+          attempt, replaced == null ? null : tree.find(replaced.number(), ""), newPath, reply);
     } catch (Errno e) {
       feed.report(from, Map.of(name, false));
       feed.report(to, Map.of(newName, false));

@@ -18,15 +18,26 @@ final class FileOperations {
   private static final int BUFFER_BYTES = 1 << 20;
   private static final int FALLOC_FL_KEEP_SIZE = 1;
   private static final int RWF_APPEND = 0x10;
+  private static final int SEEK_CUR = 1;
 
   private final ExportTree tree;
   private final OpenFiles files;
   private final SilentChanges silentChanges;
   private final UndoRecorder undo;
+  private final InitialVersions initialVersions;
+  private final DirtyFiles dirtyFiles;
   private final NativeBuffer data = new NativeBuffer(BUFFER_BYTES);
   private final NativeBuffer arguments = new NativeBuffer(32);
 
-  FileOperations(ExportTree tree, OpenFiles files, SilentChanges silentChanges, UndoRecorder undo) {
+  FileOperations(
+      ExportTree tree,
+      OpenFiles files,
+      SilentChanges silentChanges,
+      UndoRecorder undo,
+      InitialVersions initialVersions,
+      DirtyFiles dirtyFiles) {
+    this.initialVersions = initialVersions;
+    this.dirtyFiles = dirtyFiles;
     this.undo = undo;
     this.tree = tree;
     this.files = files;
@@ -78,6 +89,12 @@ final class FileOperations {
   }
 
   private void read(Descriptor file, long offset, int length, Frame reply) {
+    ByteBuffer bytes = read(file, offset, length);
+    reply.putRest(bytes, 0, bytes.limit());
+  }
+
+  /** Reads at most 1 MiB. The result is valid until the next read or write. */
+  ByteBuffer read(Descriptor file, long offset, long length) {
     int requestedBytes = Math.clamp(length, 0, BUFFER_BYTES);
     int bytesRead = 0;
     while (bytesRead < requestedBytes) {
@@ -92,7 +109,7 @@ final class FileOperations {
         break;
       }
     }
-    reply.putRest(data.bytes(), 0, bytesRead);
+    return data.bytes().slice(0, bytesRead);
   }
 
   void write(long attempt, Frame request, Frame reply) {
@@ -101,22 +118,29 @@ final class FileOperations {
       throw new Errno(Errno.EBADF);
     }
     Descriptor file = handle.descriptor();
-    long offset = request.readLong();
-    ByteBuffer bytes = request.remainingBytes();
+    Attributes before = tree.describe(file);
+    initialVersions.of(before);
+    dirtyFiles.add(attempt, before, handle.path());
+    long offset = write(file, request.readLong(), request.remainingBytes());
+    Attributes.write(Attributes.write(reply, before), tree.describe(file)).put(offset);
+  }
+
+  /** Writes at an offset or at {@link Op#APPEND}, and returns the actual offset. */
+  long write(Descriptor file, long offset, ByteBuffer bytes) {
     int length = bytes.remaining();
     data.bytes().put(0, bytes, 0, length);
     undo.beforeChange(file, Math.max(0, offset), offset < 0 ? 0 : offset + length);
-    Attributes.write(reply, tree.describe(file));
     for (long bytesWritten = 0; bytesWritten < length; ) {
       arguments.bytes().putLong(0, data.address() + bytesWritten).putLong(8, length - bytesWritten);
-      long position = offset < 0 ? 0 : offset + bytesWritten;
+      // With -1, the kernel moves the file position to the end of the appended data.
+      long position = offset < 0 ? -1 : offset + bytesWritten;
       int flags = offset < 0 ? RWF_APPEND : 0;
       bytesWritten += Libc.PWRITEV2.call(file.number(), arguments.address(), 1, position, flags);
     }
-    Attributes.write(reply, tree.describe(file));
+    return offset < 0 ? Libc.LSEEK.call(file.number(), 0, SEEK_CUR) - length : offset;
   }
 
-  void setAttributes(Frame request, Frame reply) {
+  void setAttributes(long attempt, Frame request, Frame reply) {
     Target target = Target.read(request);
     long size = request.readLong();
     int mode = request.readInt();
@@ -125,7 +149,9 @@ final class FileOperations {
       times.putLong(offset, request.readLong());
     }
     try (Descriptor file = files.open(target, Flags.O_PATH)) {
-      Attributes.write(reply, tree.describe(file));
+      Attributes before = tree.describe(file);
+      Attributes.write(reply, before);
+      dirtyFiles.add(attempt, before, target.path());
       undo.beforeChange(file, Math.max(0, size), size < 0 ? 0 : Long.MAX_VALUE);
       String path = ExportTree.procPath(file.number());
       // An open file can be truncated even if its mode no longer permits writing.
@@ -144,9 +170,12 @@ final class FileOperations {
     }
   }
 
-  void fallocate(Frame request, Frame reply) {
-    Descriptor file = files.get(Target.read(request).handle()).descriptor();
-    Attributes.write(reply, tree.describe(file));
+  void fallocate(long attempt, Frame request, Frame reply) {
+    Target target = Target.read(request);
+    Descriptor file = files.get(target.handle()).descriptor();
+    Attributes before = tree.describe(file);
+    Attributes.write(reply, before);
+    dirtyFiles.add(attempt, before, target.path());
     long mode = request.readLong();
     long offset = request.readLong();
     long length = request.readLong();

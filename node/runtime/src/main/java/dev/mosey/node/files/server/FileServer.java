@@ -41,6 +41,7 @@ public final class FileServer {
 
   private final String user;
   private final Grants grants = new Grants();
+  private final InitialVersions initialVersions = new InitialVersions();
   private final Watches watches;
   private final UndoLogs undoLogs;
   private final SavedSessions savedSessions;
@@ -202,7 +203,14 @@ public final class FileServer {
     if (session == null || !session.adopt(socket)) {
       session =
           MountSession.start(
-              client, grants, undoLogs, watches, savedSessions, directories, hiddenPaths);
+              client,
+              grants,
+              undoLogs,
+              watches,
+              savedSessions,
+              initialVersions,
+              directories,
+              hiddenPaths);
       sessions.put(key, session);
       session.adopt(socket);
     }

@@ -27,6 +27,7 @@ final class MountSession {
   private static final long SAVE_AFTER_MILLIS = 2_000;
 
   private final SavedSessions savedSessions;
+  private final InitialVersions initialVersions;
   private final long nonce = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
   private final Poller poller = new Poller(1);
   private final ReliableStream stream = new ReliableStream();
@@ -44,7 +45,8 @@ final class MountSession {
 
   private boolean hasUnsavedRequests;
 
-  private MountSession(SavedSessions savedSessions) {
+  private MountSession(SavedSessions savedSessions, InitialVersions initialVersions) {
+    this.initialVersions = initialVersions;
     this.savedSessions = savedSessions;
   }
 
@@ -55,9 +57,10 @@ final class MountSession {
       UndoLogs undoLogs,
       Watches watches,
       SavedSessions savedSessions,
+      InitialVersions initialVersions,
       List<String> directories,
       List<String> hiddenPaths) {
-    MountSession session = new MountSession(savedSessions);
+    MountSession session = new MountSession(savedSessions, initialVersions);
     Thread.ofPlatform()
         .daemon()
         .name("session-" + client.host())
@@ -132,7 +135,9 @@ final class MountSession {
       Grants.Client client, Grants grants, UndoLogs undoLogs, Watches watches, ExportTree exports) {
     tree = exports;
     feed = new ChangeFeed(tree, watches, stream::send, () -> poller.post(() -> {}));
-    handler = new RequestHandler(client, grants, undoLogs, tree, feed, stream::send, poller::post);
+    handler =
+        new RequestHandler(
+            client, grants, undoLogs, initialVersions, tree, feed, stream::send, poller::post);
     while (hasAttempts() || FileServer.now() - connectedMillis < DISCONNECTED_MILLIS) {
       FrameSocket.register(socket, poller, 0);
       poller.await(HEARTBEAT_MILLIS);
@@ -188,7 +193,7 @@ final class MountSession {
     long knownNonce = hello.readLong();
     long received = knownNonce == nonce ? hello.readLong() : 0;
     Frame welcome = new Frame().put(nonce).put(stream.receivedCount()).put(bootId());
-    welcome.put(tree.scope().hidden());
+    welcome.put(bootNanos()).put(tree.scope().hidden());
     if (knownNonce != 0 && knownNonce != nonce) {
       savedSessions.appendTo(welcome, knownNonce);
       savedNonce = knownNonce;
@@ -205,6 +210,17 @@ final class MountSession {
     socket = null;
     isHandshakeDone = false;
     stream.disconnect();
+  }
+
+  /** Returns the time of the machine's start, or 0 if it is unknown. */
+  private static long bootNanos() {
+    try {
+      String uptime = Files.readAllLines(Path.of("/proc/uptime")).getFirst();
+      long seconds = Long.parseLong(uptime, 0, uptime.indexOf('.'), 10) + 1;
+      return (System.currentTimeMillis() - seconds * 1_000) * 1_000_000;
+    } catch (IOException unknown) {
+      return 0;
+    }
   }
 
   private static String bootId() {

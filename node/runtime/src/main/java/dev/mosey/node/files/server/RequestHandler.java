@@ -16,14 +16,20 @@ import dev.mosey.node.files.wire.LockKind;
 import dev.mosey.node.files.wire.Notice;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.policy.files.ExportScope;
+import dev.mosey.policy.files.FileVersions;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /** Checks that the requests of one session come from current attempts, and executes them. */
 final class RequestHandler {
+  private static final Executor SYNC_THREADS =
+      Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
+
   private final Grants.Client client;
   private final Grants grants;
   private final Consumer<Frame> mount;
@@ -35,6 +41,8 @@ final class RequestHandler {
   private final UndoRecorder undo;
   private final OpenFiles files;
   private final LockTable locks;
+  private final DirtyFiles dirtyFiles;
+  private final CrashRepair repair;
   private final FileOperations fileOperations;
   private final DirectoryOperations directoryOperations;
   private final Map<Long, AttemptKey> attempts = new ConcurrentHashMap<>();
@@ -43,6 +51,7 @@ final class RequestHandler {
       Grants.Client client,
       Grants grants,
       UndoLogs undoLogs,
+      InitialVersions initialVersions,
       ExportTree tree,
       ChangeFeed feed,
       Consumer<Frame> mount,
@@ -58,8 +67,11 @@ final class RequestHandler {
     this.undo = new UndoRecorder(tree);
     this.files = new OpenFiles(tree);
     this.locks = new LockTable(tree);
-    this.fileOperations = new FileOperations(tree, files, silentChanges, undo);
-    this.directoryOperations = new DirectoryOperations(tree, files, feed, undo);
+    this.dirtyFiles = new DirtyFiles(tree);
+    this.fileOperations =
+        new FileOperations(tree, files, silentChanges, undo, initialVersions, dirtyFiles);
+    this.directoryOperations = new DirectoryOperations(tree, files, feed, undo, dirtyFiles);
+    this.repair = new CrashRepair(tree, fileOperations, initialVersions, dirtyFiles, undo);
   }
 
   /** Thread-safe. */
@@ -101,6 +113,10 @@ final class RequestHandler {
           syncInBackground(call, fileOperations.openForSync(request));
           return;
         }
+        if (op == Op.COMMIT) {
+          commitInBackground(attempt, request, reply);
+          return;
+        }
         if (op.isChange()) {
           change(op, attempt, request, reply);
         } else {
@@ -108,6 +124,9 @@ final class RequestHandler {
         }
         mount.accept(reply);
       } catch (Errno e) {
+        if (op.isRecovery()) {
+          detach(attempt); // The attempt's next changes are already on their way.
+        }
         if (e.number() == Errno.ESTALE) {
           feed.flush();
         }
@@ -158,7 +177,7 @@ final class RequestHandler {
 
   private void execute(Op op, long attempt, Frame request, Frame reply) {
     switch (op) {
-      case ATTACH -> attach(attempt, AttemptKey.parse(request.readString()), reply);
+      case ATTACH -> attach(attempt, request, reply);
       case DETACH -> detach(attempt);
       case BARRIER -> feed.flush();
       case LIST -> directoryOperations.list(request, reply);
@@ -168,27 +187,35 @@ final class RequestHandler {
       case OPEN -> fileOperations.open(attempt, request, reply);
       case READ -> fileOperations.read(request, reply);
       case WRITE -> fileOperations.write(attempt, request, reply);
-      case SETATTR -> fileOperations.setAttributes(request, reply);
-      case FALLOCATE -> fileOperations.fallocate(request, reply);
+      case SETATTR -> fileOperations.setAttributes(attempt, request, reply);
+      case FALLOCATE -> fileOperations.fallocate(attempt, request, reply);
       case TEST_LOCK ->
           locks.test(files.get(request.readLong()), LockTable.Request.read(request), reply);
       case LOCK ->
           lock(attempt, files.get(request.readLong()), LockTable.Request.read(request), reply);
       case RECLAIM_LOCK -> reclaimLock(attempt, request);
+      case CHECK_VERSION -> repair.checkVersion(request);
+      case CHECK_ENTRY -> repair.checkEntry(request);
+      case CHECK_NOT_APPENDED -> repair.checkNotAppended(request);
+      case RESTORE_END, RESTORE_RANGE -> repair.restore(op, attempt, request);
       case PARK_LOCK, ADOPT_LOCK -> handOver(op, attempt, request, reply);
       case UNPARK_LOCKS -> reply.put(grants.parkedLocks().release(attempts.get(attempt).task()));
       case CREATE, MKNOD, SYMLINK, LINK, REMOVE ->
           directoryOperations.change(op, attempt, request, reply);
-      case RENAME -> directoryOperations.rename(request, reply);
-      case UNWATCH, RELEASE, FSYNC, MARK -> throw new IllegalArgumentException(op.name());
+      case RENAME -> directoryOperations.rename(attempt, request, reply);
+      case UNWATCH, RELEASE, FSYNC, COMMIT, MARK -> throw new IllegalArgumentException(op.name());
     }
   }
 
-  private void attach(long attempt, AttemptKey key, Frame reply) {
+  private void attach(long attempt, Frame request, Frame reply) {
+    AttemptKey key = AttemptKey.parse(request.readString());
     if (!grants.await(key, client)) {
       throw new Errno(Op.FENCED);
     }
     attempts.put(attempt, key);
+    if (request.readBoolean()) {
+      dirtyFiles.addUnknown(attempt);
+    }
     tree.refreshHiddenLinks();
     feed.flush();
     silentChanges.report(mount);
@@ -199,6 +226,7 @@ final class RequestHandler {
 
   private void detach(long attempt) {
     attempts.remove(attempt);
+    dirtyFiles.forget(attempt);
     locks.releaseAll(number -> number == attempt);
     files.releaseAll(number -> number == attempt);
   }
@@ -212,19 +240,11 @@ final class RequestHandler {
     Attributes.write(reply, tree.describe(handle.descriptor()));
   }
 
-  /** The attempt's next writes are already on their way, and must not run without the lock. */
   private void reclaimLock(long attempt, Frame request) {
-    try {
-      Attributes expected = Attributes.read(request);
-      OpenFiles.Handle handle = files.get(request.readLong());
-      locks.set(handle, attempt, LockTable.Request.read(request));
-      if (!expected.isSameVersion(tree.describe(handle.descriptor()))) {
-        throw new Errno(Errno.ESTALE);
-      }
-    } catch (Errno e) {
-      detach(attempt);
-      throw e;
-    }
+    FileVersions expected = CrashRepair.readVersions(request);
+    OpenFiles.Handle handle = files.get(request.readLong());
+    locks.set(handle, attempt, LockTable.Request.read(request));
+    repair.requireVersion(handle.descriptor(), expected);
   }
 
   private void handOver(Op op, long attempt, Frame request, Frame reply) {
@@ -248,14 +268,26 @@ final class RequestHandler {
     }
   }
 
+  private void commitInBackground(long attempt, Frame request, Frame reply) {
+    if (request.readBoolean()) {
+      dirtyFiles.addUnknown(attempt);
+    }
+    UndoLog log = undoLogs.of(attempts.get(attempt).task());
+    List<Runnable> steps = dirtyFiles.prepareCommit(attempt, reply);
+    SYNC_THREADS.execute(
+        () -> {
+          log.sync();
+          steps.forEach(Runnable::run);
+          sessionThread.execute(() -> mount.accept(reply));
+        });
+  }
+
   private void syncInBackground(long call, Descriptor file) {
-    Thread.ofPlatform()
-        .daemon()
-        .start(
-            () -> {
-              int errno = (int) -Libc.FSYNC.tryCall(file.number());
-              file.close();
-              sessionThread.execute(() -> mount.accept(reply(call, errno)));
-            });
+    SYNC_THREADS.execute(
+        () -> {
+          int errno = (int) -Libc.FSYNC.tryCall(file.number());
+          file.close();
+          sessionThread.execute(() -> mount.accept(reply(call, errno)));
+        });
   }
 }

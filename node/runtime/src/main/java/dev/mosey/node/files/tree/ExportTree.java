@@ -122,13 +122,18 @@ public final class ExportTree {
     return file;
   }
 
+  /** Returns a directory of each file system that the session has used. */
+  public List<String> fileSystemPaths() {
+    return List.copyOf(deviceDirectories.values());
+  }
+
   /**
    * Flushes every file system that the session has used to its disk.
    *
    * @throws Errno if one cannot be flushed
    */
   public void sync() {
-    for (String path : deviceDirectories.values()) {
+    for (String path : fileSystemPaths()) {
       try (Descriptor directory =
           open(Flags.AT_FDCWD, path, Flags.O_RDONLY | Flags.O_DIRECTORY, 0)) {
         Libc.SYNCFS.call(directory.number());

@@ -207,7 +207,8 @@ public final class UndoLog {
     }
   }
 
-  void sync() {
+  /** Makes the records so far durable. */
+  public synchronized void sync() {
     try {
       if (isRecording()) {
         segments.getLast().sync();

@@ -76,6 +76,11 @@ public final class UndoRecorder {
     touch(path, oldAttributes);
   }
 
+  /** Prevents a rollback, because overwritten data may be missing from the log. */
+  public void onRecordsLost() {
+    log.block("the home node crashed while the job was overwriting a file");
+  }
+
   /** Called before a directory entry is created. */
   public void beforeCreation(String path, boolean isDirectory) {
     if (isRecording()) {

@@ -8,7 +8,10 @@ import java.util.List;
  * the reply follow the arrow.
  */
 public enum Op {
-  /** Attempt key → attributes of each export. Registers the attempt's number, and is a barrier. */
+  /**
+   * Attempt key, whether an earlier server left its changes uncommitted → attributes of each
+   * export. Registers the attempt's number, and is a barrier.
+   */
   ATTACH(false),
   /** Nothing → nothing. Closes the attempt's files and releases its locks. */
   DETACH(false),
@@ -45,7 +48,7 @@ public enum Op {
   UNPARK_LOCKS(true),
   /** Mark → nothing. Starts the undo records of a checkpoint. */
   MARK(true),
-  /** Handle, offset or -1 to append, data → attributes before and after. */
+  /** Handle, offset or {@link #APPEND}, data → attributes before and after, actual offset. */
   WRITE(true),
   /** Target → nothing. Later requests do not wait for it. */
   FSYNC(true),
@@ -69,13 +72,31 @@ public enum Op {
    */
   RENAME(true),
   /**
-   * Expected attributes, then as for {@code LOCK} → nothing. Takes a lock of a saved session again,
-   * and detaches the attempt if that fails.
+   * Whether to sync whole file systems → (path, {@code errno})… of failures. Syncs the attempt's
+   * earlier changes. Later requests do not wait for it.
    */
-  RECLAIM_LOCK(true);
+  COMMIT(true),
+  /** Oldest and newest expected attributes, then as for {@code LOCK} → nothing. */
+  RECLAIM_LOCK(true),
+  /** Target, oldest and newest expected attributes → nothing. */
+  CHECK_VERSION(true),
+  /** Target, name, the expected file or none → nothing. */
+  CHECK_ENTRY(true),
+  /** Target, last known size, the first bytes of an unanswered append → nothing. */
+  CHECK_NOT_APPENDED(true),
+  /**
+   * Target, offset, is append, a time before which the home crashed, data → nothing. Restores the
+   * lost part of a write that extended the file.
+   */
+  RESTORE_END(true),
+  /** As for {@code RESTORE_END}. Repeats a write at its offset, after a {@code CHECK_VERSION}. */
+  RESTORE_RANGE(true);
 
   /** Nodes whose versions differ do not mount each other's files. */
-  public static final int PROTOCOL_VERSION = 1;
+  public static final int PROTOCOL_VERSION = 2;
+
+  /** In place of the offset of a write. */
+  public static final long APPEND = -1;
 
   /** In place of an {@code errno}: the attempt is not, or no longer, placed on this host. */
   public static final int FENCED = 1000;
@@ -91,5 +112,27 @@ public enum Op {
   /** Returns whether only a current attempt may request this. */
   public boolean isChange() {
     return isChange;
+  }
+
+  /** Returns whether this changes names, attributes or a file's size other than by a write. */
+  public boolean changesMetadata() {
+    return switch (this) {
+      case SETATTR, FALLOCATE, CREATE, MKNOD, SYMLINK, LINK, REMOVE, RENAME -> true;
+      default -> false;
+    };
+  }
+
+  /** Returns whether this recovers a lost session. If it fails, the server detaches the attempt. */
+  public boolean isRecovery() {
+    return switch (this) {
+      case RECLAIM_LOCK,
+          CHECK_VERSION,
+          CHECK_ENTRY,
+          CHECK_NOT_APPENDED,
+          RESTORE_END,
+          RESTORE_RANGE ->
+          true;
+      default -> false;
+    };
   }
 }

@@ -103,7 +103,7 @@ class MountFailuresTest {
   void lockSurvivesHomeDaemonRestart() throws IOException {
     TestMount.Task task = mount.start("beta", HOLD_LOCK);
     assertThat(task.readLine()).isEqualTo("locked");
-    mount.restartHome(false);
+    mount.restartHome();
     assertThat(mount.run("beta", "flock -n lock true || echo taken")).isEqualTo("taken");
     task.proceed();
     assertThat(task.finish().outcome()).isEqualTo(Outcome.DELIVERED);
@@ -120,7 +120,8 @@ class MountFailuresTest {
             "beta",
             "exec 8>open; cat input >&8; echo ready; read; echo x >&8; touch a; flock a cat input");
     assertThat(List.of(locker.readLine(), writer.readLine())).containsExactly("locked", "ready");
-    mount.restartHome(true);
+    mount.crashHome();
+    mount.startHome();
     Files.writeString(mount.file("input"), "newer");
     writer.proceed();
     assertThat(writer.readRemainingOutput()).isEqualTo("newer");

@@ -37,6 +37,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -56,6 +57,7 @@ final class TestMount implements AutoCloseable {
   private final List<Task> tasks = new ArrayList<>();
   private final JobSpec spec;
   private volatile FileService home;
+  private volatile UnaryOperator<BlobConnectionPool.Duplex> wrapper = UnaryOperator.identity();
   private volatile boolean isReachable = true;
 
   TestMount(Path root, int watchesMax) throws IOException {
@@ -117,9 +119,23 @@ final class TestMount implements AutoCloseable {
       String response =
           new String(client.getInputStream().readNBytes(3), StandardCharsets.US_ASCII);
       return response.equals("OK\n")
-          ? new BlobConnectionPool.Duplex(client, client.getInputStream(), client.getOutputStream())
+          ? wrapper.apply(
+              new BlobConnectionPool.Duplex(
+                  client, client.getInputStream(), client.getOutputStream()))
           : null;
     }
+  }
+
+  void wrapConnections(UnaryOperator<BlobConnectionPool.Duplex> newWrapper) {
+    wrapper = newWrapper;
+  }
+
+  /** Kills the file server before it can save its sessions. */
+  void crashHome() throws IOException {
+    isReachable = false;
+    helpersOf(HOME.value()).forEach(TestMount::kill);
+    dropConnections(false);
+    home.close();
   }
 
   /** Breaks every connection between the nodes. New ones succeed only if the home is reachable. */
@@ -131,12 +147,9 @@ final class TestMount implements AutoCloseable {
     }
   }
 
-  /** Replaces the home's daemon. Its file server stays, unless it is killed too. */
-  void restartHome(boolean killsServer) throws IOException {
+  /** Replaces the home's daemon. Its file server stays. */
+  void restartHome() throws IOException {
     dropConnections(false);
-    if (killsServer) {
-      helpersOf(HOME.value()).forEach(TestMount::kill);
-    }
     home.close();
     startHome();
   }

@@ -96,7 +96,8 @@ class UndoLogTest {
       TestMount.Task task = afterCheckpoint(directory, randomChanges(new SplittableRandom(seed)));
       assertThat(runOnHome(directory, DESCRIBE)).isNotEqualTo(before);
       if (seed == 0) {
-        mount.restartHome(true);
+        mount.crashHome();
+        mount.startHome();
       }
       assertThat(task.resume("a", true)).isNull();
       assertThat(runOnHome(directory, DESCRIBE)).as("seed %d", seed).isEqualTo(before);

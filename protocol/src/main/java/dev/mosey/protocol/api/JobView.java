@@ -70,7 +70,8 @@ import java.util.Map;
  * @param cause the code for {@code reason}
  * @param number the numeric ID; absent if an older version wrote the view
  * @param jobNumber the numeric ID of the whole job
- * @param runSeconds the elapsed time of the latest attempt, or of a finished array
+ * @param runSeconds the elapsed time of the latest attempt; for an array, the time in which any of
+ *     its tasks ran
  * @param slurm the settings of a job submitted with a Slurm command
  * @param stdoutFile the file for stdout. Placeholders are expanded only for a task of a Slurm job
  * @param stderrFile the file for stderr, in the same form

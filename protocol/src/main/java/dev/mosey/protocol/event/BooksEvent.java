@@ -306,6 +306,7 @@ public sealed interface BooksEvent {
    * @param files the result files stored at the home; null if there are none or they have been
    *     delivered
    * @param delivery null while the results have yet to be delivered to the user's paths
+   * @param exitedAt when the task exited, if its host could not reach the home then; otherwise null
    */
   record Ended(
       long job,
@@ -318,8 +319,37 @@ public sealed interface BooksEvent {
       long startedAt,
       long at,
       Blob files,
-      Delivery delivery)
+      Delivery delivery,
+      Long exitedAt)
       implements BooksEvent {
+    /** Creates the event for tasks whose exit was reported at once. */
+    public Ended(
+        long job,
+        List<Run> tasks,
+        Outcome outcome,
+        Exit exit,
+        int incarnation,
+        HostId host,
+        OutputEnds ends,
+        long startedAt,
+        long at,
+        Blob files,
+        Delivery delivery) {
+      this(
+          job,
+          tasks,
+          outcome,
+          exit,
+          incarnation,
+          host,
+          ends,
+          startedAt,
+          at,
+          files,
+          delivery,
+          /* exitedAt= */ null);
+    }
+
     /** Creates the event for tasks whose results have yet to be delivered. */
     public Ended(
         long job,
@@ -358,6 +388,11 @@ public sealed interface BooksEvent {
         long startedAt,
         long at) {
       this(job, tasks, outcome, exit, incarnation, host, ends, startedAt, at, /* files= */ null);
+    }
+
+    /** Returns the tasks' end time in epoch milliseconds. */
+    public long endMillis() {
+      return exitedAt == null ? at : exitedAt;
     }
   }
 

@@ -53,6 +53,8 @@ import java.util.stream.Stream;
  * @param singleton true to wait for the user's earlier jobs with the same name; null means false
  * @param placeholders the placeholder settings, or null if at most the command has placeholders
  * @param onExpiry the action when the home stops renewing a lease; null means {@code KILL}
+ * @param submittedAtMillis the submit time in epoch milliseconds; null except in the copy that a
+ *     home sends to a host
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record JobSpec(
@@ -94,7 +96,8 @@ public record JobSpec(
     Integer number,
     Boolean singleton,
     Placeholders placeholders,
-    ExpiryAction onExpiry) {
+    ExpiryAction onExpiry,
+    Long submittedAtMillis) {
 
   /** Absent lists and maps become empty ones, so that readers need no null checks. */
   public JobSpec {
@@ -181,7 +184,8 @@ public record JobSpec(
         /* number= */ null,
         /* singleton= */ null,
         /* placeholders= */ null,
-        /* onExpiry= */ null);
+        /* onExpiry= */ null,
+        /* submittedAtMillis= */ null);
   }
 
   /** Creates a job without Slurm settings or memory growth on retries. */

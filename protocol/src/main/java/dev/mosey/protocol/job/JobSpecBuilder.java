@@ -29,6 +29,7 @@ public final class JobSpecBuilder {
   private Boolean singleton;
   private Placeholders placeholders;
   private ExpiryAction onExpiry;
+  private Long submittedAtMillis;
 
   JobSpecBuilder(JobSpec original) {
     this.original = original;
@@ -55,6 +56,7 @@ public final class JobSpecBuilder {
     this.singleton = original.singleton();
     this.placeholders = original.placeholders();
     this.onExpiry = original.onExpiry();
+    this.submittedAtMillis = original.submittedAtMillis();
   }
 
   /** Sets the name. */
@@ -195,6 +197,12 @@ public final class JobSpecBuilder {
     return this;
   }
 
+  /** Sets the submit time for a host. */
+  public JobSpecBuilder submittedAtMillis(long value) {
+    submittedAtMillis = value;
+    return this;
+  }
+
   /** Returns the changed copy. */
   public JobSpec build() {
     return new JobSpec(
@@ -236,6 +244,7 @@ public final class JobSpecBuilder {
         number,
         singleton,
         placeholders,
-        onExpiry);
+        onExpiry,
+        submittedAtMillis);
   }
 }

@@ -13,12 +13,20 @@ import java.util.Map;
  * Read-only outside this package.
  */
 public final class HostLink {
+  /** A host with tasks reports every second. */
+  private static final long OUTAGE_MILLIS_MIN = 3_000;
+
+  /** After an outage, a host delivers a task's output and writes before it reports the exit. */
+  private static final long CATCH_UP_MILLIS = 60_000;
+
   private HostId host;
   private long reportSeq;
   private long oldestGuestSession;
   private String machineId;
   private long firstSessionOnMachine;
   private long receivedMillis;
+  private long outageStartMillis = Long.MIN_VALUE / 2;
+  private long outageEndMillis;
   private boolean isPartial;
   private Map<ProcessId, List<Report.Guest>> guests = Map.of();
 
@@ -34,6 +42,8 @@ public final class HostLink {
     copy.machineId = machineId;
     copy.firstSessionOnMachine = firstSessionOnMachine;
     copy.receivedMillis = receivedMillis;
+    copy.outageStartMillis = outageStartMillis;
+    copy.outageEndMillis = outageEndMillis;
     copy.isPartial = isPartial;
     copy.guests = guests;
     return copy;
@@ -129,7 +139,7 @@ public final class HostLink {
     machineId = report.machine() == null ? machineId : report.machine();
     reportSeq = report.seq();
     oldestGuestSession = report.continues() == 0 ? host.session() : report.continues();
-    receivedMillis = bootMillis;
+    recordHeartbeat(bootMillis);
     isPartial = report.partial();
     Map<ProcessId, List<Report.Guest>> byProcess = new LinkedHashMap<>();
     for (Report.Guest guest : report.guests()) {
@@ -145,6 +155,27 @@ public final class HostLink {
   }
 
   void recordHeartbeat(long bootMillis) {
+    if (receivedMillis == 0) {
+      outageEndMillis = bootMillis;
+    } else if (bootMillis - receivedMillis >= OUTAGE_MILLIS_MIN) {
+      if (bootMillis - outageEndMillis > CATCH_UP_MILLIS) {
+        outageStartMillis = receivedMillis;
+      }
+      outageEndMillis = bootMillis;
+    }
     receivedMillis = bootMillis;
+  }
+
+  /**
+   * Returns how long ago a task exited, or 0 unless a recent outage has delayed the report.
+   *
+   * @param estimateMillis the age according to the host, whose clock may be wrong
+   */
+  long exitAgeMillis(long estimateMillis, long bootMillis) {
+    long sinceOutageMillis = bootMillis - outageEndMillis;
+    return sinceOutageMillis > CATCH_UP_MILLIS
+            || estimateMillis < Math.max(sinceOutageMillis, OUTAGE_MILLIS_MIN)
+        ? 0
+        : Math.min(estimateMillis, bootMillis - outageStartMillis);
   }
 }

@@ -121,11 +121,15 @@ final class OrdersWriter {
       JobSpec taskSpec = spec == null ? null : specForTask(order.id());
       if (!Objects.equals(taskSpec, spec)) {
         separateMessages.addAll(
-            toEffects(link.host(), link.reportSeq(), List.of(order), Map.of(job, taskSpec)));
+            toEffects(
+                link.host(),
+                link.reportSeq(),
+                List.of(order),
+                Map.of(job, withSubmitTime(job, taskSpec))));
         continue;
       }
       if (spec != null) {
-        specs.put(job, spec);
+        specs.computeIfAbsent(job, unused -> withSubmitTime(job, spec));
       }
       batchedOrders.add(order);
     }
@@ -133,6 +137,11 @@ final class OrdersWriter {
         new ArrayList<>(toEffects(link.host(), link.reportSeq(), batchedOrders, specs));
     effects.addAll(separateMessages);
     return effects;
+  }
+
+  /** Hosts show the submit time while the home is unreachable. */
+  private JobSpec withSubmitTime(long job, JobSpec spec) {
+    return spec.toBuilder().submittedAtMillis(books.job(job).submittedAt()).build();
   }
 
   private JobSpec specForTask(ProcessId id) {

@@ -11,6 +11,7 @@ import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Delivery;
 import dev.mosey.protocol.event.BooksEvent.Ended;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
+import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobSpec;
 import java.util.HashMap;
@@ -102,6 +103,9 @@ final class PendingDeliveries {
     Ended exitEvent = deferredExits.get(task);
     Outcome outcome = taskState.cancelled() ? Outcome.CANCELLED : exitEvent.outcome();
     boolean failsOnDelivery = delivered.failure() != null && outcome == Outcome.DONE;
+    Blob keptFiles = delivered.filesDelivered() ? null : exitEvent.files();
+    // Undelivered results expire by the end time, which must then not precede their arrival.
+    long shiftMillis = keptFiles == null ? 0 : exitEvent.at() - exitEvent.endMillis();
     return Decision.withoutReply(
         List.of(
             new Ended(
@@ -115,10 +119,11 @@ final class PendingDeliveries {
                 exitEvent.incarnation(),
                 exitEvent.host(),
                 exitEvent.ends(),
-                exitEvent.startedAt(),
+                exitEvent.startedAt() + shiftMillis,
                 atMillis,
-                delivered.filesDelivered() ? null : exitEvent.files(),
-                new Delivery(delivered.failure()))));
+                keptFiles,
+                new Delivery(delivered.failure()),
+                keptFiles == null ? exitEvent.exitedAt() : null)));
   }
 
   void remove(TaskKey task) {

@@ -495,6 +495,8 @@ final class ReportReconciler {
       TaskKey task, TaskState taskState, Outcome outcome, GuestState.Ended ended, HostId host) {
     boolean hasResultFiles =
         ended.files() != null && books.job(task.job()).spec().staging() != null;
+    long ageMillis = exitAgeMillis(taskState, ended, host);
+    long startMillis = localStartMillis(ended) - ageMillis;
     events.add(
         new BooksEvent.Ended(
             task.job(),
@@ -505,17 +507,33 @@ final class ReportReconciler {
             host,
             ended.ends(),
             taskState.movesCount() > 0
-                ? firstStartMillis(task, taskState, ended)
-                : localStartMillis(ended),
+                ? firstStartMillis(task, taskState, startMillis)
+                : startMillis,
             now.epochMillis(),
-            hasResultFiles ? ended.files().blob() : null));
+            hasResultFiles ? ended.files().blob() : null,
+            /* delivery= */ null,
+            ageMillis == 0 ? null : now.epochMillis() - ageMillis));
+  }
+
+  /** Whatever the host's clock says, a task cannot have started before its placement. */
+  private long exitAgeMillis(TaskState taskState, GuestState.Ended ended, HostId host) {
+    HostLink link = ended.startedAtMillis() == 0 ? null : links.host(host.node());
+    if (link == null) {
+      return 0;
+    }
+    long placedMillis =
+        taskState.isPlaced() || taskState.attempts().isEmpty()
+            ? taskState.hostSinceMillis()
+            : taskState.attempts().getLast().startedAtMillis();
+    long startMillis = Math.max(placedMillis, ended.startedAtMillis());
+    return link.exitAgeMillis(localStartMillis(ended) - startMillis, now.bootMillis());
   }
 
   /** Returns a migrated task's start time, so that its run time excludes any wait for the home. */
-  private long firstStartMillis(TaskKey task, TaskState taskState, GuestState.Ended ended) {
+  private long firstStartMillis(TaskKey task, TaskState taskState, long lastStartMillis) {
     long earlierHostsMillis = taskState.hostSinceMillis() - taskState.sinceMillis();
     return Math.max(
         now.epochMillis() - links.runMillis(task, taskState, now),
-        localStartMillis(ended) - earlierHostsMillis);
+        lastStartMillis - earlierHostsMillis);
   }
 }

@@ -31,6 +31,7 @@ final class GuestCancellation {
     if (!guest.bodyThere()
         || guest.phase().isTerminal()
         || !guest.lease().isValidAt(transition.now.bootMillis())) {
+      builder.endedAtMillis = transition.now.epochMillis();
       transition.evict(builder.build(), reason);
       return;
     }

@@ -292,8 +292,8 @@ final class HostTransition {
       return new GuestState.Ended(
           Exit.signal(SIGKILL).withReason(guest.why()),
           guest.ends(),
-          /* startedAtMillis= */ 0,
-          /* endedAtMillis= */ 0);
+          guest.endedAtMillis() == 0 ? 0 : guest.startedAtMillis(),
+          guest.endedAtMillis());
     }
     if (guest.phase() == Guest.Phase.RUNNING && table.isSuspendedForOwner(guest)) {
       return new GuestState.Running(

@@ -61,7 +61,39 @@ class LateExitTest {
     BooksEvent.Ended ended =
         (BooksEvent.Ended)
             report(JobFixtures.GAMMA, job, 2, HomeMachineFixture.exited(0)).getFirst();
-    assertThat(ended.at() - ended.startedAt()).isEqualTo(5_001);
+    assertThat(ended.endMillis() - ended.startedAt()).isEqualTo(5_001);
+  }
+
+  private long endOf(long job, long startMillis, long runMillis) {
+    report(
+        JobFixtures.BETA,
+        job,
+        1,
+        new Report.GuestState.Ended(
+            Exit.code(0), Report.OutputEnds.NONE, startMillis, startMillis + runMillis));
+    return home.machine().books().job(job).endedAt();
+  }
+
+  @Test
+  void exitDuringOutageKeepsItsTimeDespiteSlowHostClock() {
+    long job = start(JobFixtures.job());
+    long startMillis = home.now().epochMillis();
+    expireLease();
+
+    assertThat(endOf(job, startMillis - 60_000, 20_000)).isEqualTo(startMillis + 20_000);
+  }
+
+  @Test
+  void exitLongAfterOutageIsNotBackdated() {
+    long job = start(JobFixtures.job());
+    long startMillis = home.now().epochMillis();
+    home.advance(900_000); // The host sleeps, which its run time omits.
+    for (int second = 0; second < 100; second++) {
+      report(JobFixtures.BETA, job, 1, HomeMachineFixture.running());
+      home.advance(1_000);
+    }
+
+    assertThat(endOf(job, startMillis, 100_000)).isEqualTo(home.now().epochMillis());
   }
 
   @Test

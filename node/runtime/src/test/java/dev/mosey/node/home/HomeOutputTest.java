@@ -206,18 +206,20 @@ class HomeOutputTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void historyShowsRealStartIfExitArrivesLate(boolean isRequeued) {
+  void historyShowsRealTimesIfExitArrivesLate(boolean isRequeued) {
     try (TestHome home = new TestHome(directory)) {
       FakeHost beta = home.addHost("beta", 1, false);
       ProcessId processId = startJob(home, beta, spec("true"));
       home.wallSkewMillis.set(3_600_000);
       if (isRequeued) {
         expireLease(home, processId);
+        home.skewMillis.addAndGet(3_600_000);
       }
       beta.reportExit(processId, Exit.code(0), OutputEnds.NONE);
       ConditionWait.until(() -> home.history().find(processId).isPresent());
       JobView row = home.history().find(processId).get();
-      assertThat(row.started()).isBetween(row.submitted(), row.ended().minusSeconds(3600));
+      assertThat(row.started()).isBetween(row.submitted(), row.ended());
+      assertThat(row.ended()).isBefore(row.submitted().plusSeconds(600));
       assertThat(row.runSeconds()).isLessThan(1);
     }
   }

@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -129,10 +131,33 @@ final class HomeAbsenceIT {
     assertRanOnce(id);
   }
 
+  @Test
+  @Tag("long")
+  void tasksThatEndWithoutHomeKeepTheirTimes() {
+    start("alpha", "beta");
+    String finishing = submit("never", "extend", "away");
+    String cancelled = submit("restart", "suspend", "never");
+    JsonNode submitTime = jobs.show(cancelled).path("submitted");
+    home.kill9();
+    awaitSuspended(cancelled);
+    log.release("away");
+    log.awaitExit(log.await(finishing, "ended", 1));
+
+    assertThat(cancelOnHost(cancelled).path("submitted")).isEqualTo(submitTime);
+    Instant returned = Instant.now().plusSeconds(3);
+    Await.until(TIMEOUT, "the exits are old", () -> Instant.now().isAfter(returned));
+    home.start().awaitUp();
+
+    for (String id : List.of(finishing, cancelled)) {
+      assertThat(Instant.parse(jobs.awaitFinished(id).path("ended").asText())).isBefore(returned);
+    }
+  }
+
   private void assertTasksSurvive(Absence absence) {
     String running = submit("never", "extend", absence + "-back");
     String finishing = submit("never", "extend", absence + "-away");
     String suspended = submit("restart", "suspend", absence + "-away");
+
     switch (absence) {
       case KILLED -> home.kill9();
       case STOPPED -> home.sigstop();
@@ -143,6 +168,7 @@ final class HomeAbsenceIT {
     log.release(absence + "-away");
     log.await(finishing, "ended", 1);
     assertThat(log.events(suspended, "ended")).isEmpty();
+
     switch (absence) {
       case KILLED -> home.start().awaitUp();
       case STOPPED -> home.sigcont();
@@ -152,6 +178,19 @@ final class HomeAbsenceIT {
     assertRanOnce(suspended);
     log.release(absence + "-back");
     assertRanOnce(running);
+  }
+
+  /** Returns the task's row in the history, as the host lists it. */
+  private JsonNode cancelOnHost(String id) {
+    TestJobs onHost = cluster.node("beta").jobs();
+    Await.until(
+        TIMEOUT, "the host lists " + id, () -> TestJobs.ids(onHost.list("/jobs")).contains(id));
+    onHost.cancel(id);
+    Await.until(
+        TIMEOUT,
+        id + " is in the history",
+        () -> TestJobs.ids(onHost.list("/history")).equals(List.of(id)));
+    return onHost.list("/history").path("items").get(0);
   }
 
   private String submit(String moveMode, String expiry, String gate) {

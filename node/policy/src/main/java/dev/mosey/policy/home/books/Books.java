@@ -297,12 +297,12 @@ public final class Books {
         TaskState previous = job.taskState(position);
         TaskState base =
             previous == null ? TaskState.waiting(position, e.incarnation(), e.at()) : previous;
-        job.put(base.beforeExit(e).ended(exit, e.host(), e.at()));
+        job.put(base.beforeExit(e).ended(exit, e.host(), e.endMillis()));
       }
     }
     index.recheckDependents(new JobId(home, job.number()));
+    job.setEndedAt(job.lastEndWith(e));
     if (job.isEnded()) {
-      job.setEndedAt(e.at());
       job.setSingletonCheck(/* result= */ null); // A retry must wait for its turn again.
 
       finishedJobs.add(job.number());

@@ -1,6 +1,7 @@
 package dev.mosey.policy.home.books;
 
 import dev.mosey.policy.reason.PendingReasons;
+import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
@@ -298,7 +299,12 @@ public final class Job implements ListSortKey {
 
   /** Returns when the last task finished, in epoch milliseconds, or 0 if the job is unfinished. */
   public long endedAt() {
-    return endedAt;
+    return isEnded() ? endedAt : 0;
+  }
+
+  /** Returns the latest end of any task, including this one. Late exits arrive in any order. */
+  public long lastEndWith(BooksEvent.Ended event) {
+    return event.exitedAt() == null ? event.at() : Math.max(endedAt, event.exitedAt());
   }
 
   /** True if the whole job is held. */

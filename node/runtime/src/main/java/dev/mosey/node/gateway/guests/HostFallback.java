@@ -112,7 +112,8 @@ public final class HostFallback {
    * Adds the tasks of the homes that are missing from the first page of a listing. These homes
    * remain incomplete.
    */
-  public CompletableFuture<Page<JobView>> complete(Page<JobView> page, HomeQuery query) {
+  public CompletableFuture<Page<JobView>> complete(
+      Page<JobView> page, HomeQuery query, boolean historyOnly) {
     if (page.incomplete().isEmpty() || query.cursor() != null) {
       return CompletableFuture.completedFuture(page);
     }
@@ -124,10 +125,19 @@ public final class HostFallback {
                     page,
                     tasks.rows(query.expandArrays()).stream()
                         .filter(query::matches)
-                        .filter(job -> query.includeFinished() || !State.of(job.state()).isEnd())
+                        .filter(job -> isListed(job, query, historyOnly))
                         .toList(),
                     tasks.notes(),
                     page.incomplete()));
+  }
+
+  /** The only finished tasks on a host are those that were cancelled there. */
+  private static boolean isListed(JobView job, HomeQuery query, boolean historyOnly) {
+    if (!State.of(job.state()).isEnd()) {
+      return !historyOnly;
+    }
+    return (historyOnly || query.includeFinished())
+        && (query.since() == null || job.ended() == null || !job.ended().isBefore(query.since()));
   }
 
   /**

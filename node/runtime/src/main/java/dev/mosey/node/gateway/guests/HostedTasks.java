@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -111,6 +112,13 @@ record HostedTasks(List<HostedTask> tasks, List<String> notes) {
                     + " may have pending or finished ones")
             .put("array", indices(views))
             .put("cpu_seconds", views.stream().mapToDouble(JobView::cpuSeconds).sum());
+    if (state.isEnd() && !isPartial) {
+      views.stream()
+          .map(JobView::ended)
+          .filter(Objects::nonNull)
+          .max(Comparator.naturalOrder())
+          .ifPresent(ended -> array.set("ended", Json.MAPPER.valueToTree(ended)));
+    }
     ObjectNode taskCounts = array.putObject("tasks");
     counts.forEach((taskState, count) -> taskCounts.put(taskState.word(), count));
     long completing = views.stream().filter(task -> task.completing() != null).count();

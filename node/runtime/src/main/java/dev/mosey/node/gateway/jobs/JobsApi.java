@@ -320,10 +320,9 @@ public final class JobsApi {
     if (JobQueries.oneOf(request, "scope", "cluster", "local").equals("local")) {
       return reader.list(query, historyOnly);
     }
-    CompletableFuture<Page<JobView>> fromHomes = clusterQueries.list(request, query, reader);
-    return historyOnly
-        ? fromHomes
-        : fromHomes.thenCompose(page -> hostFallback.complete(page, query));
+    return clusterQueries
+        .list(request, query, reader)
+        .thenCompose(page -> hostFallback.complete(page, query, historyOnly));
   }
 
   /** Looks up a task at its home, local or remote. Fails if the home does not respond. */

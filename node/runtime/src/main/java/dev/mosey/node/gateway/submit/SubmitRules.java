@@ -129,7 +129,8 @@ public record SubmitRules(
         /* number= */ null,
         Boolean.TRUE.equals(request.singleton()) ? true : null,
         /* placeholders= */ null,
-        expiryAction(request, moveMode));
+        expiryAction(request, moveMode),
+        /* submittedAtMillis= */ null);
   }
 
   private static Double validateRetryMemory(SubmitRequest request) {

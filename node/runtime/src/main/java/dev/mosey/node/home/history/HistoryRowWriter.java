@@ -79,7 +79,7 @@ public final class HistoryRowWriter {
         rows.add(
             new HistoryRow(
                 id,
-                endedEvent.at(),
+                endedEvent.endMillis(),
                 view,
                 isOutputWritten
                     ? null
@@ -96,7 +96,7 @@ public final class HistoryRowWriter {
       JobView arrayView =
           views.finishedArray(job, endedEvent, countByState(job, endedEvent, newlyFinished));
       ProcessId id = new ProcessId(books.home(), job.number(), ProcessId.SINGLE);
-      rows.add(HistoryRow.withoutFiles(id, endedEvent.at(), arrayView));
+      rows.add(HistoryRow.withoutFiles(id, job.lastEndWith(endedEvent), arrayView));
     }
   }
 

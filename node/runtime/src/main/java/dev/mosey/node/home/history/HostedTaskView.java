@@ -26,7 +26,9 @@ public record HostedTaskView(
                     + host
                     + "; only "
                     + home()
-                    + " has the submit time and earlier attempts");
+                    + (guest.spec().submittedAtMillis() == null
+                        ? " has the submit time and earlier attempts"
+                        : " has earlier attempts"));
     if (guest.bodyThere() || guest.endedAtMillis() != 0) {
       builder.runMillis(
           (guest.endedAtMillis() == 0 ? nowMillis : guest.endedAtMillis())
@@ -44,7 +46,7 @@ public record HostedTaskView(
         Reason.causeOf(guest.leaving()) == Cause.CANCELLED_ON_HOST ? guest.leaving() : guest.why();
     return builder
         .state(guest.bodyThere() ? State.RUNNING : State.CANCELLED, reason)
-        .ended(guest.endedAtMillis());
+        .ended(guest.bodyThere() ? 0 : guest.endedAtMillis());
   }
 
   private JobViewBuilder withState(JobViewBuilder builder) {

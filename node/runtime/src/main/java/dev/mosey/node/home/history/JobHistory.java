@@ -1,6 +1,7 @@
 package dev.mosey.node.home.history;
 
 import dev.mosey.node.store.table.ArrayTotals;
+import dev.mosey.node.store.table.BusyPeriods;
 import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.policy.home.message.BooksCommand.DependencyEnded;
@@ -94,14 +95,23 @@ public final class JobHistory {
       return job;
     }
     long startMillis = totals.firstStartMillis();
+    BusyPeriods busy = totals.busy();
     if (job.started() != null) {
-      startMillis = Math.min(startMillis, job.started().toEpochMilli());
+      long placedMillis = job.started().toEpochMilli();
+      startMillis = Math.min(startMillis, placedMillis);
+      if (job.runSeconds() != null) {
+        busy =
+            busy.plus(
+                placedMillis, placedMillis + Math.round(job.runSeconds() * MILLIS_PER_SECOND));
+      }
+    }
+    if (job.ended() != null) {
+      // The last tasks may not be in the store yet.
+      busy = busy.plus(totals.lastEndMillis(), job.ended().toEpochMilli());
     }
     return job.withUsage(
         Instant.ofEpochMilli(startMillis),
-        job.ended() == null
-            ? null
-            : Math.max(0, job.ended().toEpochMilli() - startMillis) / MILLIS_PER_SECOND,
+        busy.millisSince(startMillis) / MILLIS_PER_SECOND,
         totals.cpuMillis() / MILLIS_PER_SECOND + (job.cpuSeconds() == null ? 0 : job.cpuSeconds()),
         job.ended() == null || totals.peakRssBytes() == 0 ? null : totals.peakRssBytes());
   }

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Assembles a {@link JobView} for {@link JobViews}. Each field has the name of its component in the
@@ -136,7 +137,7 @@ final class JobViewBuilder {
   }
 
   /**
-   * Starts the view of a task from its host's state. Hosts do not know the submit time, so the
+   * Starts the view of a task from its host's state. An older home sends no submit time, so the
    * arrival stands in.
    */
   static JobViewBuilder ofGuest(Guest guest, NodeName hostName) {
@@ -144,7 +145,9 @@ final class JobViewBuilder {
     JobViewBuilder builder =
         new JobViewBuilder(taskId.home(), taskId.job(), taskId.task(), guest.spec());
     builder.priority = guest.spec().priority();
-    builder.submitted = Instant.ofEpochMilli(guest.arrivedAtMillis());
+    builder.submitted =
+        Instant.ofEpochMilli(
+            Objects.requireNonNullElse(guest.spec().submittedAtMillis(), guest.arrivedAtMillis()));
     builder.host = hostName.value();
     builder.incarnation = guest.incarnation();
     builder.cpuSeconds = guest.cpuMillis() / MILLIS_PER_SECOND;
@@ -240,8 +243,10 @@ final class JobViewBuilder {
     return taskState.phase() == TaskState.Phase.WAITING ? this : host(taskState.host());
   }
 
-  /** Adds the earliest start and the total CPU time of an array's placed tasks. */
-  JobViewBuilder placedTasks(Job jobRecord, BooksView view) {
+  /**
+   * Adds the earliest start, the time since then and the total CPU time of an array's placed tasks.
+   */
+  JobViewBuilder placedTasks(Job jobRecord, BooksView view, long nowMillis) {
     if (!jobRecord.isRunning()) {
       return this;
     }
@@ -255,7 +260,7 @@ final class JobViewBuilder {
       }
     }
     cpuSeconds = cpuMillis / MILLIS_PER_SECOND;
-    return started(startMillis);
+    return started(startMillis).runMillis(nowMillis - startMillis);
   }
 
   JobViewBuilder completing(int count) {

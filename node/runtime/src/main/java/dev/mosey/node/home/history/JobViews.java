@@ -102,7 +102,7 @@ public final class JobViews {
         .exit(
             state.isEnd() ? highestExit(job, /* lastEvent= */ null) : null,
             /* lastIncarnation= */ 0)
-        .placedTasks(job, view)
+        .placedTasks(job, view, now.epochMillis())
         .completing(view.completingCount(job, now))
         .build();
   }
@@ -209,11 +209,11 @@ public final class JobViews {
     return builder
         .state(stateOf(event.outcome()), reason)
         .started(actualStartMillis(taskState, event, guest))
-        .ended(event.at())
+        .ended(event.endMillis())
         .taskState(taskState)
         .host(event.host())
         .guest(guest)
-        .runMillis(event.at() - event.startedAt())
+        .runMillis(event.endMillis() - event.startedAt())
         .files(event.files())
         .note(
             RecoveryNotes.join(ExitNotes.of(event), RecoveryNotes.of(job.spec(), taskState, guest)))
@@ -222,14 +222,16 @@ public final class JobViews {
   }
 
   /**
-   * Returns when a finishing task started. The event counts back from the arrival of the exit,
-   * which is too late if the home was away. The host's clock may be wrong, so its time is limited
-   * to the interval that the home knows to be possible.
+   * Returns when a finishing task started. An event without an exit time counts back from the
+   * arrival of the exit, which is too late if the exit was delayed. The host's clock may be wrong,
+   * so its time is limited to the interval that the home knows to be possible.
    */
   private static long actualStartMillis(
       TaskState task, BooksEvent.Ended event, Report.Guest guest) {
     long placedMillis = task == null ? 0 : task.sinceMillis();
-    if (placedMillis == 0 || event.startedAt() - placedMillis < LATE_EXIT_MILLIS) {
+    if (event.exitedAt() != null
+        || placedMillis == 0
+        || event.startedAt() - placedMillis < LATE_EXIT_MILLIS) {
       return event.startedAt();
     }
     return task.movesCount() == 0
@@ -246,7 +248,7 @@ public final class JobViews {
     counts.forEach((stateName, count) -> states.put(State.of(stateName), count));
     return JobViewBuilder.ofArray(home, job)
         .state(stateOf(states), commonFailureReason(job, lastEvent))
-        .ended(lastEvent.at())
+        .ended(job.lastEndWith(lastEvent))
         .note(RecoveryNotes.ofArray(id, job))
         .exit(highestExit(job, lastEvent), /* lastIncarnation= */ 0)
         .taskCounts(counts)

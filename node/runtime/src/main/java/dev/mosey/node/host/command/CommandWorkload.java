@@ -63,7 +63,7 @@ public final class CommandWorkload implements Workload {
     RESTORING
   }
 
-  private record FinalExit(Exit status, boolean unprompted) {}
+  private record FinalExit(Exit status, boolean unprompted, long atNanos) {}
 
   private final WorkloadRequest request;
   private final WorkloadServices services;
@@ -537,9 +537,14 @@ public final class CommandWorkload implements Workload {
     streams.ifAttached(client -> client.onExited(exit));
   }
 
+  @Override
+  public synchronized long exitDelayMillis() {
+    return finalExit == null ? 0 : (System.nanoTime() - finalExit.atNanos()) / 1_000_000;
+  }
+
   /** Reports the exit once the task's writes and result files are stored. */
   private synchronized void storeFilesAndReportExit(Exit status, boolean unprompted) {
-    finalExit = new FinalExit(status, unprompted);
+    finalExit = new FinalExit(status, unprompted, System.nanoTime());
     services
         .blockingExecutor()
         .execute(() -> results.collectAndReport(status, unprompted, previousCpuMillis));

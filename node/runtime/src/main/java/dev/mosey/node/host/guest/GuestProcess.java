@@ -625,7 +625,13 @@ public final class GuestProcess {
     return finish(
         exited.cpuMillis(),
         new HostInput.WorkloadExited(
-            id, incarnation, exit, outbox.endOffsets(), exitMillis(), isOutputAcked, files),
+            id,
+            incarnation,
+            exit,
+            outbox.endOffsets(),
+            exitMillis() - workload.exitDelayMillis(),
+            isOutputAcked,
+            files),
         isOutputAcked);
   }
 

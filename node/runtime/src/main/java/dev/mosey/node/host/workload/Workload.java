@@ -107,6 +107,11 @@ public interface Workload {
    */
   default void notifyClientOfExit(Exit exit) {}
 
+  /** Returns how long the report of the program's exit has waited for its files to be stored. */
+  default long exitDelayMillis() {
+    return 0;
+  }
+
   /** Releases the workload's resources, and kills any remaining processes without an event. */
   void discard();
 

@@ -1,6 +1,9 @@
 package dev.mosey.node.store.table;
 
+import dev.mosey.protocol.api.JobView;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
 
 /**
  * The running totals over the finished tasks of an array. They outlive pruned tasks.
@@ -15,8 +18,9 @@ public record ArrayTotals(
     long cpuMillis,
     long peakRssBytes,
     long lastEndMillis,
-    long indexedAtMillis) {
-  static final ArrayTotals NONE = new ArrayTotals(0, 0, 0, 0, 0);
+    long indexedAtMillis,
+    BusyPeriods busy) {
+  static final ArrayTotals NONE = new ArrayTotals(0, 0, 0, 0, 0, BusyPeriods.NONE);
 
   ArrayTotals plus(IndexedFields task, long endedAtMillis) {
     long startMillis = task.started() == null ? firstStartMillis : task.started().toEpochMilli();
@@ -25,7 +29,20 @@ public record ArrayTotals(
         cpuMillis + task.cpuMillis(),
         Math.max(peakRssBytes, task.rssBytes() == null ? 0 : task.rssBytes()),
         Math.max(lastEndMillis, endedAtMillis),
-        indexedAtMillis);
+        indexedAtMillis,
+        busyWith(task, endedAtMillis));
+  }
+
+  private BusyPeriods busyWith(IndexedFields task, long endedAtMillis) {
+    BusyPeriods union =
+        task.started() == null ? busy : busy.plus(task.started().toEpochMilli(), endedAtMillis);
+    for (JobView.Attempt attempt :
+        Objects.requireNonNullElse(task.attempts(), List.<JobView.Attempt>of())) {
+      if (attempt.started() != null && attempt.ended() != null) {
+        union = union.plus(attempt.started().toEpochMilli(), attempt.ended().toEpochMilli());
+      }
+    }
+    return union;
   }
 
   ArrayTotals minus(IndexedFields task) {
@@ -34,7 +51,8 @@ public record ArrayTotals(
         Math.max(0, cpuMillis - task.cpuMillis()),
         peakRssBytes,
         lastEndMillis,
-        indexedAtMillis);
+        indexedAtMillis,
+        busy);
   }
 
   ArrayTotals finishedAt(long endedAtMillis) {
@@ -43,22 +61,35 @@ public record ArrayTotals(
         cpuMillis,
         peakRssBytes,
         lastEndMillis,
-        Math.max(lastEndMillis, endedAtMillis));
+        Math.max(lastEndMillis, endedAtMillis),
+        busy);
   }
 
   byte[] encode() {
-    return ByteBuffer.allocate(5 * Long.BYTES)
+    byte[] periods = busy.encode();
+    return ByteBuffer.allocate(5 * Long.BYTES + periods.length)
         .putLong(firstStartMillis)
         .putLong(cpuMillis)
         .putLong(peakRssBytes)
         .putLong(lastEndMillis)
         .putLong(indexedAtMillis)
+        .put(periods)
         .array();
   }
 
   static ArrayTotals decode(byte[] value) {
     ByteBuffer buffer = ByteBuffer.wrap(value);
+    long firstStartMillis = buffer.getLong();
+    long cpuMillis = buffer.getLong();
+    long peakRssBytes = buffer.getLong();
+    long lastEndMillis = buffer.getLong();
+    long indexedAtMillis = buffer.getLong();
+    // Older versions stored no periods.
+    BusyPeriods busy =
+        buffer.hasRemaining() || firstStartMillis == 0
+            ? BusyPeriods.decode(buffer)
+            : BusyPeriods.NONE.plus(firstStartMillis, lastEndMillis);
     return new ArrayTotals(
-        buffer.getLong(), buffer.getLong(), buffer.getLong(), buffer.getLong(), buffer.getLong());
+        firstStartMillis, cpuMillis, peakRssBytes, lastEndMillis, indexedAtMillis, busy);
   }
 }

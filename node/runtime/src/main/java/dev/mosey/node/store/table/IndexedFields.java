@@ -2,9 +2,11 @@ package dev.mosey.node.store.table;
 
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
+import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -16,6 +18,7 @@ record IndexedFields(
     Long number,
     Map<String, Long> tasks,
     Instant started,
+    List<JobView.Attempt> attempts,
     Double cpuSeconds,
     Long rssBytes) {
   private static final ObjectReader READER =

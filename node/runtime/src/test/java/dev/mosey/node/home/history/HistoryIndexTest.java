@@ -171,6 +171,29 @@ class HistoryIndexTest {
   }
 
   @Test
+  void arrayTimeOmitsOutagesAndWaitForRetry() {
+    List<HistoryRow> tasks = new ArrayList<>();
+    // Each of 20 pairs of overlapping tasks takes 3 s. An hour passes after the tenth pair.
+    for (int i = 39; i >= 0; i--) {
+      long startMillis = 1_000 + i / 2 * 3_001L + i % 2 * 1_000L + i / 20 * 3_600_000L;
+      tasks.add(
+          row(
+              1,
+              i,
+              "failed",
+              startMillis + 2_000,
+              Map.of("started", Instant.ofEpochMilli(startMillis))));
+    }
+    put(array("ann", "sweep", tasks.getFirst().endedAtMillis(), tasks));
+    assertThat(find(1).runSeconds()).isBetween(60.0, 60.02);
+
+    HistoryRow retry =
+        row(1, 0, "done", 9_005_000, Map.of("started", Instant.ofEpochMilli(9_000_000)));
+    put(array("ann", "sweep", 9_005_000, List.of(retry)));
+    assertThat(find(1).runSeconds()).isBetween(65.0, 65.02);
+  }
+
+  @Test
   void readsFewRowsOfLargeHistory() {
     checkRowsRead();
   }

@@ -233,8 +233,19 @@ struct session_report {
 };
 
 bool session_is_required(const struct spawn *spawn);
-/* Like workload_start, but in a PAM session. Closing *hold_fd makes the process *holder close the session and exit. */
-pid_t session_start(const struct frame *frame, const struct spawn *spawn, const int fds[5], pid_t *holder, int *hold_fd, struct failure *failure);
+/* A PAM session that is being opened. */
+struct pending_session {
+  int report_fd, errors_fd;
+  bool has_report;
+  struct failure failure;
+  char path[4096]; /* of mosd-session */
+};
+/* Like workload_start, but in a PAM session, and without waiting. Closing *hold_fd makes the holder close the session. */
+pid_t session_start(const struct frame *frame, const struct spawn *spawn, const int fds[5], struct pending_session *session, int *hold_fd, struct failure *failure);
+/* Reads one report once report_fd is readable. Returns false when the program has started or has failed to start. */
+bool session_read_report(struct pending_session *session, pid_t *holder);
+/* Closes the descriptors, and returns the outcome of the start. */
+struct failure session_finish(struct pending_session *session);
 
 /* terminal.c */
 

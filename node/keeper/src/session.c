@@ -10,8 +10,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -21,10 +19,7 @@
 /* Sessions are opened only if the administrator has created this file. */
 #define PAM_CONFIG "/etc/pam.d/mosey"
 
-enum {
-  OPEN_TIMEOUT_MS = 60000, /* a module may have to fetch a remote home directory */
-  PASSED_FD_MIN = 64,      /* above all dup2 targets */
-};
+enum { PASSED_FD_MIN = 64 }; /* above all dup2 targets */
 
 /* The descriptors passed to mosd-session: the SPAWN payload, the report pipe, the hold pipe and five streams. */
 enum { REQUEST_FD, REPORT_FD, HOLD_FD, STREAM_FDS, PASSED_FDS = STREAM_FDS + 5 };
@@ -38,27 +33,13 @@ static int request_file(const struct frame *frame) {
   return -1;
 }
 
-/*
- * Reads reports until the pipe closes, which happens when the program has started or has failed to start. Returns false
- * if mosd-session exited without a report, as after an error of the dynamic loader or a crash in a PAM module.
- */
-static bool read_reports(int report, pid_t *holder, struct failure *failure) {
-  bool has_report = false;
+bool session_read_report(struct pending_session *session, pid_t *holder) {
   struct session_report message;
-  int64_t deadline = monotonic_ms() + OPEN_TIMEOUT_MS;
-  while (true) {
-    struct pollfd polled = {report, POLLIN, 0};
-    int64_t remaining = deadline - monotonic_ms();
-    if (remaining <= 0 || (poll(&polled, 1, (int)remaining) < 0 && errno != EINTR)) {
-      *failure = (struct failure){STAGE_USER, ETIMEDOUT, "timed out opening a PAM session for the user"};
-      return true;
-    }
-    if (!polled.revents) continue;
-    if (read(report, &message, sizeof message) != sizeof message) return has_report;
-    has_report = true;
-    if (message.holder) *holder = message.holder;
-    if (message.failure.stage) *failure = message.failure;
-  }
+  if (read(session->report_fd, &message, sizeof message) != sizeof message) return false;
+  session->has_report = true;
+  if (message.holder) *holder = message.holder;
+  if (message.failure.stage) session->failure = message.failure;
+  return true;
 }
 
 /* Copies mosd-session's stderr to the daemon's log. Returns the first line, without the program's path. */
@@ -72,16 +53,17 @@ static const char *forward_errors(int errors, const char *path) {
   return line + strspn(line, ": ");
 }
 
-pid_t session_start(const struct frame *frame, const struct spawn *spawn, const int fds[5], pid_t *holder, int *hold_fd, struct failure *failure) {
+pid_t session_start(const struct frame *frame, const struct spawn *spawn, const int fds[5], struct pending_session *session, int *hold_fd, struct failure *failure) {
   int report[2] = {-1, -1}, hold_pipe[2] = {-1, -1}, request = request_file(frame), errors = memfd_create("errors", MFD_CLOEXEC);
-  char numbers[PASSED_FDS + 1][16], path[4096];
+  char numbers[PASSED_FDS + 1][16], *path = session->path;
+  *session = (struct pending_session){.errors_fd = errors};
   const char *program = strchr(spawn->session, '\n');
   pid_t pid = -1, warden = getpid();
   *failure = (struct failure){.stage = STAGE_FORK};
   if (!program || request < 0 || errors < 0 || pipe2(report, O_CLOEXEC) < 0 || pipe2(hold_pipe, O_CLOEXEC) < 0) {
     failure->error = program ? errno : EINVAL;
   } else {
-    snprintf(path, sizeof path, "%s", program + 1);
+    snprintf(path, sizeof session->path, "%s", program + 1);
     int passed[PASSED_FDS] = {request, report[1], hold_pipe[0], fds[0], fds[1], fds[2], fds[3], fds[4]};
     pid = fork();
     if (pid == 0) {
@@ -110,17 +92,25 @@ pid_t session_start(const struct frame *frame, const struct spawn *spawn, const 
   if (request >= 0) close(request);
   if (pid > 0) {
     *failure = (struct failure){0};
-    bool has_report = read_reports(report[0], holder, failure);
-    const char *error = forward_errors(errors, path);
-    if (!has_report) {
-      *failure = (struct failure){.stage = STAGE_USER, .error = ELIBBAD};
-      snprintf(failure->reason, sizeof failure->reason, "mosd-session failed: %.106s", *error ? error : "no error message; check the modules in " PAM_CONFIG);
-    }
-    if (failure->stage) kill(pid, SIGKILL);
+    session->report_fd = report[0];
+    *hold_fd = hold_pipe[1];
+    return pid;
   }
   if (errors >= 0) close(errors);
   if (report[0] >= 0) close(report[0]);
-  if (failure->stage && hold_pipe[1] >= 0) close(hold_pipe[1]);
-  *hold_fd = failure->stage ? -1 : hold_pipe[1];
+  if (hold_pipe[1] >= 0) close(hold_pipe[1]);
   return pid;
+}
+
+struct failure session_finish(struct pending_session *session) {
+  struct failure failure = session->failure;
+  const char *error = forward_errors(session->errors_fd, session->path);
+  /* mosd-session exits without a report after an error of the dynamic loader, or a crash in a PAM module. */
+  if (!session->has_report && !failure.stage) {
+    failure = (struct failure){.stage = STAGE_USER, .error = ELIBBAD};
+    snprintf(failure.reason, sizeof failure.reason, "mosd-session failed: %.106s", *error ? error : "no error message; check the modules in " PAM_CONFIG);
+  }
+  close(session->errors_fd);
+  close(session->report_fd);
+  return failure;
 }

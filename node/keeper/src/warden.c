@@ -34,6 +34,7 @@
 #include <unistd.h>
 
 enum {
+  SESSION_OPEN_TIMEOUT_MS = 60000, /* a PAM module may have to fetch a remote home directory */
   SESSION_CLOSE_TIMEOUT_MS = 10000,
   AUTOGROUP_DELAY_MS = 15,  /* shorter workloads are not worth the call */
   AUTOGROUP_RETRY_MS = 150, /* the kernel allows ten unprivileged changes per second, system-wide */
@@ -73,6 +74,9 @@ static uint32_t leftovers_killed; /* programs that were still running after the 
 static pid_t session_holder;      /* the process that closes the PAM session, or 0 */
 static int session_hold_fd = -1;  /* closing this makes the holder close the session */
 static int64_t session_deadline;  /* when the holder is killed if it has not exited */
+static bool is_opening_session;
+static struct pending_session pending_session;
+static struct channel deferred; /* its output buffer holds the frames that wait for the session to open */
 static struct rusage usage;
 static struct output outputs[3]; /* stdout, stderr, control */
 static struct input inputs[2];   /* stdin, control */
@@ -430,6 +434,20 @@ static void chown_streams(const int child_fds[5], const struct identity *owner) 
       log_error("mosd-keeper: cannot give the task's user ownership of its stdio pipes: %s", strerror(errno));
 }
 
+static void finish_spawn(const struct failure *failure) {
+  is_opening_session = false;
+  if (failure->stage) {
+    if (main_pid > 0) waitpid(main_pid, NULL, 0);
+    refuse_spawn(workload, failure);
+    reset_workload();
+    return;
+  }
+  if (nice_value > 0) autogroup_due = monotonic_ms() + AUTOGROUP_DELAY_MS;
+  uint8_t payload[4];
+  put_u32(payload, (uint32_t)main_pid);
+  channel_send(&keeper, STARTED, workload, payload, sizeof payload);
+}
+
 static void handle_spawn(const struct frame *frame) {
   struct spawn spawn;
   if (!spawn_parse(frame->payload, frame->size, true, &spawn)) kill_tree_and_exit(2);
@@ -452,24 +470,16 @@ static void handle_spawn(const struct frame *frame) {
   pid_t pid = -1;
   if (open_streams(&spawn, child_fds)) {
     chown_streams(child_fds, &spawn.identity);
-    pid = session_is_required(&spawn) ? session_start(frame, &spawn, child_fds, &session_holder, &session_hold_fd, &failure)
-                                      : workload_start(&spawn, child_fds, &failure);
+    is_opening_session = session_is_required(&spawn);
+    pid = is_opening_session ? session_start(frame, &spawn, child_fds, &pending_session, &session_hold_fd, &failure)
+                             : workload_start(&spawn, child_fds, &failure);
   } else {
     failure = (struct failure){.stage = STAGE_FORK, .error = errno};
   }
   for (size_t i = 0; i < 5; i++) close_fd(&child_fds[i]);
   spawn_free(&spawn);
-  if (failure.stage) {
-    if (pid > 0) waitpid(pid, NULL, 0);
-    refuse_spawn(workload, &failure);
-    reset_workload();
-    return;
-  }
-  main_pid = pid;
-  if (nice_value > 0) autogroup_due = monotonic_ms() + AUTOGROUP_DELAY_MS;
-  uint8_t payload[4];
-  put_u32(payload, (uint32_t)pid);
-  channel_send(&keeper, STARTED, workload, payload, sizeof payload);
+  main_pid = pid > 0 ? pid : 0;
+  if (failure.stage || !is_opening_session) finish_spawn(&failure);
 }
 
 /*
@@ -563,6 +573,10 @@ static void handle_frame(const struct frame *frame) {
     return;
   }
   if (frame->workload != workload || workload == 0) return; /* the frame is for a workload that has just finished */
+  if (is_opening_session && frame->type != SET_LEASE && frame->type != SUSPEND_AT && frame->type != KILL) {
+    channel_send(&deferred, frame->type, frame->workload, frame->payload, frame->size);
+    return;
+  }
   switch (frame->type) {
     case CREDIT: add_credit(frame); break;
     case INPUT: accept_input(frame); break;
@@ -590,17 +604,20 @@ static void handle_frame(const struct frame *frame) {
   }
 }
 
+static void handle_frames(struct channel *channel) {
+  struct frame frame;
+  int result;
+  while ((result = channel_next(channel, &frame, frame_bytes_max)) == 1) {
+    handle_frame(&frame);
+    buffer_consume(&channel->in, HEADER_BYTES + frame.size);
+  }
+  if (result < 0) kill_tree_and_exit(2);
+}
+
 static void read_from_keeper(void) {
   enum fill fill = channel_fill(&keeper);
   if (fill == FILL_EOF) kill_tree_and_exit(0);
-  if (fill == FILL_AGAIN) return;
-  struct frame frame;
-  int result;
-  while ((result = channel_next(&keeper, &frame, frame_bytes_max)) == 1) {
-    handle_frame(&frame);
-    buffer_consume(&keeper.in, HEADER_BYTES + frame.size);
-  }
-  if (result < 0) kill_tree_and_exit(2);
+  if (fill == FILL_DATA) handle_frames(&keeper);
 }
 
 static void read_signals(void) {
@@ -608,7 +625,7 @@ static void read_signals(void) {
   ssize_t size = read(signals, infos, sizeof infos);
   for (ssize_t i = 0; i < size / (ssize_t)sizeof *infos; i++)
     if (infos[i].ssi_signo == SIGTERM) kill_tree_and_exit(0);
-  if (workload) reap();
+  if (workload && !is_opening_session) reap();
 }
 
 /* ---- event loop ---- */
@@ -660,6 +677,38 @@ static void run_timers(void) {
   if (kill_due && now >= kill_due) killing ? start_killing() : kill_leftovers();
 }
 
+/* PAM modules can take longer than a lease, so lease renewals and KILL are handled while the session opens. */
+static void await_session(void) {
+  int64_t deadline = monotonic_ms() + SESSION_OPEN_TIMEOUT_MS;
+  while (true) {
+    struct pollfd polled[] = {{keeper.in_fd, POLLIN, 0}, {signals, POLLIN, 0}, {lease_timer, POLLIN, 0}, {pending_session.report_fd, POLLIN, 0}};
+    if (poll(polled, 4, killing ? kill_delay_ms : STOP_REPEAT_MS) < 0 && errno != EINTR) kill_tree_and_exit(4);
+    if (polled[3].revents && !session_read_report(&pending_session, &session_holder)) return;
+    if (is_suspended()) deadline = monotonic_ms() + SESSION_OPEN_TIMEOUT_MS;
+    if (polled[0].revents) read_from_keeper();
+    if (polled[1].revents) read_signals();
+    if (polled[2].revents) check_lease_timer();
+    run_timers();
+    flush();
+    if (monotonic_ms() >= deadline) break;
+  }
+  pending_session.failure = (struct failure){STAGE_USER, ETIMEDOUT, "timed out opening a PAM session for the user"};
+  tree_kill(getpid(), &session_holder, session_holder != 0);
+}
+
+static void finish_session_spawn(void) {
+  await_session();
+  struct failure failure = session_finish(&pending_session);
+  if (killing) failure.stage = 0; /* the kill is reported as an exit, because the host is not at fault */
+  if (failure.stage) kill(main_pid, SIGKILL);
+  finish_spawn(&failure);
+  struct channel replay = {.in = deferred.out};
+  deferred.out = (struct buffer){0};
+  handle_frames(&replay);
+  buffer_free(&replay.in);
+  if (workload) reap();
+}
+
 _Noreturn void warden_run(int fd, pid_t keeper_pid, size_t size_max) {
   frame_bytes_max = size_max;
   initialize(fd, keeper_pid);
@@ -680,6 +729,7 @@ _Noreturn void warden_run(int fd, pid_t keeper_pid, size_t size_max) {
     if (polled[0].revents & (POLLIN | POLLHUP | POLLERR)) read_from_keeper();
     if (polled[1].revents) read_signals();
     if (polled[7].revents) check_lease_timer();
+    if (is_opening_session) finish_session_spawn();
     run_timers();
     if (workload && main_exited && childless) drain_and_report();
     flush();

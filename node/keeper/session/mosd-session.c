@@ -28,6 +28,7 @@ struct pam_conv {
   void *data;
 };
 enum { PAM_SUCCESS = 0, PAM_TTY = 3, PAM_CONV_ERR = 19, PAM_ESTABLISH_CRED = 2, PAM_DELETE_CRED = 4, PAM_SILENT = 0x8000 };
+enum { PAM_PERM_DENIED = 6, PAM_AUTH_ERR = 7, PAM_NEW_AUTHTOK_REQD = 12, PAM_ACCT_EXPIRED = 13, PAM_AUTHTOK_EXPIRED = 27 };
 
 static struct {
   void *handle;
@@ -52,11 +53,13 @@ static _Noreturn void fail(const struct failure *failure) {
   _exit(write(report_fd, &message, sizeof message) < 0 ? 126 : 127);
 }
 
-static _Noreturn void refuse(const char *context, const char *reason) {
-  struct failure failure = {.stage = STAGE_USER, .error = EACCES};
+static _Noreturn void refuse_with(int error, const char *context, const char *reason) {
+  struct failure failure = {.stage = STAGE_USER, .error = error};
   snprintf(failure.reason, sizeof failure.reason, "%s: %s", context, reason);
   fail(&failure);
 }
+
+static _Noreturn void refuse(const char *context, const char *reason) { refuse_with(EACCES, context, reason); }
 
 /* No user is present to answer a prompt. */
 static int reject_prompts(int count, const struct pam_message **messages, struct pam_response **responses, void *data) {
@@ -98,11 +101,19 @@ static void check(const char *context, int status) {
   if (status != PAM_SUCCESS) refuse(context, pam.strerror(pam.handle, status));
 }
 
+/* EKEYREJECTED tells the daemon that the account is at fault, and not the machine. */
+static void check_account(void) {
+  int status = pam.acct_mgmt(pam.handle, PAM_SILENT);
+  if (status == PAM_PERM_DENIED || status == PAM_AUTH_ERR || status == PAM_NEW_AUTHTOK_REQD || status == PAM_ACCT_EXPIRED || status == PAM_AUTHTOK_EXPIRED)
+    refuse_with(EKEYREJECTED, "PAM rejected the user's account", pam.strerror(pam.handle, status));
+  check("PAM cannot check the user's account", status);
+}
+
 static void open_session(const char *user) {
   static const struct pam_conv conversation = {reject_prompts, NULL};
   if (pam.start(SERVICE, user, &conversation, &pam.handle) != PAM_SUCCESS) refuse("cannot open a PAM session", "pam_start failed");
   pam.set_item(pam.handle, PAM_TTY, SERVICE);
-  check("PAM rejected the user's account", pam.acct_mgmt(pam.handle, PAM_SILENT));
+  check_account();
   pam.setcred(pam.handle, PAM_ESTABLISH_CRED | PAM_SILENT); /* fails harmlessly if no "auth" module is configured */
   check("cannot open a PAM session", pam.open_session(pam.handle, PAM_SILENT));
 }

@@ -425,7 +425,7 @@ final class HomeCommands {
       return Decision.EMPTY;
     }
     boolean isMissingEverywhere = !codes.contains(RefusalCode.NOT_EXECUTABLE);
-    String command = job.spec().command().isEmpty() ? "" : job.spec().command().get(0);
+    String command = job.spec().command().isEmpty() ? "the program" : job.spec().command().get(0);
     Exit exit =
         isMissingEverywhere
             ? Exit.code(127).withReason(ExitReasons.commandNotFound(command))

@@ -10,6 +10,7 @@ package dev.mosey.node.keeper;
 public record StartFailure(Reason reason, int errno, String text) {
   private static final int ENOENT = 2;
   private static final int ENOTDIR = 20;
+  private static final int EKEYREJECTED = 129;
 
   /** The kind of start failure. */
   public enum Reason {
@@ -68,5 +69,10 @@ public record StartFailure(Reason reason, int errno, String text) {
   /** Returns true if a retry on this or another node may succeed without intervention. */
   public boolean isTransient() {
     return reason == Reason.FULL || reason == Reason.NO_PROCESS || reason == Reason.LEASE;
+  }
+
+  /** True if PAM has denied access to the job's user, as for an expired account. */
+  public boolean isAccountRejected() {
+    return reason == Reason.USER && errno == EKEYREJECTED;
   }
 }

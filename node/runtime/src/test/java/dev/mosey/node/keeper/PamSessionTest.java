@@ -3,9 +3,12 @@ package dev.mosey.node.keeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.KeeperSettings;
+import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import dev.mosey.node.user.Account;
+import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -17,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the keeper in a mount namespace with a private PAM configuration. */
 class PamSessionTest {
@@ -82,6 +87,53 @@ class PamSessionTest {
     assertRefused("cannot load libpam");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "acct_expired, NOT_EXECUTABLE",
+    "auth_err, NOT_EXECUTABLE",
+    "authinfo_unavail, NOT_ABLE"
+  })
+  void distinguishesRejectedAccountFromOutage(String status, RefusalCode code) throws IOException {
+    Files.writeString(
+        directory.resolve("mosey"), "account required pam_debug.so acct=" + status + "\n");
+
+    printEnvironment("true", Map.of());
+
+    assertRefused("the user's account");
+    assertThat(WorkloadEvent.Refused.of(recorder.refused.join()).code()).isEqualTo(code);
+  }
+
+  @Test
+  void renewsLeaseAndKeepsInputWhileModuleIsSlow() throws IOException {
+    Path marker = startKeeperWithSlowModule();
+    long expiryMillis = BootClock.system().millis() + 3_000;
+    KeeperWorkload workload =
+        spawn(WorkloadSpec.of("/bin/cat").stdinPipe().leaseBootMillis(expiryMillis));
+    workload.write(WorkloadStream.STDIN, new byte[] {'x'});
+    workload.closeStream(WorkloadStream.STDIN);
+    workload.leaseUntil(expiryMillis + 300_000);
+    KeeperTestSupport.await(
+        "the module outlasts the first lease",
+        () -> Files.exists(marker) && BootClock.system().millis() > expiryMillis + 500);
+
+    Files.delete(marker);
+
+    assertThat(recorder.lost).isNotDone();
+    assertThat(recorder.awaitExit().shellStatus()).isZero();
+    assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("x");
+  }
+
+  @Test
+  void killsWorkloadWhileModuleIsSlow() throws IOException {
+    Path marker = startKeeperWithSlowModule();
+    KeeperWorkload workload = spawn(WorkloadSpec.of("/bin/true"));
+    KeeperTestSupport.await("the module runs", () -> Files.exists(marker));
+
+    workload.kill();
+
+    assertThat(recorder.awaitExit().shellStatus()).isEqualTo(137);
+  }
+
   private void assertRefused(String text) {
     KeeperTestSupport.await(
         "the start ends", () -> recorder.refused.isDone() || recorder.started.isDone());
@@ -91,6 +143,29 @@ class PamSessionTest {
   }
 
   private void printEnvironment(String setup, Map<String, String> submitted) throws IOException {
+    startKeeper(setup);
+    spawn(WorkloadSpec.of("/usr/bin/env").environment(submitted));
+  }
+
+  private KeeperWorkload spawn(WorkloadSpec.Builder spec) {
+    return keeper.spawn(spec.runAs(USER).directory(Path.of("/")).build(), recorder);
+  }
+
+  /** The module creates the file "entered", and returns once that file is deleted. */
+  private Path startKeeperWithSlowModule() throws IOException {
+    Path marker = directory.resolve("entered");
+    Path module =
+        writeProgram(
+            "slow",
+            "#!/bin/sh\n: >%1$s; while [ -e %1$s ]; do /bin/sleep 0.1; done\n".formatted(marker));
+    Files.writeString(
+        directory.resolve("mosey"),
+        "account required pam_permit.so\nsession required pam_exec.so " + module + "\n");
+    startKeeper("true");
+    return marker;
+  }
+
+  private void startKeeper(String setup) throws IOException {
     KeeperSettings settings = KeeperTestSupport.settings(Duration.ofMinutes(2));
     String script =
         """
@@ -101,8 +176,6 @@ class PamSessionTest {
     keeper =
         NativeKeeper.start(
             writeProgram("keeper", script), settings, KeeperTestSupport.newMarker(), _ -> {});
-    WorkloadSpec.Builder spec = WorkloadSpec.of("/usr/bin/env").environment(submitted);
-    keeper.spawn(spec.runAs(USER).directory(Path.of("/")).build(), recorder);
   }
 
   private Path writeProgram(String name, String content) throws IOException {

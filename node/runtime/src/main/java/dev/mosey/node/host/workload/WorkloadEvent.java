@@ -35,6 +35,10 @@ public sealed interface WorkloadEvent {
      * directory.
      */
     public static Refused of(RefusalCode code, StartFailure failure) {
+      if (failure.isAccountRejected()) {
+        // With this code, homes of every version fail the job once all hosts have refused it.
+        return new Refused(RefusalCode.NOT_EXECUTABLE, failure.text());
+      }
       String prefix =
           code == RefusalCode.NO_DIRECTORY ? "cannot enter the job's working directory: " : "";
       return new Refused(code, prefix + failure.text());

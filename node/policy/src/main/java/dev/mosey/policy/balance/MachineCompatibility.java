@@ -34,7 +34,7 @@ public record MachineCompatibility(
 
   /**
    * The Linux names of CPU features that programs use when available. The index is the bit
-   * position, so append new features at the end.
+   * position, so append new features at the end, up to 64 in all.
    */
   static final List<String> FEATURES =
       List.of(
@@ -44,7 +44,7 @@ public record MachineCompatibility(
           avx512bw avx512vl avx512dq avx512cd avx512ifma avx512vbmi avx512_vbmi2 avx512_vnni \
           avx512_bitalg avx512_vpopcntdq avx512_bf16 avx512_fp16 gfni vaes vpclmulqdq avx_vnni \
           amx_tile amx_int8 amx_bf16 rdpid movdiri movdir64b serialize waitpkg sse4a xop fma4 tbm \
-          clzero\
+          clzero rdtscp pku ospke xsaveopt xgetbv1 avx512_vp2intersect\
           """
               .split(" "));
 
@@ -193,6 +193,10 @@ public record MachineCompatibility(
    * @param node the target's name, for the message
    */
   public String findIncompatibility(String node, MachineCompatibility target) {
+    // This check comes first, because an older node also reports fewer CPU features.
+    if (xsaveBytes > 0 && target.xsaveBytes == 0) {
+      return node + " runs an older Mosey, which cannot restore this version's checkpoints";
+    }
     long missingFeatures = features & ~target.features;
     if (missingFeatures != 0) {
       return node + "'s CPU lacks " + describeFeatures(missingFeatures);
@@ -207,9 +211,6 @@ public record MachineCompatibility(
           + "."
           + target.criuVersion % MAJOR_VERSION_FACTOR
           + ")";
-    }
-    if (xsaveBytes > 0 && target.xsaveBytes == 0) {
-      return node + " runs an older Mosey, which cannot restore this version's checkpoints";
     }
     if (mayOverflowSaveArea(target)) {
       return node + "'s CPU has a larger or different register save area (XSAVE)";

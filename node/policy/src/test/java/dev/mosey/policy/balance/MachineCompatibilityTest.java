@@ -6,6 +6,8 @@ import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.Resources;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MachineCompatibilityTest {
   private static final MachineCompatibility NEW_CPU =
@@ -118,6 +120,16 @@ class MachineCompatibilityTest {
         .hasSizeLessThan(64)
         .first()
         .isEqualTo("pni");
-    assertThat(MachineCompatibility.FEATURES).last().isEqualTo("clzero");
+    assertThat(MachineCompatibility.FEATURES).element(56).isEqualTo("clzero");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rdtscp", "pku", "ospke", "xsaveopt", "xgetbv1", "avx512_vp2intersect"})
+  void requiresFeatureThatOlderNodesDoNotReport(String flag) {
+    MachineCompatibility image = MachineCompatibility.ofImage(cpu(832, flag).format());
+
+    assertThat(image.findIncompatibility("beta", cpu(832, flag))).isNull();
+    assertThat(image.findIncompatibility("beta", cpu(832))).isEqualTo("beta's CPU lacks " + flag);
+    assertThat(image.findIncompatibility("beta", cpu(0))).contains("older Mosey");
   }
 }

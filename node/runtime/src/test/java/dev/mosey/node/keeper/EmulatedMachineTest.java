@@ -96,7 +96,10 @@ class EmulatedMachineTest {
     }
     try (Host host = new Host("EPYC", 832)) {
       host.restores("SandyBridge");
-      host.restores("Haswell,+pku");
+      host.refuses("Haswell,+pku", "pku");
+      assertThat(host.live("restore Haswell,+pku"))
+          .as("a smaller XSAVE area suffices without protection keys")
+          .isEqualTo(CORRECT_RESULT);
     }
     try (Host host = new Host("IvyBridge", 832)) {
       host.restores("SandyBridge");

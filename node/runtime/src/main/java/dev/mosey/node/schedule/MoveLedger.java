@@ -1,10 +1,13 @@
 package dev.mosey.node.schedule;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import dev.mosey.node.store.disk.LineFiles;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.json.Json;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -18,7 +21,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,8 +61,11 @@ public final class MoveLedger implements AutoCloseable {
   }
 
   private void load(Path path) {
-    try (Stream<String> lines = Files.lines(path, StandardCharsets.UTF_8)) {
-      lines.forEach(this::loadLine);
+    // Unlike Files.lines, this reader tolerates a truncated UTF-8 sequence.
+    try (BufferedReader reader =
+        new BufferedReader(
+            new InputStreamReader(Files.newInputStream(path), StandardCharsets.UTF_8))) {
+      reader.lines().forEach(this::loadLine);
     } catch (NoSuchFileException e) {
       // The file has not been created yet.
     } catch (IOException | RuntimeException e) {
@@ -124,6 +129,7 @@ public final class MoveLedger implements AutoCloseable {
 
   private void openOrRotate(int bytesToWrite) throws IOException {
     if (out == null) {
+      LineFiles.terminateLastLine(file);
       fileBytes = Files.exists(file) ? Files.size(file) : 0;
     }
     if (fileBytes > 0 && fileBytes + bytesToWrite > bytesMax) {

@@ -61,6 +61,17 @@ class SchedulerBookkeepingTest {
   }
 
   @Test
+  void ledgerAppendsAfterLineTruncatedInsideCharacter() throws IOException {
+    Files.write(directory.resolve("moves.jsonl"), new byte[] {'{', '"', (byte) 0xc3});
+    try (MoveLedger ledger = new MoveLedger(directory, 1 << 20, 100)) {
+      ledger.append(move(1));
+    }
+    try (MoveLedger reopened = new MoveLedger(directory, 1 << 20, 100)) {
+      assertThat(reopened.tail(null, 10)).containsExactly(move(1));
+    }
+  }
+
+  @Test
   void ledgerIsBoundedOnDiskAndInMemory() throws IOException {
     long bytesMax = 2_000;
     try (MoveLedger ledger = new MoveLedger(directory, bytesMax, 5)) {

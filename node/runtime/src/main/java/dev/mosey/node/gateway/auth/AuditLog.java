@@ -10,6 +10,7 @@ import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Requester;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.store.disk.LineFiles;
 import dev.mosey.protocol.api.AuditView;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.id.NodeName;
@@ -205,6 +206,7 @@ public final class AuditLog {
           }
         }
       }
+      LineFiles.terminateLastLine(file);
       try (FileChannel channel =
           FileChannel.open(
               file,
@@ -233,7 +235,11 @@ public final class AuditLog {
           directory != null && generation < retention.files() && entries.size() < limit;
           generation++) {
         if (Files.exists(file(generation))) {
-          List<String> lines = Files.readAllLines(file(generation));
+          // Unlike Files.readAllLines, this tolerates a truncated UTF-8 sequence.
+          List<String> lines =
+              new String(Files.readAllBytes(file(generation)), StandardCharsets.UTF_8)
+                  .lines()
+                  .toList();
           for (String line : lines.reversed()) {
             if (entries.size() < limit && line.endsWith("}")) {
               entries.add(Json.parse(line.getBytes(StandardCharsets.UTF_8), AuditView.class));

@@ -1076,7 +1076,7 @@ class Executor(concurrent.futures.Executor):
         self._archive = _Archive(python, files, visible)
         self._stop = threading.Event()
         self._node = _Node(node, self._stop)
-        slots = sum(each.get("slots", 0) for each in self._node.json("GET", "nodes?limit=500")["items"])
+        slots = sum(each.get("slots", 0) for each in self._node.json("GET", "nodes")["items"])
         self._node.close()
         self._most = max_workers or max(1, int(slots / max(cores, 0.01)))
         self._folder = tempfile.mkdtemp(prefix="mosey-")

@@ -120,7 +120,7 @@ final class MeasureSubcommands {
   }
 
   private static List<JsonValue> fetchNodes(CommandContext context) {
-    return context.client().execute(Request.get("/nodes?limit=500")).json().get("items").items();
+    return context.client().execute(Request.get("/nodes")).json().get("items").items();
   }
 
   private static int checkReadiness(CommandContext context) {

@@ -26,7 +26,6 @@ import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.place.BestNodes;
 import dev.mosey.protocol.api.FeaturesView;
 import dev.mosey.protocol.api.NodeView;
-import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeAddress;
@@ -186,7 +185,7 @@ public final class NodesApi {
         .thenApply(
             views ->
                 ApiResponse.ok(
-                    new Page<>(views, null, null, clusterQueries.connectivityProblems())));
+                    request.page(views, NodeView::name, clusterQueries.connectivityProblems())));
   }
 
   private CompletableFuture<ApiResponse> showNode(ApiRequest request, NodeName name) {
@@ -332,9 +331,11 @@ public final class NodesApi {
   private CompletableFuture<ApiResponse> performAction(
       ApiRequest request, NodeName node, String action) {
     if (!clusterQueries.isSelf(node)) {
-      ActionOptions options = parseOptions(request);
+      // The node finishes the migrations that are under way at the deadline before it replies.
       return clusterQueries.forward(
-          node, request, Duration.ofSeconds(options.deadlineSeconds().longValue() + 5));
+          node,
+          request,
+          MOVE_TIMEOUT.plusSeconds(parseOptions(request).deadlineSeconds().longValue()));
     }
     return switch (action) {
       case "block" -> respondAfter(setMode(Mode.BLOCKED), "is blocked and accepts no new tasks");

@@ -14,7 +14,6 @@ import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.policy.partner.Partners.Rule;
 import dev.mosey.policy.tune.Tunes;
-import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.api.PartnerView;
 import dev.mosey.protocol.id.NodeName;
 import java.util.ArrayList;
@@ -63,7 +62,7 @@ public final class PartnersApi {
 
   public void register(Api api) {
     api.add(
-        Route.get("partners", AUTHENTICATED, (request, captures) -> show())
+        Route.get("partners", AUTHENTICATED, (request, captures) -> show(request))
             .query("limit", "after")
             .response(Schema.published("partner-list")));
     api.add(
@@ -99,8 +98,12 @@ public final class PartnersApi {
     return queries.queryLoads(view -> new Tunes(view.tuneSet()).partners());
   }
 
-  private CompletableFuture<ApiResponse> show() {
-    return read().thenApply(partners -> ApiResponse.ok(Page.of(toViews(partners))));
+  private CompletableFuture<ApiResponse> show(ApiRequest request) {
+    return read()
+        .thenApply(
+            partners ->
+                ApiResponse.ok(
+                    request.page(toViews(partners), PartnerView::name, /* notes= */ null)));
   }
 
   private List<PartnerView> toViews(Partners partners) {
@@ -214,7 +217,7 @@ public final class PartnersApi {
                     reply.errors().values().stream().distinct().collect(Collectors.joining("; ")),
                     "run 'setcl --help' for the syntax of node lists and rules");
               }
-              return show();
+              return show(request);
             });
   }
 }

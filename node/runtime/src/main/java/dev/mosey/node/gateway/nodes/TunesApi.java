@@ -14,7 +14,7 @@ import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.policy.tune.Tune;
-import dev.mosey.protocol.api.Page;
+import dev.mosey.protocol.api.TuneView;
 import dev.mosey.protocol.text.Nearest;
 import java.util.Arrays;
 import java.util.List;
@@ -43,7 +43,7 @@ public final class TunesApi {
 
   public void register(Api api) {
     api.add(
-        Route.get("tunes", AUTHENTICATED, (request, captures) -> show())
+        Route.get("tunes", AUTHENTICATED, (request, captures) -> show(request))
             .query("limit", "after")
             .response(Schema.published("tune-list")));
     api.add(
@@ -52,10 +52,10 @@ public final class TunesApi {
             .response(Schema.published("tune-list")));
   }
 
-  private CompletableFuture<ApiResponse> show() {
+  private CompletableFuture<ApiResponse> show(ApiRequest request) {
     return queries
         .queryLoads(view -> List.copyOf(view.tunes()))
-        .thenApply(tunes -> ApiResponse.ok(Page.of(tunes)));
+        .thenApply(tunes -> ApiResponse.ok(request.page(tunes, TuneView::name, /* notes= */ null)));
   }
 
   private CompletableFuture<ApiResponse> update(ApiRequest request) {
@@ -81,7 +81,7 @@ public final class TunesApi {
                         .collect(Collectors.joining("; ")),
                     hint(reply.errors().keySet()));
               }
-              return show();
+              return show(request);
             });
   }
 

@@ -181,8 +181,11 @@ public final class ClusterQueries {
       int pageSize,
       Function<T, String> cursorOf,
       List<T> results) {
-    String target = results.isEmpty() ? path : path + "?after=" + cursorOf.apply(results.getLast());
-    return forward(node, ApiRequest.get(target).withUser(user), Duration.ZERO)
+    ApiRequest request = ApiRequest.get(path).withUser(user);
+    if (!results.isEmpty()) {
+      request = request.withParameter("after", cursorOf.apply(results.getLast()));
+    }
+    return forward(node, request, Duration.ZERO)
         .thenCompose(
             response -> {
               if (response.status() != 200) {

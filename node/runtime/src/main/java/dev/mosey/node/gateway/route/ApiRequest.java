@@ -1,9 +1,11 @@
 package dev.mosey.node.gateway.route;
 
+import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.json.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * An authenticated API request, received over HTTP or from another node's gateway.
@@ -105,6 +107,24 @@ public record ApiRequest(
           body.length == 0 ? "the request has no body" : e.getMessage(),
           "send one JSON object; see GET /mosey/v1/openapi.json for its fields");
     }
+  }
+
+  /**
+   * Applies {@code after} and {@code limit} to a complete list. There is no default limit.
+   *
+   * @param cursorOf returns an item's unique name
+   */
+  public <T> Page<T> page(List<T> items, Function<T, String> cursorOf, List<String> notes) {
+    String after = text("after").orElse(null);
+    int start = after == null ? 0 : items.stream().map(cursorOf).toList().indexOf(after) + 1;
+    if (after != null && start == 0) {
+      throw ApiException.badRequest(
+          "invalid value for 'after': expected the 'next' value of the previous page");
+    }
+    int end =
+        (int) Math.min(items.size(), start + number("limit", items.size(), 1, Integer.MAX_VALUE));
+    String next = end < items.size() ? cursorOf.apply(items.get(end - 1)) : null;
+    return new Page<>(items.subList(start, end), next, /* incomplete= */ null, notes);
   }
 
   /** Returns the encoded path and query, for forwarding to another node. */

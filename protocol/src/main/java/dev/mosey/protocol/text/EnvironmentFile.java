@@ -70,6 +70,18 @@ public final class EnvironmentFile {
         .toList();
   }
 
+  /**
+   * Returns the variables that seem to end in a comment, which systemd reads as part of the value.
+   */
+  public static List<String> namesWithInlineComment(String text) {
+    return ASSIGNMENT
+        .matcher(text)
+        .results()
+        .filter(match -> match.group(3).matches("(?s)(.*\\s)?#.*"))
+        .map(match -> match.group(1))
+        .toList();
+  }
+
   /** Returns the text without the assignments to one variable. */
   public static String without(String text, String name) {
     return ASSIGNMENT.matcher(text).replaceAll(match -> match.group(1).equals(name) ? "" : "$0");

@@ -45,4 +45,10 @@ class EnvironmentFileTest {
     assertThat(EnvironmentFile.without("#A=0\nA=1,\\\n2\nAB=$1\n A=3", "A"))
         .isEqualTo("#A=0\nAB=$1\n");
   }
+
+  @Test
+  void findsInlineCommentsOutsideQuotes() {
+    assertThat(EnvironmentFile.namesWithInlineComment("A=1 # x\nB='1 # x'\nC=1#x\nD='1' # x\n"))
+        .containsExactly("A", "D");
+  }
 }

@@ -125,8 +125,13 @@ public final class CheckConfMain {
     try {
       byte[] content =
           Files.exists(variablesFile) ? Files.readAllBytes(variablesFile) : new byte[0];
-      for (String line :
-          EnvironmentFile.ignoredLines(new String(content, StandardCharsets.UTF_8))) {
+      String text = new String(content, StandardCharsets.UTF_8);
+      for (String name : EnvironmentFile.namesWithInlineComment(text)) {
+        problems.addWarning(
+            variablesFile + ": the comment after " + name + " is part of its value",
+            "move the comment to a line of its own");
+      }
+      for (String line : EnvironmentFile.ignoredLines(text)) {
         problems.addWarning(
             variablesFile + ": ignoring '" + line + "'",
             "write NAME=VALUE as plain text, without 'export'");

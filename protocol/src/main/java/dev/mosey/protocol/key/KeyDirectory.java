@@ -211,4 +211,9 @@ public record KeyDirectory(Path path) {
       directoryChannel.force(true);
     }
   }
+
+  /** Returns the file with the {@link RunNote} of the node's last daemon that was asked to stop. */
+  public Path stoppingFile(String nodeName) {
+    return run().resolve(nodeName + ".stopping");
+  }
 }

@@ -60,7 +60,7 @@ public final class AddCommand {
       Option.flag("-n, --dry-run", "Log in and check each machine, but change nothing.");
   private static final Option TIMEOUT =
       Option.value(
-          "--patience",
+          "--patience, --timeout",
           "D",
           "Wait up to D for each machine to join (default: 60s, or 150s for a service).");
 
@@ -139,7 +139,7 @@ public final class AddCommand {
             : DEFAULT_TIMEOUT_SECONDS;
     String timeoutText = context.arguments().text(TIMEOUT);
     double timeoutSeconds =
-        timeoutText == null ? defaultSeconds : Units.parseSeconds("--patience", timeoutText);
+        timeoutText == null ? defaultSeconds : Units.parseSeconds("--timeout", timeoutText);
     String data = context.arguments().text(DATA);
     if (data != null && !data.matches("/[^\\p{Cntrl}\\\\]+")) {
       throw Failure.usage(
@@ -276,6 +276,7 @@ public final class AddCommand {
 
   /** Runs the step on the remote machine and returns the name of its node. */
   private String executeStep(SshLogin login, RemoteMachine remoteMachine, AddStep step) {
+    // The remote installation may be too old to know --timeout.
     List<String> arguments = new ArrayList<>(List.of("--patience", timeoutSeconds + "s"));
     if (step.action() == AddStep.Action.JOIN) {
       if (step.node() != null) {
@@ -305,18 +306,23 @@ public final class AddCommand {
             timeoutSeconds);
     for (String part : answer.split("\t")) {
       if (part.startsWith("{")) {
-        return parseNodeName(JsonText.parse(part));
+        return parseNodeName(JsonText.parse(part), RemoteMachine.firstLine(answer));
       }
     }
     throw Failure.refused("remote error: " + RemoteMachine.firstLine(answer), /* hint= */ null);
   }
 
-  private static String parseNodeName(JsonValue response) {
+  private static String parseNodeName(JsonValue response, String firstLine) {
     if (response.has("error")) {
       JsonValue error = response.get("error");
       throw Failure.refused("remote error: " + error.text("message", ""), error.text("hint"));
     }
-    return response.get("items").items().getFirst().text("name", "");
+    JsonValue node = response.get("items").items().getFirst();
+    // For an offline node, 'mosixd start' succeeds after printing the reason.
+    if ("starting".equals(node.text("state"))) {
+      throw Failure.refused("remote error: " + firstLine, /* hint= */ null);
+    }
+    return node.text("name", "");
   }
 
   /**

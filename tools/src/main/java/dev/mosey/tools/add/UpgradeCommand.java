@@ -22,7 +22,8 @@ public final class UpgradeCommand {
   private static final Option DRY_RUN =
       Option.flag("-n, --dry-run", "Log in and check each machine, but change nothing.");
   private static final Option TIMEOUT =
-      Option.value("--patience", "D", "Wait up to D for each node to rejoin (default: 150s).");
+      Option.value(
+          "--patience, --timeout", "D", "Wait up to D for each node to rejoin (default: 150s).");
   private static final double DEFAULT_TIMEOUT_SECONDS = 150;
 
   private final CommandContext context;

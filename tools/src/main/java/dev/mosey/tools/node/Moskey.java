@@ -61,7 +61,9 @@ public final class Moskey {
       Option.flag("--no-start", "Save the key without starting a node.");
   private static final Option TIMEOUT =
       Option.value(
-          "--patience", "D", "Wait this long for the cluster to admit the node (default: 150s).");
+          "--patience, --timeout",
+          "D",
+          "Wait this long for the cluster to admit the node (default: 150s).");
   private static final Option TOKEN =
       Option.flag("--token", "Print only the token for the HTTP API.");
   private static final Option DAYS =
@@ -98,7 +100,7 @@ public final class Moskey {
                             "Invitation printed by 'moskey invite' (default: read from stdin)."))
                     .details(
                         "Saves the cluster key and starts a node. If the cluster refuses the node"
-                            + " or does not respond within --patience, these changes are undone.")
+                            + " or does not respond within --timeout, these changes are undone.")
                     .options(NAME, HOST, DATA, REPLACE, NO_START, TIMEOUT)
                     .examples("moskey join mosey1-...", "moskey join < invitation")
                     .does(Moskey::join),
@@ -190,7 +192,7 @@ public final class Moskey {
         double timeoutSeconds =
             timeoutText == null
                 ? DEFAULT_TIMEOUT_SECONDS
-                : Units.parseSeconds("--patience", timeoutText);
+                : Units.parseSeconds("--timeout", timeoutText);
         JoinCommands.join(
             context,
             context.arguments().text(NAME),

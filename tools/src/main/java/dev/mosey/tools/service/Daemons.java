@@ -82,10 +82,23 @@ final class Daemons {
     if (listening != null && listening.url().isEmpty()) {
       return listening;
     }
+    return readIfAlive(nodes.startFile(name));
+  }
+
+  /** Waits for a daemon that is shutting down, because it still holds the node's ports and data. */
+  void awaitPredecessor(String name, long deadlineNanos) {
+    RunNote predecessor = readIfAlive(context.keys().directory().stoppingFile(name));
+    if (predecessor != null && !awaitExit(predecessor, deadlineNanos)) {
+      throw Failure.refused(
+          name + " is still shutting down", "try again, or give a longer --timeout");
+    }
+  }
+
+  private static RunNote readIfAlive(Path file) {
     try {
-      RunNote daemonInfo = CallerKeys.parseRunNote(Files.readString(nodes.startFile(name)));
+      RunNote daemonInfo = CallerKeys.parseRunNote(Files.readString(file));
       return daemonInfo != null && daemonInfo.alive() ? daemonInfo : null;
-    } catch (IOException neverStarted) {
+    } catch (IOException noFile) {
       return null;
     }
   }
@@ -189,7 +202,8 @@ final class Daemons {
   }
 
   /**
-   * Waits until the daemon is ready.
+   * Waits until the daemon is ready. If the command accepts an offline node, the result's URL may
+   * be empty.
    *
    * @param deadlineNanos a {@link System#nanoTime} value
    */
@@ -205,8 +219,14 @@ final class Daemons {
             daemon.name() + " did not start" + (error == null ? "" : ": " + error.message()),
             hint(daemon.name(), error));
       }
+      RunNote listening = findListening(daemon.name());
+      DaemonError joinError =
+          listening != null && listening.url().isEmpty() ? joinError(daemon.name()) : null;
+      if (acceptOffline(joinError)) {
+        return listening;
+      }
       if (System.nanoTime() > deadlineNanos
-          || isOffline(daemon.name())
+          || isOffline(joinError)
           || isJoinCommand && hasPermanentJoinError(daemon.name())) {
         throw notReadyFailure(daemon.name());
       }
@@ -252,10 +272,22 @@ final class Daemons {
   }
 
   /** True if the daemon runs local jobs, but cannot join until its address changes. */
-  private boolean isOffline(String name) {
-    RunNote listening = findListening(name);
-    DaemonError joinError = listening != null && listening.url().isEmpty() ? joinError(name) : null;
+  private static boolean isOffline(DaemonError joinError) {
     return joinError != null && joinError.cause() == Cause.ADDRESS_UNUSABLE;
+  }
+
+  /**
+   * Prints the error and returns true if the daemon is offline and the command only needs it to
+   * run.
+   */
+  boolean acceptOffline(DaemonError joinError) {
+    boolean isAccepted =
+        isOffline(joinError)
+            && List.of("start", "restart").contains(context.arguments().command().name());
+    if (isAccepted) {
+      context.printNote(joinError.message());
+    }
+    return isAccepted;
   }
 
   /** Returns why a running daemon has not joined its cluster, or null if it has not reported it. */
@@ -303,7 +335,7 @@ final class Daemons {
    */
   boolean seesAllUp(RunNote daemonInfo, List<RunNote> peers) {
     try (Client client = Client.of(context.caller(), daemonInfo.nearest(), context.keys())) {
-      JsonValue nodes = client.executeOnCurrent(Request.get("/nodes?limit=500")).json();
+      JsonValue nodes = client.executeOnCurrent(Request.get("/nodes")).json();
       List<String> upNodes =
           nodes.get("items").items().stream()
               .filter(node -> node.text("state", "").equals("up"))

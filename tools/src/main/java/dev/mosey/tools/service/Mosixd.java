@@ -30,7 +30,7 @@ public final class Mosixd {
       Option.value("--slots", "N", "Run at most N tasks at once (default: one per core).");
   static final Option TIMEOUT =
       Option.value(
-          "--patience",
+          "--patience, --timeout",
           "D",
           "Wait up to D for the nodes (default: 60s to start, 90s to stop, 150s to restart).");
 

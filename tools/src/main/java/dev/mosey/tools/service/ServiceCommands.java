@@ -88,6 +88,8 @@ final class ServiceCommands {
       }
     }
     List<String> names = nodesToStart();
+    long deadlineNanos = System.nanoTime() + (long) (timeoutSeconds(STOP_TIMEOUT_SECONDS) * 1e9);
+    names.forEach(name -> daemons.awaitPredecessor(name, deadlineNanos));
     boolean isFresh = context.arguments().has(Mosixd.FRESH);
     if (isFresh && defaults().dataDirectory() != null) {
       throw Failure.refused(
@@ -383,7 +385,14 @@ final class ServiceCommands {
         for (RunNote daemonInfo : readyNodes) {
           String statusText =
               alreadyRunning.contains(daemonInfo.name()) ? " is already up: " : successText;
-          context.out().println(daemonInfo.name() + statusText + daemonInfo.url());
+          context
+              .out()
+              .println(
+                  daemonInfo.name()
+                      + statusText
+                      + (daemonInfo.url().isEmpty()
+                          ? "waiting for its cluster"
+                          : daemonInfo.url()));
         }
       }
     }
@@ -561,6 +570,6 @@ final class ServiceCommands {
 
   double timeoutSeconds(double defaultSeconds) {
     String text = context.arguments().text(Mosixd.TIMEOUT);
-    return text == null ? defaultSeconds : Units.parseSeconds("--patience", text);
+    return text == null ? defaultSeconds : Units.parseSeconds("--timeout", text);
   }
 }

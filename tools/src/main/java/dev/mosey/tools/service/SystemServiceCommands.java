@@ -50,7 +50,7 @@ final class SystemServiceCommands {
     Set<String> alreadyRunning =
         service
             .node()
-            .filter(SystemdService::hasJoined)
+            .filter(node -> SystemdService.hasJoined(node) && !service.isStopping())
             .map(node -> Set.of(node.name()))
             .orElse(Set.of());
     RunNote node = service.start(commands.timeoutSeconds(ServiceCommands.START_TIMEOUT_SECONDS));
@@ -114,12 +114,7 @@ final class SystemServiceCommands {
         service.reload(
             commands.timeoutSeconds(
                 ServiceCommands.START_TIMEOUT_SECONDS + ServiceCommands.STOP_TIMEOUT_SECONDS));
-    commands.print(
-        List.of(node),
-        Set.of(),
-        SystemdService.hasJoined(node)
-            ? " was restarted: "
-            : " was restarted, and waits for its cluster");
+    commands.print(List.of(node), Set.of(), " was restarted: ");
     return 0;
   }
 

@@ -86,6 +86,9 @@ public final class SystemdService {
   /** Starts the service unless it is running, and waits until the node has joined its cluster. */
   RunNote start(double timeoutSeconds) {
     long deadlineNanos = System.nanoTime() + (long) (timeoutSeconds * 1e9);
+    if (isStopping()) {
+      stop(timeoutSeconds);
+    }
     if (pid() == 0) {
       checkSettings();
       systemctl("daemon-reload");
@@ -95,6 +98,10 @@ public final class SystemdService {
       }
     }
     return awaitNode(/* previousVersion= */ "", /* mustJoin= */ true, deadlineNanos);
+  }
+
+  boolean isStopping() {
+    return property("ActiveState").equals("deactivating");
   }
 
   void stop(double timeoutSeconds) {
@@ -272,7 +279,7 @@ public final class SystemdService {
         if (note.pid() == pid && !daemons.runFileVersion(note.name()).equals(previousVersion)) {
           // Reread the file, which the successor may have replaced after it was listed.
           RunNote current = hasJoined(note) ? node().orElse(note) : note;
-          if (hasJoined(current) || !mustJoin) {
+          if (hasJoined(current) || !mustJoin || daemons.acceptOffline(lastError())) {
             return current;
           }
         }
@@ -285,18 +292,21 @@ public final class SystemdService {
     throw failure("exited");
   }
 
+  private DaemonError lastError() {
+    return DaemonError.last(
+        run(
+                "journalctl",
+                "-q",
+                "-o",
+                "cat",
+                "-n",
+                "200",
+                "_SYSTEMD_INVOCATION_ID=" + property("InvocationID"))
+            .output());
+  }
+
   private Failure failure(String event) {
-    DaemonError error =
-        DaemonError.last(
-            run(
-                    "journalctl",
-                    "-q",
-                    "-o",
-                    "cat",
-                    "-n",
-                    "200",
-                    "_SYSTEMD_INVOCATION_ID=" + property("InvocationID"))
-                .output());
+    DaemonError error = lastError();
     // Unlike an error, the ready line of an earlier session has neither a hint nor a cause.
     return error == null || (error.hint() == null && error.cause() == null)
         ? Failure.refused("the mosd service " + event, LOG_HINT)

@@ -46,6 +46,10 @@ class MosixdTest {
       cat > $keys/run/$name.new <<END
       {"name":"$name","pid":$$,"started_at_millis":$started,"boot_id":"$boot","url":"%2$s"}
       END
+      if [ -e %1$s/offline ]; then
+        echo "mosd: $name is offline"; echo 'cause: address_unusable'
+        sed -i 's/"url":/"url":"","here":/' $keys/run/$name.new
+      fi
       mv $keys/run/$name.new $keys/run/$name.json
       while :; do sleep 0.02; done
       """;
@@ -112,6 +116,28 @@ class MosixdTest {
     assertThat(daemonInvocations())
         .hasSize(3)
         .allMatch(line -> line.contains("--key-dir " + directory.resolve(".config/mosey")));
+  }
+
+  @Test
+  void startSucceedsOnOfflineMachine() throws IOException {
+    Files.createFile(directory.resolve("offline"));
+    assertThat(cli.run("mosixd start --local 1"))
+        .isEqualTo(
+            new CliResult(
+                0, "alpha is up: waiting for its cluster\n", "mosixd: alpha is offline\n"));
+  }
+
+  @Test
+  void startWaitsForDaemonThatIsShuttingDown() throws IOException {
+    cli.run("mosixd start --local 1");
+    Path run = directory.resolve(".config/mosey/run");
+    Files.copy(run.resolve("alpha.json"), run.resolve("alpha.stopping"));
+    assertThat(cli.run("mosixd start --timeout 100ms").err())
+        .contains("alpha is still shutting down");
+
+    signal("TERM", pid("alpha"));
+    assertThat(cli.run("mosixd start --slots 7").out()).startsWith("alpha is up: ");
+    assertThat(daemonInvocations().getLast()).contains("--slots 7");
   }
 
   @Test

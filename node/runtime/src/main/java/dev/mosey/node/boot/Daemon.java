@@ -443,6 +443,9 @@ final class Daemon {
   }
 
   private void requestStop(Event event) {
+    if (event instanceof Event.Stop) {
+      runFile.onStopping();
+    }
     events.add(event);
     stopRequested.complete(null);
   }

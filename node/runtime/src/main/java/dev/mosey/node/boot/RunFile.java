@@ -2,9 +2,11 @@ package dev.mosey.node.boot;
 
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.key.RunNote;
 import java.io.IOException;
+import java.nio.file.Files;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +51,17 @@ final class RunFile {
       note.leave(keyDirectory);
     } catch (IOException e) {
       LOG.warn("event=no-run-note: commands need --node to find this node", e);
+    }
+  }
+
+  /** Lets {@code mosixd start} wait for this process to exit. May be called from any thread. */
+  void onStopping() {
+    try {
+      Files.write(
+          keyDirectory.stoppingFile(name.value()),
+          Json.bytes(RunNote.ofThisProcess(name.value(), /* url= */ "", /* localUrl= */ null)));
+    } catch (IOException e) {
+      LOG.debug("event=no-stopping-file", e);
     }
   }
 

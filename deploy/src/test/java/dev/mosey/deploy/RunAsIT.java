@@ -3,6 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.deploy.Installation.CommandResult;
+import dev.mosey.protocol.key.Pass;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -55,10 +56,15 @@ class RunAsIT {
     // Let every user open /dev/fuse on beta, as udev normally does.
     String withFuse =
         "mkdir dev; mount -t tmpfs tmpfs dev; cp -a /dev/fuse dev; chmod 666 dev/fuse;"
-            + " mount --bind dev/fuse /dev/fuse; exec \"$@\"";
+            + " mount --bind dev/fuse /dev/fuse;";
+    // Inside a mount, commands trust only the default login socket.
+    String withLogin =
+        "mount -t tmpfs -o mode=755 tmpfs /run; mkdir /run/mosey; ln -s $MOSD_USERS_LOGIN "
+            + Pass.SOCKET;
+    String setup = withFuse + withLogin + "; exec \"$@\"";
     mosey
         .run(
-            "unshare", "--mount", "sh", "-c", withFuse, "sh", "mosixd", "start", "--name", "beta",
+            "unshare", "--mount", "sh", "-c", setup, "sh", "mosixd", "start", "--name", "beta",
             "--seed", seed)
         .ok();
   }
@@ -281,6 +287,19 @@ class RunAsIT {
     assertThat(mosey.run("stat", "-c", "%U", exportedDirectory + "/anns").line()).isEqualTo(ANN);
     assertThat(bobResult.out()).startsWith("fuse").doesNotContain("private");
     assertThat(bobResult.err()).contains("anns: Permission denied", "'bobs': Permission denied");
+  }
+
+  @Test
+  void jobSubmittedInMountRunsAsSubmitter() {
+    outputAs(
+        ANN, "mkdir nested && printf '#!/bin/sh\\nid -un; echo $MOSEY_HOME\\n' >nested/inner.sh");
+    String script =
+        "stat -f -c %T .; unset MOSEY_LOGIN; " + slurm("sbatch") + " --wait -o inner.out inner.sh";
+
+    assertThat(outputAs(ANN, "cd nested && mosrun -r beta --files $PWD sh -c '" + script + "'"))
+        .startsWith("fuse");
+    assertThat(outputAs(ANN, "cat nested/inner.out; stat -c %U nested/inner.out").lines())
+        .containsExactly(ANN, "alpha", ANN);
   }
 
   private static String slurm(String command) {

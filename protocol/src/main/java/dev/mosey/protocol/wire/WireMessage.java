@@ -33,6 +33,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
   @JsonSubTypes.Type(value = CallAnswer.class, name = "call-answer/1"),
   @JsonSubTypes.Type(value = WitnessRequest.class, name = "witness-request/1"),
   @JsonSubTypes.Type(value = WitnessReply.class, name = "witness-reply/1"),
+  @JsonSubTypes.Type(value = RouteProbe.class, name = "route-probe/1"),
   @JsonSubTypes.Type(value = Part.class, name = "part/1")
 })
 public sealed interface WireMessage
@@ -52,6 +53,7 @@ public sealed interface WireMessage
         Call,
         CallAnswer,
         Part,
+        RouteProbe,
         WitnessRequest,
         WitnessReply {
   /** Returns a message's logical name and version, such as {@code report/1}. */

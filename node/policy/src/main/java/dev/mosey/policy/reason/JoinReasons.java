@@ -32,18 +32,33 @@ public final class JoinReasons {
   public static Reason nameTaken(NodeName name) {
     return new Reason(
         Cause.NAME_TAKEN,
-        "another node called " + name + ", with other job records, belongs to the cluster");
+        "another node called "
+            + name
+            + ", with other job records, belongs to the cluster"
+            + forgetAdvice(name));
   }
 
   /** The cluster remembers an absent node with this name and different job records. */
   public static Reason nameReserved(NodeName name) {
     return new Reason(
         Cause.NAME_TAKEN,
-        "another node called "
-            + name
-            + ", with other job records, is away; if its data is gone, run 'mosctl forget "
-            + name
-            + "' on a member");
+        "another node called " + name + ", with other job records, is away" + forgetAdvice(name));
+  }
+
+  private static String forgetAdvice(NodeName name) {
+    return "; if its data is gone, run 'mosctl forget " + name + "' on a member";
+  }
+
+  /** Two members reach each other only through a third. */
+  public static Reason routeBroken(NodeName node, NodeName peer, NodeName relay) {
+    return new Reason(
+        Cause.PORT_BLOCKED,
+        peer
+            + " is up, but "
+            + node
+            + " reaches it only through "
+            + relay
+            + "; check the routes and firewalls between them");
   }
 
   /** A node with a loopback address cannot share a cluster with a node on another machine. */

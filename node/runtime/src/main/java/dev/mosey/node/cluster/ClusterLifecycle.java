@@ -13,6 +13,7 @@ import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.wire.RouteProbe;
 import dev.mosey.protocol.wire.WitnessRequest;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -62,7 +63,12 @@ public final class ClusterLifecycle {
 
   /** The protocol capabilities that this version adds to those of the first release. */
   public static final Set<String> CAPABILITIES =
-      Set.of(HelloExchange.ONE_PORT, JOB_NUMBERS, USER_LOADS, WitnessRequest.CAPABILITY);
+      Set.of(
+          HelloExchange.ONE_PORT,
+          JOB_NUMBERS,
+          USER_LOADS,
+          WitnessRequest.CAPABILITY,
+          RouteProbe.CAPABILITY);
 
   private final Dependencies dependencies;
   private final ReachabilityProbe probe;

@@ -4,9 +4,14 @@ import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.Envelope;
 import dev.mosey.protocol.wire.Hello;
+import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Part;
+import dev.mosey.protocol.wire.Report;
+import dev.mosey.protocol.wire.RouteProbe;
 import dev.mosey.protocol.wire.WireMessage;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -53,7 +58,12 @@ public final class ClusterTransport implements Transport {
    */
   private final Set<String> warnedKeys = ConcurrentHashMap.newKeySet();
 
+  /** When the first lease message was sent to each node since that node's last message. */
+  private final Map<NodeName, Long> unansweredSinceNanos = new ConcurrentHashMap<>();
+
   private volatile Map<NodeName, String> addresses = Map.of();
+  private volatile Map<NodeName, NodeName> relays = Map.of();
+  private volatile BiConsumer<NodeName, RouteProbe> probeListener = (sender, probe) -> {};
   private volatile Recipients recipients;
   private volatile BiConsumer<String, Envelope> helloListener = (address, hello) -> {};
   private volatile ActorSystem<?> system;
@@ -118,8 +128,16 @@ public final class ClusterTransport implements Transport {
       deliver(new Envelope(self, recipient, message));
       return;
     }
-    String address = addresses.get(recipient);
-    if (address == null) {
+    if (message instanceof Report || message instanceof Orders) {
+      unansweredSinceNanos.putIfAbsent(recipient, System.nanoTime());
+    }
+    sendThrough(relays.get(recipient), recipient, message);
+  }
+
+  /** Sends a message to a member through another member, or directly if the relay is null. */
+  void sendThrough(NodeName relay, NodeName recipient, WireMessage message) {
+    String address = addresses.get(relay == null ? recipient : relay);
+    if (address == null || !addresses.containsKey(recipient)) {
       counters.lost.increment();
     } else {
       sendTo(address, recipient, message);
@@ -139,9 +157,7 @@ public final class ClusterTransport implements Transport {
     }
     byte[] bytes = WireCodec.encode(new Envelope(self, recipient, message));
     String typeName = WireMessage.nameOf(message);
-    ActorRef<SerializedEnvelope> endpoint =
-        endpoints.computeIfAbsent(
-            address, peerAddress -> resolveEndpoint(actorSystem, peerAddress));
+    ActorRef<SerializedEnvelope> endpoint = endpointAt(actorSystem, address);
     if (bytes.length <= messageBytesMax) {
       counters.sent.increment();
       endpoint.tell(new SerializedEnvelope(typeName, selfAddress, bytes));
@@ -163,6 +179,27 @@ public final class ClusterTransport implements Transport {
   /** Replaces the mapping from member names to HOST:PORT. */
   void updateAddresses(Map<NodeName, String> memberAddresses) {
     addresses = Map.copyOf(memberAddresses);
+  }
+
+  /** Replaces the mapping from destinations to the members that relay their messages. */
+  void updateRelays(Map<NodeName, NodeName> newRelays) {
+    relays = Map.copyOf(newRelays);
+  }
+
+  /** Removes and returns the nodes that have sent nothing for this long after a lease message. */
+  List<NodeName> takeUnanswered(Duration timeout) {
+    long cutoffNanos = System.nanoTime() - timeout.toNanos();
+    List<NodeName> nodes =
+        unansweredSinceNanos.entrySet().stream()
+            .filter(entry -> entry.getValue() < cutoffNanos)
+            .map(Map.Entry::getKey)
+            .toList();
+    nodes.forEach(unansweredSinceNanos::remove);
+    return nodes;
+  }
+
+  void onRouteProbe(BiConsumer<NodeName, RouteProbe> listener) {
+    probeListener = listener;
   }
 
   /** Sets the listener that receives each incoming hello with the sender's HOST:PORT. */
@@ -205,6 +242,10 @@ public final class ClusterTransport implements Transport {
   private void onReceive(SerializedEnvelope serialized) {
     try {
       Envelope envelope = WireCodec.decode(serialized.bytes());
+      unansweredSinceNanos.remove(envelope.from().node());
+      if (relay(envelope, serialized)) {
+        return;
+      }
       if (envelope.message() instanceof Part part) {
         byte[] assembledBytes = assembler.add(envelope.from(), part);
         if (assembledBytes == null) {
@@ -214,10 +255,12 @@ public final class ClusterTransport implements Transport {
       }
       if (envelope.message() instanceof Hello) {
         helloListener.accept(serialized.sender(), envelope);
-      } else if (self.node().equals(envelope.to())) {
-        deliver(envelope);
-      } else {
+      } else if (!self.node().equals(envelope.to())) {
         counters.unreadable.increment();
+      } else if (envelope.message() instanceof RouteProbe probe) {
+        probeListener.accept(envelope.from().node(), probe);
+      } else {
+        deliver(envelope);
       }
     } catch (IOException e) {
       counters.unreadable.increment();
@@ -233,6 +276,29 @@ public final class ClusterTransport implements Transport {
               serialized.sender(),
               e.getMessage());
     }
+  }
+
+  /**
+   * Forwards a message between two other members, unless it has been relayed before. Returns true
+   * if it did.
+   */
+  private boolean relay(Envelope envelope, SerializedEnvelope serialized) {
+    String address =
+        envelope.to() == null || envelope.to().equals(self.node())
+            ? null
+            : addresses.get(envelope.to());
+    if (address == null
+        || envelope.message() instanceof Hello
+        || !serialized.sender().equals(addresses.get(envelope.from().node()))) {
+      return false;
+    }
+    endpointAt(system, address)
+        .tell(new SerializedEnvelope(serialized.name(), selfAddress, serialized.bytes()));
+    return true;
+  }
+
+  private ActorRef<SerializedEnvelope> endpointAt(ActorSystem<?> actorSystem, String address) {
+    return endpoints.computeIfAbsent(address, _ -> resolveEndpoint(actorSystem, address));
   }
 
   private void deliver(Envelope envelope) {

@@ -2,6 +2,7 @@ package dev.mosey.node.cluster;
 
 import com.typesafe.config.Config;
 import dev.mosey.node.kernel.RunQueue;
+import java.time.Duration;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import org.apache.pekko.event.EventStream;
@@ -27,7 +28,10 @@ public final class LoadAwareFailureDetector implements FailureDetector {
   private final LongSupplier clock;
   private long lastHeartbeatNanos;
 
-  /** Stays true until the next heartbeat, even if the load rises. */
+  /** The time of the last heartbeat or probe reply. */
+  private long lastContactNanos;
+
+  /** Stays true until the next contact, even if the load rises. */
   private boolean unavailable;
 
   /**
@@ -57,7 +61,19 @@ public final class LoadAwareFailureDetector implements FailureDetector {
   public synchronized void heartbeat() {
     delegate.heartbeat();
     lastHeartbeatNanos = clock.getAsLong();
+    lastContactNanos = lastHeartbeatNanos;
     unavailable = false;
+  }
+
+  /** Accepts a probe's reply in place of a heartbeat, without affecting the interval statistics. */
+  synchronized void onProbeReply() {
+    lastContactNanos = clock.getAsLong();
+    unavailable = false;
+  }
+
+  /** True if the last heartbeat is older than this. */
+  synchronized boolean isOverdue(Duration age) {
+    return clock.getAsLong() - lastHeartbeatNanos > age.toNanos();
   }
 
   @Override
@@ -69,7 +85,7 @@ public final class LoadAwareFailureDetector implements FailureDetector {
           Math.min(
               PAUSE_FACTOR_MAX,
               Math.pow(runnablePerCore.getAsDouble() / RUNNABLE_PER_CORE_THRESHOLD, 3));
-      unavailable = clock.getAsLong() - lastHeartbeatNanos > pauseFactor * pauseNanos;
+      unavailable = clock.getAsLong() - lastContactNanos > Math.max(1, pauseFactor) * pauseNanos;
     }
     return !unavailable;
   }

@@ -2,6 +2,7 @@ package dev.mosey.node.cluster;
 
 import dev.mosey.node.cluster.MemberFile.KnownMember;
 import dev.mosey.node.config.NodeSettings;
+import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
@@ -13,8 +14,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
@@ -33,6 +36,9 @@ final class MemberRegistry {
   private final Map<NodeName, ReceivedHello> hellos = new HashMap<>();
   private final Map<NodeName, KnownMember> knownMembers = new TreeMap<>();
   private final Map<NodeName, Long> unreachableSinceMillis = new HashMap<>();
+
+  /** The relay for each member that this node cannot reach directly. */
+  private Map<NodeName, NodeName> brokenRoutes = Map.of();
 
   /** A cache of the members by name; null when invalidated. */
   private Map<NodeName, Member> membersByName;
@@ -149,6 +155,43 @@ final class MemberRegistry {
     return addresses;
   }
 
+  /** Returns the other members that have advertised a capability. */
+  Map<NodeName, Address> peersWith(String capability) {
+    Map<NodeName, Address> peers = new HashMap<>();
+    hellos.forEach(
+        (name, received) -> {
+          if (received.hello().capabilities().contains(capability)) {
+            pekkoAddressOf(name).ifPresent(address -> peers.put(name, address));
+          }
+        });
+    return peers;
+  }
+
+  Optional<Address> pekkoAddressOf(NodeName name) {
+    return Optional.ofNullable(byName().get(name)).map(Member::address);
+  }
+
+  /**
+   * Sets the relay for each member without a direct route. Returns true if anything has changed.
+   */
+  boolean updateBrokenRoutes(Map<NodeName, NodeName> relays) {
+    boolean hasChanged = !relays.equals(brokenRoutes);
+    brokenRoutes = relays;
+    return hasChanged;
+  }
+
+  List<Reason> brokenRouteReasons() {
+    return brokenRoutes.entrySet().stream()
+        .map(route -> JoinReasons.routeBroken(self, route.getKey(), route.getValue()))
+        .toList();
+  }
+
+  /** Returns the member with this name if the failure detector has marked it unreachable. */
+  Optional<Member> unreachableMember(NodeName name) {
+    return Optional.ofNullable(byName().get(name))
+        .filter(member -> unreachable.contains(member.uniqueAddress()));
+  }
+
   void forget(NodeName name) {
     knownMembers.remove(name);
     hellos.remove(name);
@@ -262,7 +305,11 @@ final class MemberRegistry {
     names.addAll(currentMembers.keySet());
     for (NodeName name : names) {
       Member member = currentMembers.get(name);
-      boolean reachable = member != null && !unreachable.contains(member.uniqueAddress());
+      // Streams are not relayed, so no new work may depend on a broken route.
+      boolean reachable =
+          member != null
+              && !unreachable.contains(member.uniqueAddress())
+              && !brokenRoutes.containsKey(name);
       // While this node joins, Pekko reports a member before reporting that it is unreachable.
       if (reachable && isMember) {
         unreachableSinceMillis.remove(name);

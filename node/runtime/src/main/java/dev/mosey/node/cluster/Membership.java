@@ -8,6 +8,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Envelope;
 import dev.mosey.protocol.wire.Hello;
+import dev.mosey.protocol.wire.RouteProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -78,6 +79,7 @@ public final class Membership {
   private final HelloExchange helloExchange;
   private final ReachabilityTracker reachability;
   private final JoinGate joinGate;
+  private final RouteMonitor routes;
   private final Applicants applicants = new Applicants();
   private final Map<Long, Long> sentMillisByRound = new HashMap<>();
   private final HelloRetrySchedule discoveryRetries = new HelloRetrySchedule(REPLY_TTL_ROUNDS);
@@ -119,6 +121,8 @@ public final class Membership {
 
   private record ProbeCompleted(ReachabilityTracker.Outcome outcome) implements Command {}
 
+  private record RouteProbeArrived(NodeName sender, RouteProbe probe) implements Command {}
+
   private record Tick() implements Command {}
 
   private record Publish() implements Command {}
@@ -149,6 +153,7 @@ public final class Membership {
         new ReachabilityTracker(
             dependencies, selfAddress, outcome -> self.tell(new ProbeCompleted(outcome)));
     this.joinGate = new JoinGate(dependencies.self().node(), selfAddress, this::probeRoute);
+    this.routes = new RouteMonitor(dependencies, registry, context.getSystem());
     this.duplicateDetector = new DuplicateNodeDetector(roundMillis() * REPLY_TTL_ROUNDS);
   }
 
@@ -172,6 +177,9 @@ public final class Membership {
         .probe()
         .onHello(
             (sender, hello) -> self.tell(new HelloArrived(sender, hello, /* viaProbe= */ true)));
+    dependencies
+        .transport()
+        .onRouteProbe((sender, probe) -> self.tell(new RouteProbeArrived(sender, probe)));
     dependencies.key().onKeyMismatch(address -> self.tell(new KeyMismatch(address)));
     publish();
     startDiscovery();
@@ -188,6 +196,15 @@ public final class Membership {
           runDiscoveryRound();
         } else if (hasJoined()) {
           contactUnresponsiveNodes();
+          if (routes.onTick(nowMillis())) {
+            schedulePublish();
+          }
+        }
+      }
+      case RouteProbeArrived(NodeName sender, RouteProbe probe) -> {
+        // A restarted node must not keep its previous member alive.
+        if (isSelfMember() && routes.onProbe(sender, probe, nowMillis())) {
+          schedulePublish();
         }
       }
       case HelloArrived arrival -> {
@@ -563,6 +580,10 @@ public final class Membership {
   }
 
   private void forget(Forget forget) {
+    // Otherwise the name would stay taken until the split brain resolver removes the member.
+    registry
+        .unreachableMember(forget.name())
+        .ifPresent(member -> cluster.manager().tell(new Down(member.address())));
     registry.forget(forget.name());
     applicants.forget(forget.name());
     forget.replyTo().tell(dependencies.memberFile().write(registry.membersToStore()));
@@ -604,6 +625,7 @@ public final class Membership {
       return List.of(obstacle);
     }
     List<Reason> problems = new ArrayList<>(reachability.blockedReasons());
+    problems.addAll(registry.brokenRouteReasons());
     problems.addAll(applicants.problems());
     if (!hasJoined() && keyMismatchReason != null) {
       problems.add(keyMismatchReason);

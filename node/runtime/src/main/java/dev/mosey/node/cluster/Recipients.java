@@ -16,6 +16,7 @@ import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.OutputTaken;
 import dev.mosey.protocol.wire.Part;
 import dev.mosey.protocol.wire.Report;
+import dev.mosey.protocol.wire.RouteProbe;
 import dev.mosey.protocol.wire.TakeImage;
 import dev.mosey.protocol.wire.WireMessage;
 import dev.mosey.protocol.wire.WitnessReply;
@@ -38,7 +39,9 @@ public record Recipients(
     Consumer<Envelope> loadMonitor,
     Consumer<Envelope> gateway) {
 
-  /** Returns the handler for a message. The transport handles hellos and fragments itself. */
+  /**
+   * Returns the handler for a message. The transport handles hellos, probes and fragments itself.
+   */
   Consumer<Envelope> handlerFor(WireMessage message) {
     return switch (message) {
       case Report report -> home;
@@ -56,6 +59,7 @@ public record Recipients(
       case Enquiry enquiry -> scheduler;
       case Gossip gossip -> loadMonitor;
       case Hello hello -> envelope -> {};
+      case RouteProbe probe -> envelope -> {};
       case Part part -> envelope -> {};
       case Call call -> gateway;
       case CallAnswer reply -> gateway;

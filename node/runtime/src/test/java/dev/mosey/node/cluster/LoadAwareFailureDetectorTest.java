@@ -13,7 +13,7 @@ class LoadAwareFailureDetectorTest {
 
   private long nowSeconds = 1_000;
   private double threadsPerCore;
-  private final FailureDetector detector =
+  private final LoadAwareFailureDetector detector =
       new LoadAwareFailureDetector(
           new DeadlineDetector(),
           PAUSE.toNanos(),
@@ -51,7 +51,7 @@ class LoadAwareFailureDetectorTest {
   }
 
   @Test
-  void unavailableNodeRecoversOnlyByHeartbeat() {
+  void unavailableNodeDoesNotRecoverWhenLoadRises() {
     detector.heartbeat();
     nowSeconds += 4;
     assertThat(detector.isAvailable()).isFalse();
@@ -59,5 +59,18 @@ class LoadAwareFailureDetectorTest {
     assertThat(detector.isAvailable()).isFalse();
     detector.heartbeat();
     assertThat(detector.isAvailable()).isTrue();
+  }
+
+  @Test
+  void probeReplyKeepsNodeAvailableForOnePause() {
+    detector.heartbeat();
+    nowSeconds += 4;
+    assertThat(detector.isAvailable()).isFalse();
+    detector.onProbeReply();
+    nowSeconds += 3;
+    assertThat(detector.isAvailable()).isTrue();
+    assertThat(detector.isOverdue(PAUSE)).isTrue();
+    nowSeconds++;
+    assertThat(detector.isAvailable()).isFalse();
   }
 }

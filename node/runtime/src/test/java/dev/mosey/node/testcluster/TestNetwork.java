@@ -55,7 +55,7 @@ public final class TestNetwork implements AutoCloseable {
   /** Creates the namespace and links for a node. */
   TestNode.Location addNode(String name) {
     names.add(name);
-    String address = prefix + (names.size() + 1);
+    String address = addressOf(name);
     ip("netns add " + namespace(name));
     ip(
         "link add %s type veth peer name eth0 netns %s"
@@ -82,6 +82,20 @@ public final class TestNetwork implements AutoCloseable {
   /** Reconnects a partitioned node. */
   public void heal(String name) {
     ip("link set " + bridgeLink(name) + " up");
+  }
+
+  /** Breaks only the route between two nodes. */
+  public void breakRoute(String from, String to) {
+    ip("-n %s route add blackhole %s".formatted(namespace(from), addressOf(to)));
+  }
+
+  /** Undoes {@link #breakRoute}. */
+  public void repairRoute(String from, String to) {
+    ip("-n %s route del blackhole %s".formatted(namespace(from), addressOf(to)));
+  }
+
+  private String addressOf(String name) {
+    return prefix + (names.indexOf(name) + 2);
   }
 
   private String namespace(String name) {

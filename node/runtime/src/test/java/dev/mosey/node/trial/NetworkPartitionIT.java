@@ -12,11 +12,14 @@ import dev.mosey.node.testcluster.TestJobs;
 import dev.mosey.node.testcluster.TestNetwork;
 import dev.mosey.node.testcluster.TestNode;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -205,6 +208,46 @@ final class NetworkPartitionIT {
     }
     cluster.awaitUp(3);
     assertThat(executionLog.concurrentRuns()).isEmpty();
+  }
+
+  @Test
+  @Tag("long")
+  void brokenRouteRemovesNoNodeAndRestartsNoTask() {
+    cluster.awaitUp(3);
+    TestNode alpha = cluster.node("alpha");
+    TestNode gamma = cluster.node("gamma");
+    int count = 200;
+    String id =
+        alpha
+            .jobs()
+            .submit(
+                executionLog
+                    .countingJob(count, 0.1, "relayed")
+                    .move("restart")
+                    .on("beta")
+                    .lease(CHECKPOINT_LEASE_SECONDS));
+    executionLog.await(id, "started", 1);
+    Map<TestNode, Integer> logOffsets = new HashMap<>();
+    cluster.forEachNode(node -> logOffsets.put(node, node.sessionLog().length()));
+
+    network.breakRoute("alpha", "beta");
+    try {
+      alpha.awaitMembers(Set.of("alpha", "gamma"));
+      cluster.node("beta").awaitMembers(Set.of("beta", "gamma"));
+      gamma.awaitMembers(ALL_NODES);
+      executionLog.release("relayed");
+      assertThat(alpha.jobs().awaitFinished(id).path("state").asText()).isEqualTo("done");
+      assertThat(gamma.jobs().output(id)).isEqualTo(ExecutionLog.expectedOutput(count));
+      assertThat(executionLog.events(id, "started")).hasSize(1);
+    } finally {
+      network.repairRoute("alpha", "beta");
+    }
+
+    cluster.awaitUp(3);
+    logOffsets.forEach(
+        (node, offset) ->
+            assertThat(node.sessionLog().substring(offset))
+                .doesNotContain("event=removed-from-cluster"));
   }
 
   /** Starts a job on the other of two nodes. The job may later restart on its home. */

@@ -347,8 +347,9 @@ final class HttpConnection implements AutoCloseable {
 
   @Override
   public void close() {
-    try {
-      socket.close();
+    try (socket) {
+      // With a timeout set, closing a TLS socket waits that long for a node that may be gone.
+      socket.setSoTimeout(0);
     } catch (IOException ignored) {
       // Nothing is lost, because every response has been read completely.
     }

@@ -26,9 +26,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,14 +42,20 @@ class ClientTest {
 
   @TempDir Path directory;
 
-  private static HttpsServer startHttpsServer(KeyStore key)
-      throws IOException, GeneralSecurityException {
+  private static SSLContext tlsContext(KeyStore key) throws GeneralSecurityException {
     KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
     keys.init(key, TestKeys.PASSWORD);
     SSLContext context = SSLContext.getInstance("TLS");
-    context.init(keys.getKeyManagers(), null, null);
+    TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+    trust.init(key);
+    context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+    return context;
+  }
+
+  private static HttpsServer startHttpsServer(KeyStore key)
+      throws IOException, GeneralSecurityException {
     HttpsServer server = HttpsServer.create(loopback(), 0);
-    server.setHttpsConfigurator(new HttpsConfigurator(context));
+    server.setHttpsConfigurator(new HttpsConfigurator(tlsContext(key)));
     serveChunkedResponse(server);
     return server;
   }
@@ -75,6 +85,34 @@ class ClientTest {
     return new CliRunner(directory)
         .withEnv("MOSEY_NODE", scheme + "://127.0.0.1:" + port)
         .run("tune -o quiet");
+  }
+
+  @Test
+  void closesTlsConnectionWithoutWaitingForSilentNode() throws Exception {
+    SSLContext context = tlsContext(TestKeys.store());
+    try (ServerSocket server =
+        context
+            .getServerSocketFactory()
+            .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      HttpConnection connection =
+          HttpConnection.open(
+              Endpoint.parse("https://127.0.0.1:" + server.getLocalPort(), /* node= */ null),
+              context.getSocketFactory());
+      FutureTask<Response> exchange =
+          new FutureTask<>(
+              () -> {
+                try (connection) {
+                  return connection.exchange(
+                      Request.get("/tunes"), /* token= */ null, Duration.ofHours(1));
+                }
+              });
+      Thread.ofPlatform().start(exchange);
+      try (Socket node = server.accept()) {
+        node.getOutputStream()
+            .write("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+        assertThat(exchange.get(20, TimeUnit.SECONDS).isOk()).isTrue();
+      }
+    }
   }
 
   @Test

@@ -285,7 +285,7 @@ final class Daemons {
         isOffline(joinError)
             && List.of("start", "restart").contains(context.arguments().command().name());
     if (isAccepted) {
-      context.printNote(joinError.message());
+      context.printNoteIfAny(joinError.message());
     }
     return isAccepted;
   }

@@ -54,7 +54,7 @@ final class ReplayCommand {
   private static final Option SKIP_BAD_LINES =
       Option.flag(
           "--skip-bad-lines", "Report and skip a job log's invalid lines instead of stopping.");
-  private static final Option PLOT =
+  static final Option PLOT =
       Option.value("--plot", "FILE", "Write an SVG bar chart comparing the policies on a job log.")
           .of(Values.FILE);
 
@@ -91,6 +91,16 @@ final class ReplayCommand {
     }
     if (!invocation.json()) {
       printLogSummary(invocation.out(), log, seed);
+      if (log.jobs().stream().anyMatch(job -> job.limitSeconds() == 0)) {
+        invocation
+            .out()
+            .println(
+                parsed.has(LIMIT_FACTOR)
+                    ? "missing time limits are set to "
+                        + parsed.text(LIMIT_FACTOR)
+                        + " times the run time"
+                    : "backfilling relies on time limits; --limit-factor supplies missing ones");
+      }
     }
     List<List<ReplayResult>> rows = new ArrayList<>();
     for (Replay replay : replays) {
@@ -196,7 +206,8 @@ final class ReplayCommand {
     ReplayResult first = results.getFirst();
     out.printf(
         Locale.ROOT,
-        "%nmachines %s, load %s; jobs that fit no machine: %d split, %d skipped%n",
+        "%nmachines %s, arrival rate x%s; jobs exceeding every machine's cores or memory:"
+            + " %d split, %d skipped%n",
         first.machines(),
         first.load(),
         first.splitJobs(),
@@ -206,8 +217,8 @@ final class ReplayCommand {
             "policy",
             "mean wait s",
             "p95 wait s",
-            "turnaround s",
-            "bounded slowdown",
+            "mean turnaround s",
+            "mean bounded slowdown",
             "utilization %",
             "moves/task");
     for (ReplayResult result : results) {

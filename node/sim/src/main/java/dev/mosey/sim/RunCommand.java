@@ -148,6 +148,20 @@ final class RunCommand {
     }
   }
 
+  private static void rejectOverwrite(Path trace, String chart) {
+    try {
+      if (chart != null
+          && Files.exists(trace)
+          && Files.exists(Path.of(chart))
+          && Files.isSameFile(trace, Path.of(chart))) {
+        throw Failure.usage(
+            "the chart would overwrite the trace " + trace, "choose another file name");
+      }
+    } catch (IOException e) {
+      throw Failure.usage("cannot access " + chart, "choose another file name");
+    }
+  }
+
   private static void printWarnings(SimulatorInvocation invocation, TaskTrace trace, int nodes) {
     List<String> warnings = new ArrayList<>(trace.warnings());
     if (invocation.arguments().has(TASKS)) {
@@ -170,6 +184,10 @@ final class RunCommand {
     String traceFile = parsed.text(TRACE);
     if (traceFile != null && !parsed.operands().isEmpty()) {
       throw Failure.usage("cannot use both --trace and a WORKLOAD argument", "omit one of them");
+    }
+    if (traceFile != null) {
+      Stream.of(SVG, ReplayCommand.PLOT)
+          .forEach(chart -> rejectOverwrite(Path.of(traceFile), parsed.text(chart)));
     }
     return traceFile == null
         ? null

@@ -204,6 +204,13 @@ class MosimTest {
         .isGreaterThanOrEqualTo(2);
   }
 
+  @Test
+  void refusesToOverwriteTraceWithChart(@TempDir Path directory) throws IOException {
+    assertThat(replayJobLog(directory, "--skip-bad-lines --plot " + directory + "/./sacct.txt"))
+        .isEqualTo(2);
+    assertThat(Files.readString(directory.resolve("sacct.txt"))).startsWith("JobID");
+  }
+
   private int replayJobLog(Path directory, String options) throws IOException {
     Path log =
         Files.writeString(

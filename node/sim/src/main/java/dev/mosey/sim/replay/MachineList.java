@@ -32,7 +32,10 @@ public record MachineList(String text, List<MachineSpec> machines) {
           parts.matches() ? Double.parseDouble(Objects.requireNonNullElse(parts.group(3), "1")) : 0;
       if (speed < SPEED_MIN) {
         throw Failure.usage(
-            "invalid value '" + group + "' for --machines: expected COUNTxCORES[@SPEED][:MEMORY]",
+            "invalid value '"
+                + group
+                + "' for --machines: expected COUNTxCORES[@SPEED][:MEMORY],"
+                + " with MEMORY ending in G",
             "4x32@1.5:128G means 4 machines with 32 cores, 1.5 times the speed (0.01 to 99) and 128"
                 + " GiB");
       }

@@ -7,56 +7,63 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
 /**
- * An SVG bar chart that compares policies. Each list of machines and load has a row, and each
- * metric a column. Every panel has its own scale, because waits differ by orders of magnitude
- * between loads.
+ * An SVG bar chart with a row for each cluster and load, and a column and scale for each metric.
  */
 public final class ReplayChart {
   private static final int LABEL_WIDTH = 120;
-  private static final int PANEL_WIDTH = 160;
-  private static final int BAR_WIDTH_MAX = 100;
+  private static final int PANEL_WIDTH = 180;
+  private static final int BAR_WIDTH_MAX = 120;
   private static final int LINE_HEIGHT = 16;
 
-  private record Metric(String title, ToDoubleFunction<QueueStatistics> value) {}
+  private record Metric(String title, double scaleMin, ToDoubleFunction<QueueStatistics> value) {}
 
   private static final List<Metric> METRICS =
       List.of(
-          new Metric("mean wait (s)", QueueStatistics::meanWaitSeconds),
-          new Metric("p95 wait (s)", QueueStatistics::p95WaitSeconds),
-          new Metric("turnaround (s)", QueueStatistics::meanTurnaroundSeconds),
-          new Metric("bounded slowdown", QueueStatistics::meanBoundedSlowdown),
-          new Metric("utilization (%)", queue -> 100 * queue.utilization()));
+          new Metric("mean wait (s)", 1, QueueStatistics::meanWaitSeconds),
+          new Metric("p95 wait (s)", 1, QueueStatistics::p95WaitSeconds),
+          new Metric("mean turnaround (s)", 1, QueueStatistics::meanTurnaroundSeconds),
+          new Metric("mean bounded slowdown", 1, QueueStatistics::meanBoundedSlowdown),
+          new Metric("utilization (%)", 100, queue -> 100 * queue.utilization()));
 
   private final StringBuilder svg = new StringBuilder();
 
-  private ReplayChart() {}
+  private final List<List<ReplayResult>> rows;
+
+  private ReplayChart(List<List<ReplayResult>> rows) {
+    this.rows = rows;
+  }
 
   /** Renders one row for each list of results, which differ only in their policy. */
   public static String toSvg(List<List<ReplayResult>> rows) {
-    return new ReplayChart().draw(rows);
+    return new ReplayChart(rows).draw();
   }
 
-  private String draw(List<List<ReplayResult>> rows) {
+  private String draw() {
     int rowHeight = (rows.getFirst().size() + 2) * LINE_HEIGHT;
     append(
         "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 %d %d' font-family='sans-serif'"
             + " font-size='12'>",
-        LABEL_WIDTH + METRICS.size() * PANEL_WIDTH, 2 * LINE_HEIGHT + rows.size() * rowHeight);
+        LABEL_WIDTH + METRICS.size() * PANEL_WIDTH, 4 * LINE_HEIGHT + rows.size() * rowHeight);
     append("<rect width='100%%' height='100%%' fill='white'/>");
+    String logName = rows.getFirst().getFirst().statistics().workload();
+    append(
+        "<text x='8' y='%d' font-size='14'>%s: Mosey (blue) and central queues (gray)."
+            + " Lower is better, except for utilization.</text>",
+        LINE_HEIGHT, logName.replace("&", "&amp;").replace("<", "&lt;"));
     for (int column = 0; column < METRICS.size(); column++) {
       append(
           "<text x='%d' y='%d' font-weight='bold'>%s</text>",
-          LABEL_WIDTH + column * PANEL_WIDTH, LINE_HEIGHT, METRICS.get(column).title());
+          LABEL_WIDTH + column * PANEL_WIDTH, 3 * LINE_HEIGHT, METRICS.get(column).title());
     }
     for (int row = 0; row < rows.size(); row++) {
-      drawRow(rows.get(row), 5 * LINE_HEIGHT / 2 + row * rowHeight);
+      drawRow(rows.get(row), 9 * LINE_HEIGHT / 2 + row * rowHeight);
     }
     return svg.append("</svg>\n").toString();
   }
 
   private void drawRow(List<ReplayResult> results, int top) {
     append(
-        "<text x='8' y='%d' font-weight='bold'>machines %s, load %s</text>",
+        "<text x='8' y='%d' font-weight='bold'>machines %s, arrival rate x%s</text>",
         top, results.getFirst().machines(), results.getFirst().load());
     int y = top;
     for (ReplayResult result : results) {
@@ -67,13 +74,14 @@ public final class ReplayChart {
       int x = LABEL_WIDTH;
       for (Metric metric : METRICS) {
         double max =
-            results.stream()
+            rows.stream()
+                .flatMap(List::stream)
                 .map(ReplayResult::queue)
                 .mapToDouble(metric.value())
                 .max()
                 .orElseThrow();
         double value = metric.value().applyAsDouble(result.queue());
-        double width = max > 0 ? BAR_WIDTH_MAX * value / max : 0;
+        double width = BAR_WIDTH_MAX * value / Math.max(metric.scaleMin(), max);
         append(
             "<rect x='%d' y='%d' width='%.1f' height='12' fill='%s'/>", x, y - 10, width, colour);
         append(

@@ -3,8 +3,10 @@ package dev.mosey.sim.trace;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Collects the records that a parser finds in a job log. */
@@ -14,14 +16,20 @@ final class JobLogBuilder {
 
   private final List<LoggedJob> jobs = new ArrayList<>();
   private final Map<SkipReason, Integer> skipped = new EnumMap<>(SkipReason.class);
+  private final Set<String> runKeys = new HashSet<>();
   private long statedCores;
 
-  void add(LoggedJob job) {
+  /** Adds a job, unless the log already has a run with this key. */
+  void add(String runKey, LoggedJob job) {
     if (!jobs.isEmpty()
         && Math.abs(job.submitSeconds() - jobs.getFirst().submitSeconds()) > SPAN_SECONDS_MAX) {
       throw new IllegalArgumentException("the submit time is over 30 years from the first job's");
     }
-    jobs.add(job);
+    if (runKeys.add(runKey)) {
+      jobs.add(job);
+    } else {
+      skip(SkipReason.DUPLICATE);
+    }
   }
 
   void skip(SkipReason reason) {

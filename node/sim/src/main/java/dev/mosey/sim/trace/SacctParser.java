@@ -1,7 +1,6 @@
 package dev.mosey.sim.trace;
 
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -23,7 +22,6 @@ final class SacctParser {
   private static final Pattern DATA = Pattern.compile("\\d");
   private static final Set<String> UNFINISHED_STATES = Set.of("RUNNING", "SUSPENDED", "R", "S");
 
-  private final Set<String> seenRuns = new HashSet<>();
   private SacctHeader header;
 
   SacctParser(String headerLine) {
@@ -113,19 +111,16 @@ final class SacctParser {
             .map(Field::durationSeconds)
             .or(() -> row.first("TimelimitRaw").map(minutes -> 60 * minutes.number()))
             .orElse(0.0);
-    if (seenRuns.add(text(row, "Cluster") + " " + id + " " + start)) {
-      log.add(
-          new LoggedJob(
-              submit.get(),
-              Math.max(0, start - submit.get()),
-              run.get(),
-              cores,
-              memoryMb,
-              limit,
-              text(row, "User", "UID", "Account")));
-    } else {
-      log.skip(SkipReason.DUPLICATE);
-    }
+    log.add(
+        text(row, "Cluster") + " " + id + " " + start,
+        new LoggedJob(
+            submit.get(),
+            Math.max(0, start - submit.get()),
+            run.get(),
+            cores,
+            memoryMb,
+            limit,
+            text(row, "User", "UID", "Account")));
   }
 
   private static Optional<Double> runSeconds(SacctHeader.Row row) {

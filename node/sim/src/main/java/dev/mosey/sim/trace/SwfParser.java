@@ -57,6 +57,7 @@ final class SwfParser {
     } else {
       double kbPerCore = requestedKb > 0 ? requestedKb : Math.max(0, usedKb);
       log.add(
+          fields[0] + " " + submit + " " + wait,
           new LoggedJob(
               submit,
               Math.max(0, wait),

@@ -70,6 +70,11 @@ class TracesTest {
   }
 
   @Test
+  void skipsRepeatedSwfJob() throws IOException {
+    assertThat(read(SWF_JOB + SWF_JOB).jobs()).hasSize(1);
+  }
+
+  @Test
   void readsGzipAndRejectsTruncatedGzip() throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (OutputStream gzip = new GZIPOutputStream(bytes)) {

@@ -10,7 +10,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -50,7 +49,11 @@ public final class BlobConnectionPool implements AutoCloseable {
   }
 
   private record Connection(
-      InetSocketAddress address, Socket socket, InputStream in, long idleSinceNanos) {}
+      InetSocketAddress address,
+      Socket socket,
+      InputStream in,
+      OutputStream out,
+      long idleSinceNanos) {}
 
   /**
    * Requests a blob from the given offset to its end.
@@ -96,7 +99,7 @@ public final class BlobConnectionPool implements AutoCloseable {
 
   private Connection connect(NodeName node, StreamEndpoint endpoint) throws IOException {
     InetSocketAddress address = endpoint.address();
-    ReadAheadSocket tcpSocket = new ReadAheadSocket();
+    Socket tcpSocket = new Socket();
     synchronized (this) {
       peersBySocket.put(tcpSocket, node);
     }
@@ -109,14 +112,16 @@ public final class BlobConnectionPool implements AutoCloseable {
       }
       tcpSocket.setSoTimeout((int) settings.stallTimeout().toMillis());
       tcpSocket.setTcpNoDelay(true);
+      BatchingSocket transport = new BatchingSocket(tcpSocket);
       SSLSocket socket =
           (SSLSocket)
               sslContext
                   .get()
                   .getSocketFactory()
-                  .createSocket(tcpSocket, address.getHostString(), address.getPort(), true);
+                  .createSocket(transport, address.getHostString(), address.getPort(), true);
       socket.startHandshake();
-      return new Connection(address, socket, tcpSocket.buffered(socket), 0);
+      return new Connection(
+          address, socket, transport.inputOf(socket), transport.outputOf(socket), 0);
     } catch (SSLException e) {
       tcpSocket.close();
       throw classifyTlsFailure(node, e);
@@ -142,14 +147,13 @@ public final class BlobConnectionPool implements AutoCloseable {
     boolean accepted = false;
     try {
       connection.socket().setSoTimeout(DUPLEX_TIMEOUT_MILLIS);
-      OutputStream out = connection.socket().getOutputStream();
-      out.write((line + "\n").getBytes(StandardCharsets.US_ASCII));
+      BlobServer.send(connection.out(), line);
       String reply = BlobServer.readLine(connection.in());
       if (reply == null) {
         throw new EOFException("connection closed by the remote node");
       }
       accepted = reply.equals("OK");
-      return accepted ? new Duplex(connection.socket(), connection.in(), out) : null;
+      return accepted ? new Duplex(connection.socket(), connection.in(), connection.out()) : null;
     } finally {
       if (!accepted) {
         close(connection);
@@ -168,10 +172,7 @@ public final class BlobConnectionPool implements AutoCloseable {
   private Transfer request(NodeName node, Connection connection, String line, long expectedBytes)
       throws IOException {
     try {
-      connection
-          .socket()
-          .getOutputStream()
-          .write((line + "\n").getBytes(StandardCharsets.US_ASCII));
+      BlobServer.send(connection.out(), line);
       String reply = BlobServer.readLine(connection.in());
       if (reply == null) {
         throw new EOFException("connection closed by the remote node");
@@ -254,7 +255,11 @@ public final class BlobConnectionPool implements AutoCloseable {
         .computeIfAbsent(connection.address(), address -> new ArrayDeque<>())
         .push(
             new Connection(
-                connection.address(), connection.socket(), connection.in(), System.nanoTime()));
+                connection.address(),
+                connection.socket(),
+                connection.in(),
+                connection.out(),
+                System.nanoTime()));
   }
 
   private static void close(Connection connection) {

@@ -2,7 +2,6 @@ package dev.mosey.node.stream;
 
 import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.node.store.blob.BlobStore;
-import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.DataOutputStream;
@@ -181,11 +180,12 @@ public final class BlobServer implements AutoCloseable {
 
   private void handleConnection(Socket tcpSocket) {
     try (tcpSocket;
-        Socket socket = wrapInTls(tcpSocket)) {
-      socket.setTcpNoDelay(true);
+        BatchingSocket transport = new BatchingSocket(tcpSocket);
+        Socket socket = wrapInTls(transport)) {
+      tcpSocket.setTcpNoDelay(true);
       socket.setSoTimeout((int) settings.idleTimeout().toMillis());
-      BufferedInputStream in = new BufferedInputStream(socket.getInputStream(), LINE_BYTES_MAX);
-      OutputStream out = socket.getOutputStream();
+      InputStream in = transport.inputOf(socket);
+      OutputStream out = transport.outputOf(socket);
       for (String line = readLine(in); line != null; line = readLine(in)) {
         if (line.startsWith(AttachedStreams.COMMAND)) {
           socket.setSoTimeout(BlobConnectionPool.DUPLEX_TIMEOUT_MILLIS);

@@ -28,6 +28,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -364,6 +365,28 @@ class BlobFetcherTest {
     @Override
     public void close() throws IOException {
       listener.close();
+    }
+  }
+
+  @Test
+  void writesOfAnySizeArriveWithoutFlushOrFurtherData() throws IOException {
+    int[] sizes = {1, 16_384, 16_385, 5, 131_072, 1_000_003, 7};
+    server.serveFiles(
+        (line, in, out, connection) -> {
+          BlobServer.send(out, "OK");
+          byte[] buffer = new byte[2 << 20];
+          for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+            out.write(buffer, 0, count);
+          }
+        });
+    try (BlobConnectionPool.Duplex stream = fetcher.open(ALPHA, BlobServer.FILES + "job")) {
+      for (int size : sizes) {
+        byte[] bytes = randomBytes(size, size);
+        FutureTask<byte[]> echo = new FutureTask<>(() -> stream.in().readNBytes(size));
+        Thread.startVirtualThread(echo);
+        stream.out().write(bytes);
+        assertThat(echo).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(bytes);
+      }
     }
   }
 }

@@ -14,17 +14,21 @@
 
 enum { ORPHAN_RETRY_MS = 5 };
 
+static void update_write_interest(struct slot *slot) {
+  bool wants_write = buffer_size(&slot->channel.out) > 0;
+  if (wants_write == slot->wants_write) return;
+  slot->wants_write = wants_write;
+  epoll_update(EPOLL_CTL_MOD, slot->channel.in_fd, EPOLLIN | (wants_write ? EPOLLOUT : 0),
+        EVENT_SLOT + (uint32_t)(slot - keeper.slots));
+}
+
 void slot_flush(struct slot *slot) {
   if (slot->hung_up) {
     buffer_free(&slot->channel.out);
     return;
   }
   channel_flush(&slot->channel); /* a failure shows up as end of file, after the warden's remaining frames */
-  bool wants_write = buffer_size(&slot->channel.out) > 0;
-  if (wants_write == slot->wants_write) return;
-  slot->wants_write = wants_write;
-  epoll_update(EPOLL_CTL_MOD, slot->channel.in_fd, EPOLLIN | (wants_write ? EPOLLOUT : 0),
-        EVENT_SLOT + (uint32_t)(slot - keeper.slots));
+  update_write_interest(slot);
 }
 
 /* ---- wardens ---- */
@@ -59,6 +63,8 @@ static struct slot *fork_warden(void) {
   if (!slot) slot = &keeper.slots[keeper.slot_count];
   int pair[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pair) < 0) return NULL;
+  /* The default buffer holds less than one window. Failing to enlarge it is harmless. */
+  for (int i = 0; i < 2; i++) setsockopt(pair[i], SOL_SOCKET, SO_SNDBUF, &(int){INPUT_WINDOW_BYTES}, sizeof(int));
   pid_t pid = fork();
   if (pid == 0) become_warden(pair[1]);
   int error = errno;
@@ -122,7 +128,11 @@ struct slot *slot_acquire(uint64_t workload) {
 
 void slot_send(struct slot *slot, const struct frame *frame) {
   channel_send(&slot->channel, frame->type, frame->workload, frame->payload, frame->size);
-  slot_flush(slot);
+  /* More input probably follows a full frame, and the event loop then sends it all at once. */
+  if (frame->type == INPUT && frame->size > CHUNK_BYTES && !slot->hung_up)
+    update_write_interest(slot);
+  else
+    slot_flush(slot);
 }
 
 static void expire_lease(struct slot *slot) {

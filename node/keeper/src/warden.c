@@ -36,6 +36,7 @@
 enum {
   SESSION_OPEN_TIMEOUT_MS = 60000, /* a PAM module may have to fetch a remote home directory */
   SESSION_CLOSE_TIMEOUT_MS = 10000,
+  BULK_PIPE_BYTES = 256 * 1024,
   AUTOGROUP_DELAY_MS = 15,  /* shorter workloads are not worth the call */
   AUTOGROUP_RETRY_MS = 150, /* the kernel allows ten unprivileged changes per second, system-wide */
   KILL_RETRY_MS = 5,
@@ -259,10 +260,18 @@ static void reset_workload(void) {
 /* ---- workload input and output ---- */
 
 /*
- * Returns false if nothing was read. Closes the pipe at end of file or on an error. The stream must have credit, because
+ * A larger pipe saves context switches. Only pipes that have filled up are enlarged, because the kernel limits each
+ * user's total. Failing to enlarge one is harmless.
+ */
+static void enlarge_pipe(int fd) {
+  if (fcntl(fd, F_GETPIPE_SZ) < BULK_PIPE_BYTES) fcntl(fd, F_SETPIPE_SZ, BULK_PIPE_BYTES);
+}
+
+/*
+ * Returns the number of bytes read. Closes the pipe at end of file or on an error. The stream must have credit, because
  * a read of zero bytes looks like end of file.
  */
-static bool forward_output(struct output *output) {
+static size_t forward_output(struct output *output) {
   uint32_t *credit = credit_of(output);
   size_t size = *credit < CHUNK_BYTES ? *credit : CHUNK_BYTES;
   /* Reads directly into the outgoing frame. The header is written first, and removed if there is no data. */
@@ -275,11 +284,19 @@ static bool forward_output(struct output *output) {
     out->end += (size_t)received;
     put_u32(out->bytes + out->start + frame_offset, (uint32_t)(1 + received));
     *credit -= (uint32_t)received;
-    return true;
+    return (size_t)received;
   }
   out->end = out->start + frame_offset;
   if (received == 0 || (errno != EAGAIN && errno != EINTR)) close_fd(&output->fd);
-  return false;
+  return 0;
+}
+
+/* Forwards up to a full pipe, so that the keeper receives the frames together. */
+static void forward_burst(struct output *output) {
+  for (int chunks = 0; chunks < BULK_PIPE_BYTES / CHUNK_BYTES && *credit_of(output) > 0; chunks++) {
+    if (forward_output(output) < CHUNK_BYTES) return;
+    if (chunks == 0 && inputs[0].open) enlarge_pipe(output->fd); /* only for attached programs */
+  }
 }
 
 /*
@@ -294,7 +311,7 @@ static void forward_ready_outputs(const struct pollfd polled[3]) {
     size_t i = (start + n) % 3;
     if (!polled[i].revents || outputs[i].fd < 0) continue;
     if (*credit_of(&outputs[i]) > 0)
-      forward_output(&outputs[i]);
+      forward_burst(&outputs[i]);
     else
       first = i;
   }
@@ -310,6 +327,7 @@ static void acknowledge_input(const struct input *input, size_t size) {
 static void write_input(struct input *input) {
   size_t buffered = buffer_size(&input->bytes);
   if (input->fd >= 0 && buffered > 0) {
+    if (buffered > CHUNK_BYTES && input->stream == STREAM_STDIN) enlarge_pipe(input->fd);
     ssize_t written = write(input->fd, input->bytes.bytes + input->bytes.start, buffered);
     if (written > 0) {
       buffer_consume(&input->bytes, (size_t)written);
@@ -512,7 +530,8 @@ static void accept_input(const struct frame *frame) {
     kill_tree_and_exit(2);
   }
   buffer_append(&input->bytes, frame->payload + 1, frame->size - 1);
-  write_input(input);
+  /* More data probably follows a full frame, and the event loop then writes it all at once. */
+  if (frame->size <= CHUNK_BYTES || input->fd < 0) write_input(input);
 }
 
 /*

@@ -54,6 +54,7 @@
 #include <unistd.h>
 
 enum { REQUEST_BYTES_MAX = 1 << 20, FRAME_BYTES_MAX = 1 << 20, WARM_SECONDS = 60, DIMENSION_MAX = 4095, FOREGROUND_POLL_MS = 200 };
+enum { INPUT_CHUNK_BYTES = 1 << 19, OUTPUT_PIPE_BYTES = 1 << 18 };
 
 extern char **environ;
 
@@ -362,9 +363,10 @@ static void install_signal_handlers(void) {
   struct sigaction action = {.sa_handler = forward_signal}, previous;
   sigfillset(&action.sa_mask);
   signal(SIGPIPE, SIG_IGN);
-  /* Larger pipes reduce context switches. Failing to enlarge them is harmless. */
-  for (int i = 0; i < 2; i++)
-    if (fcntl(i, F_GETPIPE_SZ) < 1 << 18) fcntl(i, F_SETPIPE_SZ, 1 << 18);
+  /* Larger buffers reduce context switches. Failing to enlarge them is harmless. */
+  if (fcntl(0, F_GETPIPE_SZ) < INPUT_CHUNK_BYTES) fcntl(0, F_SETPIPE_SZ, INPUT_CHUNK_BYTES);
+  if (fcntl(1, F_GETPIPE_SZ) < OUTPUT_PIPE_BYTES) fcntl(1, F_SETPIPE_SZ, OUTPUT_PIPE_BYTES);
+  setsockopt(server, SOL_SOCKET, SO_SNDBUF, &(int){INPUT_CHUNK_BYTES}, sizeof(int));
   for (size_t i = 0; i < sizeof forwarded_signals / sizeof *forwarded_signals; i++)
     /* Signals that the caller has set to be ignored, as nohup does, stay ignored. */
     if (sigaction(forwarded_signals[i], NULL, &previous) == 0 && previous.sa_handler != SIG_IGN)
@@ -425,7 +427,7 @@ static void suspend(void) {
 }
 
 static int send_input(void) {
-  static char chunk[1 << 18];
+  static char chunk[INPUT_CHUNK_BYTES];
   ssize_t n = read(0, chunk, sizeof chunk);
   if (n < 0 && errno == EINTR) return -1;
   if (n < 0) n = 0;

@@ -50,6 +50,9 @@ public record AttachFrame(int kind, long number, byte[] bytes) {
    */
   public static final int STOPPED = 7;
 
+  /** To the client: the program blocks once this many bytes of output are unacknowledged. */
+  public static final int OUTPUT_WINDOW = 8;
+
   /** To the program: stdin data starting at the offset. */
   public static final int STDIN = 16;
 
@@ -83,8 +86,11 @@ public record AttachFrame(int kind, long number, byte[] bytes) {
   /** The maximum payload size. */
   public static final int BYTES_MAX = 64 * 1024;
 
-  /** The maximum amount of unacknowledged input. */
+  /** The amount of unacknowledged input at which older clients pause. */
   public static final int INPUT_WINDOW_BYTES = 1 << 20;
+
+  /** The maximum amount of unacknowledged input that hosts of all versions accept. */
+  public static final int INPUT_BYTES_MAX = 2 * INPUT_WINDOW_BYTES;
 
   private static final byte[] EMPTY_PAYLOAD = {};
 

@@ -11,7 +11,7 @@ import java.util.Arrays;
  */
 public final class FrameBatch {
   /** The size at which a batch should be sent. */
-  public static final int FULL_BYTES = 4 * AttachFrame.BYTES_MAX;
+  public static final int FULL_BYTES = 8 * AttachFrame.BYTES_MAX;
 
   private static final int HEADER_BYTES = 13;
 
@@ -31,6 +31,11 @@ public final class FrameBatch {
     }
     buffer.put((byte) kind).putLong(number).putInt(count).put(bytes, offset, count);
     return this;
+  }
+
+  /** Returns the number of buffered bytes. */
+  public int size() {
+    return buffer.position();
   }
 
   /** True if the batch is large enough to be sent. */

@@ -38,7 +38,7 @@ class FrameBatchTest {
       batch.add(AttachFrame.STDOUT, frameCount, bytes, 0, frameCount * 1_000);
     }
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(drainBatch()));
-    assertThat(frameCount).isEqualTo(24);
+    assertThat(frameCount).isEqualTo(33);
     for (int i = 0; i < frameCount; i++) {
       AttachFrame frame = AttachFrame.read(in);
       assertThat(frame.number()).isEqualTo(i);

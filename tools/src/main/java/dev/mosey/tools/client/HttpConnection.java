@@ -28,6 +28,7 @@ import javax.net.ssl.SSLSocketFactory;
  */
 final class HttpConnection implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
+  private static final int HANDSHAKE_TIMEOUT_MILLIS = 10_000;
   private static final int STREAM_END_TIMEOUT_MILLIS = 10_000;
   private static final int LINE_BYTES_MAX = 16 * 1024;
   private static final int CHUNK_BYTES = 1 << 16;
@@ -196,6 +197,7 @@ final class HttpConnection implements AutoCloseable {
   /** Starts a request with a streaming body. The response is discarded. */
   ChunkedOutput openRequestStream(Request request, String token) throws IOException {
     reusable = false;
+    socket.setSoTimeout(HANDSHAKE_TIMEOUT_MILLIS); // With TLS, the first write also reads.
     Request chunkedRequest = request.with("Transfer-Encoding", "chunked");
     out.write(formatHead(chunkedRequest, token).getBytes(StandardCharsets.UTF_8));
     out.flush();

@@ -15,6 +15,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,9 @@ import java.util.function.LongSupplier;
  * repeating data.
  */
 final class AttachedSession {
-  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
+  /** Three missed heartbeats. A connection from a vanished address reports no error. */
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
+
   private static final long HEARTBEAT_SECONDS = 5;
 
   /** Fallback nodes are discovered after this delay, so short programs avoid the cost. */
@@ -46,14 +49,15 @@ final class AttachedSession {
   private static final long SLOW_START_SECONDS = 3;
 
   private static final long RECONNECT_TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
+
+  /** Well below the time for which a host keeps a program without a client. */
+  private static final long SAME_NODE_RETRY_NANOS = Duration.ofSeconds(3).toNanos();
+
   private static final long RECONNECT_DELAY_MILLIS = 200;
   private static final int SIGNAL_STATUS_BASE = 128;
 
   /** Longer than the interval between a host's heartbeats. */
   private static final long SIGNAL_TIMEOUT_SECONDS = 8;
-
-  /** Output is acknowledged after this many bytes, which lets the host discard it. */
-  private static final long ACK_INTERVAL_BYTES = 256 * 1024;
 
   private static final Set<String> TRANSIENT_ERRORS = Set.of("away", "busy", "unreached");
 
@@ -69,7 +73,6 @@ final class AttachedSession {
   private InputStream in;
   private long stdoutOffset;
   private long stderrOffset;
-  private long unackedBytes;
 
   /** How many of the program's suspensions this process has mirrored, or -1 if unknown. */
   private long stopCount;
@@ -89,6 +92,7 @@ final class AttachedSession {
   private boolean isNodeAnswering;
 
   private long lastAnswerNanos = Long.MIN_VALUE;
+  private long hostLostNanos;
   private boolean isWaitReported;
 
   // The fields below are shared with the thread that delivers signals.
@@ -176,10 +180,13 @@ final class AttachedSession {
     scheduler.schedule(() -> runUnlessStarted(onSlowStart), SLOW_START_SECONDS, TimeUnit.SECONDS);
     try {
       while (true) {
+        long frameCount = hostFrameCount.get();
+        boolean retriesSameNode = false;
         try {
           isNodeAnswering = false;
           return receiveFrames();
         } catch (IOException e) {
+          retriesSameNode = shouldRetrySameNode(e, hostFrameCount.get() > frameCount);
           checkReconnectTimeout(e.getMessage());
         } catch (Failure failure) {
           if (!TRANSIENT_ERRORS.contains(failure.code())) {
@@ -188,7 +195,9 @@ final class AttachedSession {
           checkReconnectTimeout(failure.getMessage());
         }
         inputSender.reset();
-        client.failOver();
+        if (!retriesSameNode) {
+          client.failOver();
+        }
         pause();
       }
     } finally {
@@ -199,6 +208,21 @@ final class AttachedSession {
         terminal.restore();
       }
     }
+  }
+
+  /**
+   * A node that still answers has lost only its own connection, for example in an address change.
+   * It is usually the local node, and a connection to any other would hang at the next change.
+   */
+  private boolean shouldRetrySameNode(IOException failure, boolean hasReachedHost) {
+    long now = nanoTime.getAsLong();
+    if (hasReachedHost) {
+      hostLostNanos = now;
+    }
+    return hasStarted
+        && isNodeAnswering
+        && !(failure instanceof SocketTimeoutException)
+        && now - hostLostNanos < SAME_NODE_RETRY_NANOS;
   }
 
   /** A started program outlives a network outage, so the session waits while any node answers. */
@@ -296,9 +320,10 @@ final class AttachedSession {
 
   private void sendHeartbeat() {
     try {
-      inputSender.open();
+      // Only the second write to a closed connection fails.
       inputSender.send(AttachFrame.ALIVE, 0);
-      acknowledgeOutput();
+      inputSender.acknowledgeOutput();
+      inputSender.open();
     } catch (IOException e) {
       // Retried with the next heartbeat, or when the output stream reconnects.
     }
@@ -320,7 +345,7 @@ final class AttachedSession {
         }
         lastFrameNanos = nanoTime.getAsLong();
         if (frame.kind() == AttachFrame.EXIT) {
-          acknowledgeOutput();
+          inputSender.acknowledgeOutput();
           return parseExit(new String(frame.bytes(), StandardCharsets.UTF_8));
         }
         isFromHost |= frame.kind() == AttachFrame.INPUT_AT;
@@ -331,10 +356,7 @@ final class AttachedSession {
         } finally {
           isReaderBusy = false;
         }
-        if (unackedBytes >= ACK_INTERVAL_BYTES) {
-          unackedBytes = 0;
-          acknowledgeOutput();
-        }
+        inputSender.onOutputWritten(stdoutOffset, stderrOffset);
       }
     }
   }
@@ -380,6 +402,7 @@ final class AttachedSession {
         stopCount = stopCount < 0 ? frame.number() : stopCount;
         onStopCount(frame.number());
       }
+      case AttachFrame.OUTPUT_WINDOW -> inputSender.setOutputWindow(frame.number());
       case AttachFrame.STOPPED -> onStopCount(frame.number());
       case AttachFrame.INPUT_TAKEN -> inputSender.onInputAck(frame.number());
       case AttachFrame.STDOUT ->
@@ -451,7 +474,6 @@ final class AttachedSession {
             pipeSignal == Signals.PIPE && caller.signals().isCurrentProcess() && !isStdoutPipe();
       }
     }
-    unackedBytes += length - duplicateBytes;
     return offset + length - duplicateBytes;
   }
 
@@ -474,10 +496,6 @@ final class AttachedSession {
   /** True if stdout or stderr can no longer be written. */
   boolean hasClosedOutput() {
     return !closedOutputs.isEmpty();
-  }
-
-  private void acknowledgeOutput() {
-    inputSender.acknowledgeOutput(Math.max(stdoutOffset, 0), Math.max(stderrOffset, 0));
   }
 
   private ProgramExit parseExit(String json) {

@@ -34,6 +34,9 @@ final class InputSender {
     }
   }
 
+  private static final int FIRST_READ_BYTES = 8 * 1024;
+  private static final long ACK_INTERVAL_BYTES_MAX = 1 << 20;
+
   private final Connector connector;
   private final boolean detached;
   private final Deque<Chunk> unackedChunks = new ArrayDeque<>();
@@ -46,6 +49,14 @@ final class InputSender {
    * The newest connection. Set before the first write, so that {@link #reset} can abort that too.
    */
   private volatile ChunkedOutput latestConnection;
+
+  // The thread that receives output uses these without the lock, which a blocked write holds.
+  private volatile long stdoutOffset;
+  private volatile long stderrOffset;
+  private volatile long ackedOutputBytes;
+
+  /** The initial value is for older hosts, which do not announce their window. */
+  private long ackIntervalBytes = 256 * 1024;
 
   private long readOffset;
   private long ackedOffset;
@@ -86,6 +97,9 @@ final class InputSender {
         connection.close();
       }
     }
+    if (ackedOutputBytes > 0) {
+      acknowledgeOutput();
+    }
   }
 
   /**
@@ -113,10 +127,32 @@ final class InputSender {
     sendBatch();
   }
 
-  /** Acknowledges the program's output up to these offsets. */
-  synchronized void acknowledgeOutput(long stdoutOffset, long stderrOffset) {
+  void setOutputWindow(long bytes) {
+    ackIntervalBytes = Math.min(bytes / 2, ACK_INTERVAL_BYTES_MAX);
+  }
+
+  /**
+   * Records how much output the caller has received; an offset is negative while unknown. The
+   * acknowledgement travels with the next input, unless too much output arrives first.
+   */
+  void onOutputWritten(long stdout, long stderr) {
+    stdoutOffset = Math.max(stdout, 0);
+    stderrOffset = Math.max(stderr, 0);
+    if (stdoutOffset + stderrOffset - ackedOutputBytes >= ackIntervalBytes) {
+      acknowledgeOutput();
+    }
+  }
+
+  /** Lets the host discard the output that the caller has received. */
+  synchronized void acknowledgeOutput() {
+    addOutputAck();
+    sendBatch();
+  }
+
+  private void addOutputAck() {
+    ackedOutputBytes = stdoutOffset + stderrOffset;
     batch.add(AttachFrame.of(AttachFrame.STDOUT_TAKEN, stdoutOffset));
-    send(AttachFrame.STDERR_TAKEN, stderrOffset);
+    batch.add(AttachFrame.of(AttachFrame.STDERR_TAKEN, stderrOffset));
   }
 
   private void sendBatch() {
@@ -166,10 +202,13 @@ final class InputSender {
    * @param keepInputOpen returns true if the end of file must not be forwarded to the program
    */
   void pump(InputStream in, BooleanSupplier keepInputOpen) {
-    byte[] bytes = new byte[FrameBatch.FULL_BYTES];
+    byte[] bytes = new byte[FIRST_READ_BYTES];
     try {
       for (int count = in.read(bytes); count >= 0; count = in.read(bytes)) {
         sendInput(bytes, count);
+        if (count == bytes.length && count < FrameBatch.FULL_BYTES) {
+          bytes = new byte[FrameBatch.FULL_BYTES];
+        }
       }
       sendEof(keepInputOpen);
     } catch (IOException e) {
@@ -180,9 +219,10 @@ final class InputSender {
   }
 
   private synchronized void sendInput(byte[] bytes, int count) throws InterruptedException {
-    while (readOffset - ackedOffset >= AttachFrame.INPUT_WINDOW_BYTES && !closed) {
+    while (readOffset + count - ackedOffset > AttachFrame.INPUT_BYTES_MAX && !closed) {
       wait();
     }
+    addOutputAck();
     for (int start = 0; start < count; start += AttachFrame.BYTES_MAX) {
       int length = Math.min(AttachFrame.BYTES_MAX, count - start);
       unackedChunks.add(new Chunk(readOffset, Arrays.copyOfRange(bytes, start, start + length)));

@@ -1,5 +1,6 @@
 package dev.mosey.tools.server;
 
+import dev.mosey.protocol.job.Pipes;
 import dev.mosey.tools.Main;
 import dev.mosey.tools.RawArguments;
 import dev.mosey.tools.Tools;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
@@ -62,7 +64,8 @@ final class FrontConnection {
   private final LinkedBlockingQueue<byte[]> stdinChunks = new LinkedBlockingQueue<>();
   private final FrontSignals signals = new FrontSignals();
   private final FrontTerminal tty = new FrontTerminal();
-  private final Thread worker = Thread.currentThread();
+  private final FrontPipes pipes = new FrontPipes();
+  private volatile Thread worker;
 
   /** Set before the exit status is sent, so that the disconnect that follows interrupts nothing. */
   private volatile boolean isFinished;
@@ -117,41 +120,52 @@ final class FrontConnection {
     }
     try {
       send(FRAME_ACCEPTED);
-      Thread.ofVirtual().start(this::receiveLoop);
       Path directory =
           CallerEnvironment.logicalDirectory(signals.pid, physicalDirectory, environment);
-      runTool(tool, arguments, environment, directory, terminal);
+      Optional<Pipes> direct = Optional.ofNullable(isAttached ? Pipes.of(signals.pid) : null);
+      OutputStream stdout = direct.flatMap(pipes::openStdout).orElse(frameStream(FRAME_STDOUT));
+      Caller caller =
+          new Caller(
+              environment,
+              directory,
+              direct.flatMap(pipes::openStdin).orElse(new FrontStdin()),
+              printStream(stdout, /* autoFlush= */ false),
+              printStream(frameStream(FRAME_STDERR), /* autoFlush= */ true),
+              terminal,
+              signals);
+      runTool(() -> exit(Main.run(tool, arguments, caller)), isAttached);
     } finally {
+      pipes.close();
+      stdinChunks.add(new byte[0]); // unblocks a thread that is still reading stdin
       if (isAttached) {
         ATTACHED_COUNT.decrementAndGet();
       }
     }
   }
 
-  private void runTool(
-      String tool,
-      List<String> arguments,
-      Map<String, String> environment,
-      Path directory,
-      Caller.Terminal terminal)
-      throws IOException {
-    Caller caller =
-        new Caller(
-            environment,
-            directory,
-            new FrontStdin(),
-            frameStream(FRAME_STDOUT),
-            frameStream(FRAME_STDERR),
-            terminal,
-            signals);
-    int status = Main.run(tool, arguments, caller);
-    exit(status);
-    stdinChunks.add(new byte[0]); // unblocks a thread that is still reading stdin
+  /** An attached tool gets a platform thread, on which it can use {@link FrontPipes}. */
+  private void runTool(Runnable tool, boolean isAttached) {
+    worker = isAttached ? Thread.ofPlatform().daemon().start(tool) : Thread.currentThread();
+    Thread.ofVirtual().start(this::receiveLoop);
+    if (!isAttached) {
+      tool.run();
+      return;
+    }
+    try {
+      worker.join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
-  private void exit(int status) throws IOException {
+  private void exit(int status) {
     isFinished = true;
-    send(FRAME_EXIT, new byte[] {(byte) status}, 0, 1);
+    pipes.close();
+    try {
+      send(FRAME_EXIT, new byte[] {(byte) status}, 0, 1);
+    } catch (IOException e) {
+      // The front end has already exited.
+    }
   }
 
   private static Caller.Terminal parseTerminal(String[] terminalFields) {
@@ -199,24 +213,25 @@ final class FrontConnection {
     out.flush();
   }
 
-  private PrintStream frameStream(char type) {
-    OutputStream frames =
-        new OutputStream() {
-          @Override
-          public void write(int b) throws IOException {
-            write(new byte[] {(byte) b}, 0, 1);
-          }
+  private OutputStream frameStream(char type) {
+    return new OutputStream() {
+      @Override
+      public void write(int b) throws IOException {
+        write(new byte[] {(byte) b}, 0, 1);
+      }
 
-          @Override
-          public void write(byte[] bytes, int offset, int count) throws IOException {
-            for (int position = 0; position < count; position += PAYLOAD_BYTES_MAX) {
-              send(type, bytes, offset + position, Math.min(PAYLOAD_BYTES_MAX, count - position));
-            }
-          }
-        };
-    boolean autoFlush = type == FRAME_STDERR;
+      @Override
+      public void write(byte[] bytes, int offset, int count) throws IOException {
+        for (int position = 0; position < count; position += PAYLOAD_BYTES_MAX) {
+          send(type, bytes, offset + position, Math.min(PAYLOAD_BYTES_MAX, count - position));
+        }
+      }
+    };
+  }
+
+  private static PrintStream printStream(OutputStream stream, boolean autoFlush) {
     return new PrintStream(
-        new BufferedOutputStream(frames, PAYLOAD_BYTES_MAX), autoFlush, StandardCharsets.UTF_8);
+        new BufferedOutputStream(stream, PAYLOAD_BYTES_MAX), autoFlush, StandardCharsets.UTF_8);
   }
 
   /** The front end's standard input, requested only when the tool reads from it. */
@@ -331,11 +346,7 @@ final class FrontConnection {
 
     @Override
     public void exit(int status) {
-      try {
-        FrontConnection.this.exit(status);
-      } catch (IOException e) {
-        // The front end has already exited.
-      }
+      FrontConnection.this.exit(status);
       worker.interrupt();
     }
   }

@@ -1,7 +1,9 @@
 package dev.mosey.tools.server;
 
+import dev.mosey.protocol.attach.FrameBatch;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
+import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
@@ -86,6 +88,7 @@ public final class ToolServer implements AutoCloseable {
   private void handleConnection(SocketChannel channel) {
     try (channel) {
       if (channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName().equals(owner)) {
+        channel.setOption(StandardSocketOptions.SO_SNDBUF, FrameBatch.FULL_BYTES);
         new FrontConnection(channel, namespaceId).run();
       }
     } catch (IOException | RuntimeException e) {

@@ -287,4 +287,30 @@ class AttachedSessionTest {
       assertThat(output.toString(StandardCharsets.UTF_8)).contains("the job was cancelled");
     }
   }
+
+  @ParameterizedTest
+  @CsvSource({"1, 7", "4, 9"})
+  void retriesAnsweringNodeBrieflyBeforeFailingOver(int secondsPerAttempt, int code)
+      throws IOException {
+    AtomicLong now = new AtomicLong();
+    Caller caller = caller(OutputStream.nullOutputStream(), Signals.NONE);
+    String request = ATTACH_REQUEST + "0&stderr=0";
+    try (FakeNode alpha = new FakeNode();
+        FakeNode beta = new FakeNode();
+        Client client =
+            Client.of(caller, alpha.url() + "," + beta.url(), CallerKeys.of(caller, null))) {
+      alpha.beforeResponse(
+          request, () -> now.addAndGet(TimeUnit.SECONDS.toNanos(secondsPerAttempt)));
+      alpha.streamOn(request, frames(AttachFrame.of(AttachFrame.INPUT_AT, 0)));
+      alpha.streamOn(request, frames(AttachFrame.of(AttachFrame.ALIVE, 0)));
+      alpha.streamOn(request, frames(frame(AttachFrame.EXIT, 0, "{\"code\":7}")));
+      beta.streamOn(request, frames(frame(AttachFrame.EXIT, 0, "{\"code\":9}")));
+      AttachedSession.Options options = AttachedSession.Options.piped(caller.in());
+      assertThat(
+              new AttachedSession(client, "alpha.1", caller, options, now::get)
+                  .runUntilExit()
+                  .code())
+          .isEqualTo(code);
+    }
+  }
 }

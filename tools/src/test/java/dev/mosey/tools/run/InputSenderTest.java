@@ -2,18 +2,21 @@ package dev.mosey.tools.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.protocol.attach.AttachFrame;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.client.CallerKeys;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,5 +76,26 @@ class InputSenderTest {
             Caller.Terminal.NONE,
             Signals.NONE);
     return Client.of(caller, url, CallerKeys.of(caller, null));
+  }
+
+  /** A host with a full window sends nothing more, so no later output would trigger these. */
+  @Test
+  void acknowledgesOutputWithinSmallWindowAndAgainAfterReconnecting() throws Exception {
+    ByteArrayOutputStream ack = new ByteArrayOutputStream();
+    AttachFrame.of(AttachFrame.STDOUT_TAKEN, 65_536).writeTo(ack);
+    try (ServerSocket server = new ServerSocket(0, 2, InetAddress.getLoopbackAddress())) {
+      Client client = client("http://127.0.0.1:" + server.getLocalPort());
+      InputSender sender =
+          new InputSender(() -> client.openRequestStream(Request.post("/x").streamed()), false);
+      sender.setOutputWindow(65_536);
+      for (int connection = 0; connection < 2; connection++) {
+        sender.open();
+        sender.onOutputWritten(65_536, 0);
+        sender.reset();
+        try (Socket socket = server.accept()) {
+          assertThat(socket.getInputStream().readAllBytes()).containsSequence(ack.toByteArray());
+        }
+      }
+    }
   }
 }

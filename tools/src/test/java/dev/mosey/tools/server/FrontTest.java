@@ -5,12 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mosey.protocol.attach.AttachFrame;
 import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.FakeNode;
 import dev.mosey.tools.caller.CallerEnvironment;
 import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -512,5 +514,24 @@ class FrontTest {
   void mosrunReturns125WhenServerIsLost() throws Exception {
     serveOnce(new byte[] {'a', 0, 0, 0, 0});
     assertThat(run("", "mosrun", "true").status()).isEqualTo(125);
+  }
+
+  @Test
+  void serverReleasesCallersPipesWhenAttachedToolExits() throws Exception {
+    startServer();
+    ByteArrayOutputStream frames = new ByteArrayOutputStream();
+    AttachFrame.of(AttachFrame.INPUT_AT, 0).writeTo(frames);
+    new AttachFrame(AttachFrame.STDOUT, 0, "one\n".getBytes(UTF_8)).writeTo(frames);
+    new AttachFrame(AttachFrame.EXIT, 0, "{\"code\":0}".getBytes(UTF_8)).writeTo(frames);
+    node.on("POST /jobs", 201, "{\"id\":\"alpha.1\"}");
+    node.streamOn("GET /jobs/alpha.1/attached?stdout=0&stderr=0", frames.toByteArray());
+    writeScript(
+        "pipeline",
+        """
+        mkfifo exited
+        (cat exited; echo two) | (%s/bin/mosrun ./sim; : >exited; cat) | timeout 20 cat
+        """
+            .formatted(home));
+    assertThat(run("", "../libexec/pipeline")).isEqualTo(new CliResult(0, "one\ntwo\n", ""));
   }
 }

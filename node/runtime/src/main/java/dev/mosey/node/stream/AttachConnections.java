@@ -1,6 +1,8 @@
 package dev.mosey.node.stream;
 
 import dev.mosey.node.stream.BlobConnectionPool.Duplex;
+import dev.mosey.protocol.attach.AttachFrame;
+import dev.mosey.protocol.attach.FrameBatch;
 import dev.mosey.protocol.id.NodeName;
 import java.io.EOFException;
 import java.io.IOException;
@@ -61,13 +63,16 @@ final class AttachConnections {
   /** One stream on a connection. The connection is reused only if the stream was completed. */
   static final class Exchange implements AutoCloseable {
     private static final int BUFFER_BYTES_MIN = 4 * 1024;
-    private static final int BUFFER_BYTES_MAX = 256 * 1024;
+
+    /** Holds a whole batch, which exceeds the full size by up to one frame. */
+    private static final int BUFFER_BYTES_MAX = FrameBatch.FULL_BYTES + 2 * AttachFrame.BYTES_MAX;
 
     private final Duplex connection;
 
     /** Null for an older host, which ends a stream by closing the connection. */
     private final Deque<Exchange> idle;
 
+    private byte[] buffer = new byte[BUFFER_BYTES_MIN];
     private boolean isReusable;
 
     private Exchange(Duplex connection, Deque<Exchange> idle) {
@@ -112,15 +117,20 @@ final class AttachConnections {
       isReusable = true;
     }
 
-    private static void copy(InputStream in, OutputStream out) throws IOException {
-      byte[] bytes = new byte[BUFFER_BYTES_MIN];
-      for (int count = in.read(bytes); count >= 0; count = in.read(bytes)) {
-        out.write(bytes, 0, count);
-        out.flush();
-        if (count == bytes.length && count < BUFFER_BYTES_MAX) {
-          bytes = new byte[BUFFER_BYTES_MAX];
-        }
-      }
+    private void copy(InputStream in, OutputStream out) throws IOException {
+      Pump.run(
+          () -> {
+            int count = in.read(buffer);
+            if (count < 0) {
+              return Pump.END;
+            }
+            out.write(buffer, 0, count);
+            out.flush();
+            if (count == buffer.length && count < BUFFER_BYTES_MAX) {
+              buffer = new byte[Math.min(4 * count, BUFFER_BYTES_MAX)];
+            }
+            return count;
+          });
     }
 
     @Override
@@ -129,6 +139,7 @@ final class AttachConnections {
         disconnect();
         return;
       }
+      buffer = new byte[0];
       idle.addFirst(this);
       CompletableFuture.delayedExecutor(
               IDLE_MILLIS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)

@@ -1,15 +1,12 @@
 package dev.mosey.node.stream;
 
 import dev.mosey.protocol.attach.AttachFrame;
-import dev.mosey.protocol.attach.FrameBatch;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
-import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
@@ -99,6 +96,7 @@ public final class Attachment {
 
   private final Program program;
   private final Timeouts timeouts;
+  private final int windowBytes;
   private final Runnable unregister;
   private final BooleanSupplier isHomeUnreachable;
 
@@ -111,7 +109,10 @@ public final class Attachment {
   private State state = State.OPEN;
   private long nextSequence;
   private long stopCount;
-  private int currentReaderId;
+
+  /** Null unless a client is receiving the output. */
+  private OutputCursor currentCursor;
+
   private int clientCount;
 
   /** True if the program may keep running without a client. */
@@ -125,12 +126,17 @@ public final class Attachment {
   private long clientTimeoutMillis;
 
   Attachment(
-      Program program, Timeouts timeouts, Runnable unregister, BooleanSupplier isHomeUnreachable) {
+      Program program,
+      Timeouts timeouts,
+      int windowBytes,
+      Runnable unregister,
+      BooleanSupplier isHomeUnreachable) {
     this.isHomeUnreachable = isHomeUnreachable;
     this.program = program;
     this.timeouts = timeouts;
+    this.windowBytes = windowBytes;
     this.unregister = unregister;
-    this.stdin = new StdinBuffer(program, this::notifyAll);
+    this.stdin = new StdinBuffer(program, this::onInputDelivered);
     this.clientTimeoutMillis = timeouts.clientTimeoutMillis();
   }
 
@@ -164,7 +170,7 @@ public final class Attachment {
       return null;
     }
     state = State.HANDED_OVER;
-    notifyAll();
+    onStateChanged();
     return new StreamHandoverState(
         id,
         List.copyOf(outputChunks.values()),
@@ -194,7 +200,9 @@ public final class Attachment {
     outputChunks.put(
         nextSequence++, new StreamHandoverState.Chunk(stream - 1, endOffsets[stream - 1], bytes));
     endOffsets[stream - 1] += bytes.length;
-    notifyAll();
+    if (currentCursor != null) {
+      currentCursor.onOutput(bytes.length);
+    }
   }
 
   /** Called when the program can accept more input. */
@@ -208,21 +216,21 @@ public final class Attachment {
    */
   public synchronized void onStopped() {
     stopCount++;
-    notifyAll();
+    onStateChanged();
   }
 
   /** Records the exit. Must be called after the last output. */
   public synchronized void onExited(Exit status) {
     exit = status;
     stdin.onExited();
-    notifyAll();
+    onStateChanged();
   }
 
   /** Closes and unregisters the attachment without sending an exit status. */
   public synchronized void close() {
     markClosed();
     unregister.run();
-    notifyAll();
+    onStateChanged();
   }
 
   private boolean isOpen() {
@@ -314,88 +322,56 @@ public final class Attachment {
    * @return true if the exit status was sent
    */
   boolean streamOutput(long stdoutOffset, long stderrOffset, OutputStream out) throws IOException {
-    int readerId = registerReader(stdoutOffset, stderrOffset);
-    long[] startOffsets = {stdoutOffset, stderrOffset};
-    FrameBatch batch = new FrameBatch();
-    batch.add(
-        AttachFrame.of(AttachFrame.INPUT_AT, program.hasDirectStdin() ? -1 : inputReceived()));
-    long sentStopCount = stopCount();
-    if (program.hasTerminal()) {
-      batch.add(AttachFrame.of(AttachFrame.TERMINAL, sentStopCount));
-    }
-    long sequence = 0;
-    long sentInputOffset = -1;
-    while (true) {
-      if (batch.isFull() || !hasUpdate(sequence, sentInputOffset, sentStopCount)) {
-        send(batch, out);
-      }
-      StreamHandoverState.Chunk chunk;
-      long inputOffset;
-      long currentStopCount;
-      Exit exitStatus;
-      synchronized (this) {
-        Map.Entry<Long, StreamHandoverState.Chunk> entry =
-            awaitUpdate(readerId, sequence, sentInputOffset, sentStopCount);
-        if (readerId != currentReaderId || !isOpen()) {
-          return false;
-        }
-        chunk = entry == null ? null : entry.getValue();
-        if (entry != null) {
-          sequence = entry.getKey() + 1;
-        }
-        inputOffset = stdin.deliveredBytes();
-        currentStopCount = stopCount;
-        exitStatus = entry == null ? exit : null;
-      }
-      if (inputOffset != sentInputOffset) {
-        batch.add(AttachFrame.of(AttachFrame.INPUT_TAKEN, inputOffset));
-        sentInputOffset = inputOffset;
-      }
-      if (chunk != null) {
-        addOutputFrames(chunk, startOffsets[chunk.stream()], batch);
-      } else if (exitStatus != null) {
-        batch.add(new AttachFrame(AttachFrame.EXIT, 0, Json.bytes(exitStatus)));
-        send(batch, out);
-        markExitSent();
-        return true;
-      } else if (currentStopCount != sentStopCount) {
-        batch.add(AttachFrame.of(AttachFrame.STOPPED, currentStopCount));
-        sentStopCount = currentStopCount;
-      } else {
-        batch.add(AttachFrame.of(AttachFrame.ALIVE, 0));
-      }
+    OutputCursor cursor = openCursor(stdoutOffset, stderrOffset);
+    try {
+      Pump.run(() -> sendNextBatch(cursor, out));
+      return cursor.hasExit();
+    } finally {
+      closeCursor(cursor);
     }
   }
 
-  private static void send(FrameBatch batch, OutputStream out) throws IOException {
-    batch.writeTo(out);
-    out.flush();
+  private int sendNextBatch(OutputCursor cursor, OutputStream out) throws IOException {
+    cursor.awaitUpdate(timeouts.keepaliveMillis());
+    if (!collectFrames(cursor)) {
+      return Pump.END;
+    }
+    int bytes = cursor.send(out);
+    if (cursor.hasExit()) {
+      markExitSent();
+      return Pump.END;
+    }
+    return bytes;
   }
 
-  private synchronized boolean hasUpdate(long sequence, long sentInputOffset, long sentStopCount) {
-    return outputChunks.ceilingKey(sequence) != null
-        || hasStatusUpdate(sentInputOffset, sentStopCount);
-  }
-
-  private boolean hasStatusUpdate(long sentInputOffset, long sentStopCount) {
-    return exit != null || stdin.deliveredBytes() != sentInputOffset || stopCount != sentStopCount;
-  }
-
-  private synchronized long stopCount() {
-    return stopCount;
-  }
-
-  private synchronized long inputReceived() {
-    return stdin.receivedBytes();
-  }
-
-  private synchronized int registerReader(long stdoutOffset, long stderrOffset) throws IOException {
+  private synchronized OutputCursor openCursor(long stdoutOffset, long stderrOffset)
+      throws IOException {
     if (stdoutOffset > endOffsets[0] || stderrOffset > endOffsets[1]) {
       throw new IOException("the client asked to resume beyond the end of the task's output");
     }
-    currentReaderId++;
-    notifyAll();
-    return currentReaderId;
+    onStateChanged();
+    currentCursor = new OutputCursor(stdoutOffset, stderrOffset, stopCount);
+    currentCursor.add(AttachFrame.INPUT_AT, program.hasDirectStdin() ? -1 : stdin.receivedBytes());
+    if (program.hasTerminal()) {
+      currentCursor.add(AttachFrame.TERMINAL, stopCount);
+    }
+    currentCursor.add(AttachFrame.OUTPUT_WINDOW, windowBytes);
+    return currentCursor;
+  }
+
+  private synchronized void closeCursor(OutputCursor cursor) {
+    if (cursor.equals(currentCursor)) {
+      currentCursor = null;
+    }
+  }
+
+  /** Returns false if the streams have closed or another client has taken over. */
+  private synchronized boolean collectFrames(OutputCursor cursor) {
+    if (!cursor.equals(currentCursor) || !isOpen()) {
+      return false;
+    }
+    cursor.collect(outputChunks, stdin.deliveredBytes(), stopCount, exit);
+    return true;
   }
 
   private synchronized void markExitSent() {
@@ -403,36 +379,17 @@ public final class Attachment {
     notifyAll();
   }
 
-  /** Waits for the next chunk. Returns null on any other update, or when a keepalive is due. */
-  private Map.Entry<Long, StreamHandoverState.Chunk> awaitUpdate(
-      int readerId, long sequence, long sentInputOffset, long sentStopCount) {
-    long deadlineNanos = System.nanoTime() + timeouts.keepaliveMillis() * 1_000_000;
-    try {
-      while (readerId == currentReaderId && isOpen()) {
-        Map.Entry<Long, StreamHandoverState.Chunk> entry = outputChunks.ceilingEntry(sequence);
-        if (entry != null) {
-          return entry;
-        }
-        long remainingMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
-        if (hasStatusUpdate(sentInputOffset, sentStopCount) || remainingMillis <= 0) {
-          return null;
-        }
-        wait(remainingMillis);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      markClosed();
+  /** Wakes the thread that enforces the timeouts, and the one that sends the output. */
+  private void onStateChanged() {
+    notifyAll();
+    if (currentCursor != null) {
+      currentCursor.flushSoon();
     }
-    return null;
   }
 
-  private static void addOutputFrames(
-      StreamHandoverState.Chunk chunk, long startOffset, FrameBatch batch) {
-    int kind = chunk.stream() == 0 ? AttachFrame.STDOUT : AttachFrame.STDERR;
-    int skip = Math.clamp(startOffset - chunk.offset(), 0, chunk.bytes().length);
-    for (int position = skip; position < chunk.bytes().length; position += AttachFrame.BYTES_MAX) {
-      int count = Math.min(AttachFrame.BYTES_MAX, chunk.bytes().length - position);
-      batch.add(kind, chunk.offset() + position, chunk.bytes(), position, count);
+  private void onInputDelivered(int bytes) {
+    if (currentCursor != null) {
+      currentCursor.onInputDelivered(bytes);
     }
   }
 
@@ -476,13 +433,14 @@ public final class Attachment {
           program.closeOutput((int) frame.number());
         }
       }
-      case AttachFrame.DETACH -> isDetached = true;
-      case AttachFrame.STAY -> isDetached = false;
+      case AttachFrame.DETACH, AttachFrame.STAY -> {
+        isDetached = frame.kind() == AttachFrame.DETACH;
+        notifyAll();
+      }
       default -> {
         // A keepalive, or a frame type of a newer version.
       }
     }
-    notifyAll();
   }
 
   /** Holds back input from the program, or releases it. */
@@ -503,7 +461,9 @@ public final class Attachment {
         break;
       }
     }
-    if (freedBytes > 0 && exit == null) {
+    if (exit != null) {
+      notifyAll();
+    } else if (freedBytes > 0) {
       program.grantOutput(freedBytes);
     }
   }

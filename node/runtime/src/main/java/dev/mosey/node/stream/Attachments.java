@@ -74,6 +74,7 @@ public final class Attachments {
         new Attachment(
             program,
             timeouts,
+            windowBytes,
             () -> unregister(id, holder),
             () -> unreachableNodes.contains(id.home()));
     // Restore the state before publishing the attachment.
@@ -173,11 +174,15 @@ public final class Attachments {
     attachment.onClientConnected();
     try {
       DataInputStream frames = new DataInputStream(in);
-      for (AttachFrame frame = AttachFrame.read(frames);
-          frame != null;
-          frame = AttachFrame.read(frames)) {
-        attachment.handleFrame(frame);
-      }
+      Pump.run(
+          () -> {
+            AttachFrame frame = AttachFrame.read(frames);
+            if (frame == null) {
+              return Pump.END;
+            }
+            attachment.handleFrame(frame);
+            return frame.bytes().length;
+          });
     } finally {
       attachment.onClientDisconnected();
     }

@@ -1,7 +1,6 @@
 package dev.mosey.node.stream;
 
 import java.io.DataInputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -71,10 +70,9 @@ final class DelimitedStreams {
       if (isAtEnd) {
         return -1;
       }
-      int received = in.read(bytes, offset, Math.min(count, remaining));
-      if (received < 0) {
-        throw new EOFException("connection closed by the remote node");
-      }
+      // The rest of the sender's write is in transit, and a relay should pass it on in one piece.
+      int received = Math.min(count, remaining);
+      in.readFully(bytes, offset, received);
       remaining -= received;
       return received;
     }

@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.IntConsumer;
 
 /**
  * Queues a client's input until the attached program accepts it, and drops duplicates. Guarded by
@@ -20,7 +21,7 @@ final class StdinBuffer {
   }
 
   private final Attachment.Program program;
-  private final Runnable onDelivered;
+  private final IntConsumer onDelivered;
   private final Deque<byte[]> queue = new ArrayDeque<>();
   private long receivedBytes;
   private long deliveredBytes;
@@ -31,7 +32,7 @@ final class StdinBuffer {
   /** True while input is held back for a checkpoint. */
   private boolean isHeld;
 
-  StdinBuffer(Attachment.Program program, Runnable onDelivered) {
+  StdinBuffer(Attachment.Program program, IntConsumer onDelivered) {
     this.program = program;
     this.onDelivered = onDelivered;
   }
@@ -61,7 +62,7 @@ final class StdinBuffer {
     if (hasExited) {
       return;
     }
-    if (queuedBytes + newBytes > 2L * AttachFrame.INPUT_WINDOW_BYTES) {
+    if (queuedBytes + newBytes > AttachFrame.INPUT_BYTES_MAX) {
       throw new IOException("stdin data exceeds the flow-control window");
     }
     queue.add(
@@ -112,7 +113,7 @@ final class StdinBuffer {
       program.write(chunk);
       deliveredBytes += chunk.length;
       queuedBytes -= chunk.length;
-      onDelivered.run();
+      onDelivered.accept(chunk.length);
     }
     if (mayDeliver() && eof == Eof.QUEUED) {
       eof = Eof.DELIVERED;

@@ -38,7 +38,8 @@ class AttachmentTest {
   /** Creates an attachment with a connected client and a very short reconnect timeout. */
   private Attachment withClient(long graceMillis) {
     Attachment.Timeouts timeouts = new Attachment.Timeouts(20, graceMillis, 60_000, 60_000);
-    Attachment attachment = new Attachment(new RecordingProgram(), timeouts, () -> {}, () -> false);
+    Attachment attachment =
+        new Attachment(new RecordingProgram(), timeouts, 1 << 20, () -> {}, () -> false);
     attachment.onClientConnected();
     return attachment.start();
   }
@@ -261,7 +262,7 @@ class AttachmentTest {
 
   @Test
   void deliversEofOnceAfterHeldInput() throws IOException {
-    StdinBuffer buffer = new StdinBuffer(new RecordingProgram(), () -> calls.add("data"));
+    StdinBuffer buffer = new StdinBuffer(new RecordingProgram(), _ -> calls.add("data"));
     buffer.setHeld(true);
     buffer.receive(0, new byte[3]);
     assertThat(buffer.isEofReceived()).isFalse();
@@ -366,6 +367,7 @@ class AttachmentTest {
         new Attachment(
                 new RecordingProgram(),
                 new Attachment.Timeouts(1, 1, 1, 1),
+                1 << 20,
                 () -> {},
                 () -> {
                   checks.countDown();
@@ -378,5 +380,18 @@ class AttachmentTest {
     assertThat(text(follow(attachment, 0, 0), AttachFrame.STDOUT)).isEqualTo("kept");
     assertThat(calls).isEmpty();
     attachment.close();
+  }
+
+  @Test
+  void announcesWindowAndSendsBacklogOfSeveralBatchesBeforeExit() throws Exception {
+    Attachment attachment = newAttachment(60_000);
+    for (int i = 0; i < 20; i++) {
+      attachment.onOutput(1, new byte[60_000]);
+    }
+    attachment.onExited(Exit.code(0));
+    List<AttachFrame> frames = follow(attachment, 0, 0);
+    assertThat(text(frames, AttachFrame.STDOUT).length()).isEqualTo(1_200_000);
+    assertThat(frames).contains(AttachFrame.of(AttachFrame.OUTPUT_WINDOW, 1 << 20));
+    assertThat(frames.getLast().kind()).isEqualTo(AttachFrame.EXIT);
   }
 }

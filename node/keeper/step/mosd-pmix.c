@@ -59,6 +59,7 @@ static const char LIBRARY[] = "libpmix.so.2";
 static void *library;
 static sem_t completion;
 static int completion_status;
+static _Atomic bool has_clients;
 
 /* ---- finding the library ---- */
 
@@ -89,6 +90,7 @@ static int report(const struct process *process, enum mpi_state state, int statu
 }
 
 static int on_connected(const struct process *process, UNUSED void *object, UNUSED callback done, UNUSED void *context) {
+  has_clients = true;
   return report(process, MPI_INITIALIZED, 0);
 }
 
@@ -230,7 +232,7 @@ int main(int argc, char **argv) {
   read_all(0, &(size_t){0});
   /* Finalizing removes the shared memory files that killed ranks have left behind. */
   int (*finalize)(void) = function("PMIx_server_finalize");
-  finalize();
+  if (has_clients) finalize();
   nftw(directory, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
   _exit(0);
 }

@@ -1,5 +1,7 @@
 package dev.mosey.tools;
 
+import dev.mosey.protocol.attach.AttachFrame;
+import dev.mosey.protocol.attach.FrameBatch;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.caller.Signals;
 import java.io.BufferedReader;
@@ -8,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.io.Writer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -16,6 +19,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Training run for the JVM's ahead-of-time cache ({@code -XX:AOTCacheOutput}). Runs typical
@@ -49,7 +53,8 @@ public final class AotTraining {
           "mosq lsit",
           "mosq --help",
           "mosps",
-          "srun --test-only -n 2 true",
+          "srun -n 2 true",
+          "mosrun true",
           "migrate alpha.1 beta",
           "mosctl status",
           "mosctl block beta",
@@ -86,33 +91,61 @@ public final class AotTraining {
   }
 
   private static void serve(ServerSocket server) {
-    while (true) {
-      try (Socket socket = server.accept()) {
-        BufferedReader in =
-            new BufferedReader(
-                new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-        String requestLine = in.readLine();
-        int length = 0;
-        for (String line = in.readLine(); line != null && !line.isEmpty(); line = in.readLine()) {
-          if (line.startsWith("Content-Length: ")) {
-            length = Integer.parseInt(line.substring("Content-Length: ".length()));
-          }
+    try {
+      while (true) {
+        Socket socket = server.accept();
+        Thread.startVirtualThread(() -> answer(socket));
+      }
+    } catch (IOException e) {
+      // The training has finished.
+    }
+  }
+
+  private static void answer(Socket socket) {
+    try (socket) {
+      BufferedReader in =
+          new BufferedReader(
+              new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+      String requestLine = Objects.requireNonNullElse(in.readLine(), "");
+      int length = 0;
+      for (String line = in.readLine(); line != null && !line.isEmpty(); line = in.readLine()) {
+        if (line.startsWith("Content-Length: ")) {
+          length = Integer.parseInt(line.substring("Content-Length: ".length()));
         }
-        for (int i = 0; i < length; i++) {
-          in.read();
-        }
-        byte[] body =
-            responseBody(requestLine == null ? "" : requestLine).getBytes(StandardCharsets.UTF_8);
-        String headers =
-            "HTTP/1.1 200 OK\r\nConnection: close\r\nMosey-State: done\r\nContent-Length: "
-                + body.length
-                + "\r\n\r\n";
-        socket.getOutputStream().write(headers.getBytes(StandardCharsets.UTF_8));
-        socket.getOutputStream().write(body);
-      } catch (IOException e) {
+      }
+      for (int i = 0; i < length; i++) {
+        in.read();
+      }
+      if (requestLine.contains("/input")) {
+        in.transferTo(Writer.nullWriter());
         return;
       }
+      if (requestLine.contains("/attached")) {
+        sendAttachedOutput(socket.getOutputStream());
+        return;
+      }
+      byte[] body = responseBody(requestLine).getBytes(StandardCharsets.UTF_8);
+      String headers =
+          "HTTP/1.1 200 OK\r\nConnection: close\r\nMosey-State: done\r\nContent-Length: "
+              + body.length
+              + "\r\n\r\n";
+      socket.getOutputStream().write(headers.getBytes(StandardCharsets.UTF_8));
+      socket.getOutputStream().write(body);
+    } catch (IOException e) {
+      // The command has disconnected.
     }
+  }
+
+  private static void sendAttachedOutput(OutputStream out) throws IOException {
+    byte[] exit = "{\"code\":0}".getBytes(StandardCharsets.UTF_8);
+    FrameBatch frames =
+        new FrameBatch()
+            .add(AttachFrame.of(AttachFrame.INPUT_AT, 0))
+            .add(new AttachFrame(AttachFrame.EXIT, 0, exit));
+    String head =
+        "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n".formatted(frames.size());
+    out.write(head.getBytes(StandardCharsets.UTF_8));
+    frames.writeTo(out);
   }
 
   private static String responseBody(String requestLine) {

@@ -27,10 +27,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -78,6 +80,7 @@ public final class AttachedApi {
   private final ProcessFollower follower;
   private final int streamsMax;
   private final AtomicInteger openStreams = new AtomicInteger();
+  private final Map<ProcessId, CompletableFuture<JobView>> placements = new ConcurrentHashMap<>();
 
   /**
    * Creates the API without registering its routes.
@@ -312,12 +315,7 @@ public final class AttachedApi {
   /** Waits until the task has a host or has finished, sending periodic heartbeats to the client. */
   private JobView awaitPlacement(ProcessId id, OutputStream client) throws IOException {
     while (true) {
-      long deadline = System.nanoTime() + Duration.ofSeconds(5).toNanos();
-      JobView job =
-          follower
-              .await(
-                  id, () -> fetchJob(id), task -> task.host() != null || isFinished(task), deadline)
-              .join();
+      JobView job = followPlacement(id);
       if (isRunning(job)) {
         checkAttached(job);
       }
@@ -327,6 +325,27 @@ public final class AttachedApi {
       if (client instanceof CountingOutputStream countingStream) {
         countingStream.sendHeartbeat();
       }
+    }
+  }
+
+  /**
+   * Waits for up to one heartbeat interval. A task's input and output streams share the lookups.
+   */
+  private JobView followPlacement(ProcessId id) {
+    long deadline = System.nanoTime() + Duration.ofSeconds(5).toNanos();
+    CompletableFuture<JobView> placement =
+        placements.computeIfAbsent(
+            id,
+            _ ->
+                follower.await(
+                    id,
+                    () -> fetchJob(id),
+                    task -> task.host() != null || isFinished(task),
+                    deadline));
+    try {
+      return placement.join();
+    } finally {
+      placements.remove(id, placement);
     }
   }
 

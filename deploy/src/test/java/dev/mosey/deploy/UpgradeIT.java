@@ -3,6 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.node.keeper.ClassLocation;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,64 +13,64 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Performs a rolling upgrade under load from the previous release to this version, so messages,
+ * Performs a rolling upgrade under load from each earlier release to this version, so messages,
  * journals and handover state must be compatible between the two. Files in the source tree pin
  * these formats: see {@code GoldenTest}, {@code BooksSerializerTest}, {@code
  * HandoverCompatibilityTest}, {@code FramesTest} and {@link ReleasedDataIT}.
  */
 @Tag("long")
 class UpgradeIT {
-  /**
-   * The commit of the last release, with which every change must stay compatible. Running commands
-   * survive an upgrade only if both versions use the same keeper protocol.
-   */
-  private static final String PREVIOUS_RELEASE = "7d0e033";
-
   private static final List<String> NODES = List.of("alpha", "beta", "gamma");
 
   /** A script that prints its PID, waits until the file $0 exists, and prints its PID again. */
-  private static final String PINNED_SCRIPT =
-      "echo $$; until [ -e $0 ]; do sleep 0.1; done; echo $$";
+  private static final String PID_SCRIPT = "echo $$; until [ -e $0 ]; do sleep 0.5; done; echo $$";
 
   /**
    * A script that waits until the file $0 exists. On SIGTERM it exits with 85, so that it can
    * resume on another node.
    */
   private static final String MIGRATABLE_SCRIPT =
-      "trap 'exit 85' TERM; until [ -e $0 ]; do sleep 0.1; done";
+      "trap 'exit 85' TERM; until [ -e $0 ]; do sleep 0.5; done";
+
+  /** A script that pipes 50,000 lines through the mosrun $0, with the home $1 and the host $2. */
+  private static final String PIPE_SCRIPT =
+      "seq 50000 | $0 --node $1 -r $2 sh -c 'cat; echo ran on $MOSEY_HOST >&2; exit 3'";
 
   private final Installation mosey = new Installation();
   private final Path versionLink = mosey.folder().resolve("version");
   private final Path stopFile = mosey.folder().resolve("until");
   private final Map<String, Long> daemonPids = new HashMap<>();
   private final Map<String, String> urls = new HashMap<>();
+  private final Path previousVersion = mosey.folder().resolve("before");
+  private final Path currentVersion = mosey.binDirectory().getParent();
 
-  @BeforeEach
-  void startPreviousRelease() throws IOException {
-    Path previousVersion = mosey.folder().resolve("before");
-    Path currentVersion = mosey.root().resolve("deploy/target/mosey");
+  private void startRelease(String commit) throws IOException {
     String build = mosey.root().resolve("deploy/src/build/previous-version").toString();
     String library = ClassLocation.of(picocli.CommandLine.class).toString();
     mosey
         .run(
-            Duration.ofMinutes(3),
+            Duration.ofMinutes(10),
             build,
-            PREVIOUS_RELEASE,
+            commit,
             "" + currentVersion,
             "" + previousVersion,
             library)
         .ok();
     Files.createSymbolicLink(versionLink, previousVersion.resolve("mosey"));
     mosey.environment().put("MOSEY_MOSD", versionLink.resolve("bin/mosd").toString());
-    mosey.run("mosixd", "start", "--local", "3", "--slots", "5").ok();
+    // The rebuilt release has no start-up caches.
+    mosey
+        .run(Duration.ofMinutes(4), "mosixd", "start", "--local=3", "--slots=8", "--patience=3m")
+        .ok();
     NODES.forEach(node -> daemonPids.put(node, mosey.daemon(node).pid()));
     NODES.forEach(node -> urls.put(node, mosey.url(node)));
     NODES.forEach(node -> assertThat(daemonCommandLine(node)).contains(previousVersion.toString()));
@@ -107,60 +108,53 @@ class UpgradeIT {
     }
   }
 
-  @Test
-  @Timeout(value = 8, unit = TimeUnit.MINUTES)
-  void rollingUpgradeNeitherLosesNorRestartsJobs() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"7d0e033, false, false", "9886756d, true, true"})
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
+  void rollingUpgradeNeitherLosesNorRestartsJobs(
+      String release, boolean hasLiveMigration, boolean handsOverStreams) throws IOException {
+    startRelease(release);
     List<String> pinnedJobs = new ArrayList<>();
     List<String> heldJobs = new ArrayList<>();
-    for (int i = 0; i < NODES.size(); i++) {
-      String home = NODES.get(i);
-      String host = NODES.get((i + 1) % NODES.size());
-      pinnedJobs.add(submit(home, "--on", host, "--", "sh", "-c", PINNED_SCRIPT, "" + stopFile));
-      pinnedJobs.add(submit(home, "--on", home, "--", "sh", "-c", PINNED_SCRIPT, "" + stopFile));
+    for (String home : NODES) {
+      String host = nextNode(home);
+      pinnedJobs.add(submit(home, "--on", host, "--", "sh", "-c", PID_SCRIPT, "" + stopFile));
+      pinnedJobs.add(submit(home, "--on", home, "--", "sh", "-c", PID_SCRIPT, "" + stopFile));
       heldJobs.add(submit(home, "--hold", "--array", "1-8", "--", "sh", "-c", "echo $MOSEY_TASK"));
     }
-    String migratingId =
-        submit(
-            "alpha",
-            "--move",
-            "checkpoint",
-            "--lock",
-            "--",
-            "sh",
-            "-c",
-            MIGRATABLE_SCRIPT,
-            "" + stopFile);
-    for (String id : pinnedJobs) {
-      mosey.await(id + " to run", () -> mosey.state(id), "running"::equals);
-    }
-    mosey.await(migratingId + " to run", () -> mosey.state(migratingId), "running"::equals);
+    String migratingId = startLockedJob("checkpoint", MIGRATABLE_SCRIPT);
+    List<String> liveJobs =
+        hasLiveMigration
+            ? List.of(startLockedJob("live", PID_SCRIPT), startLockedJob("live", PID_SCRIPT))
+            : List.of();
+    liveJobs.forEach(id -> migrate(id, "gamma"));
+    pinnedJobs.forEach(this::awaitRunning);
+    List<CompletableFuture<CommandResult>> sessions =
+        NODES.stream().map(this::startSession).toList();
 
     for (String node : NODES) {
-      mosey.run("mosctl", "restart", node).ok();
-      mosey.await(
-          node + " to run the current version",
-          () -> daemonCommandLine(node),
-          commandLine -> !commandLine.contains("before"));
-      awaitAllNodesUp();
+      upgrade(node);
       assertJobsRunBetweenAllNodes();
-      JsonNode before = mosey.json("mosq", "show", migratingId);
-      String host = before.path("host").asText();
-      String target = NODES.get((NODES.indexOf(host) + 1) % NODES.size());
-      mosey.run("migrate", migratingId, target).ok();
-      JsonNode after = mosey.json("mosq", "show", migratingId);
-      assertThat(after.path("host").asText()).isEqualTo(target);
-      assertThat(after.path("moves").size()).isEqualTo(before.path("moves").size() + 1);
-      assertThat(after.path("restarts").asInt()).isZero();
+      migrate(migratingId, nextNode(host(migratingId)));
+      if (hasLiveMigration) {
+        // The first job leaves an old node. The last job stays there through the upgrade.
+        migrate(liveJobs.getFirst(), node);
+      }
     }
+    liveJobs.forEach(id -> migrate(id, "beta"));
 
     Files.writeString(stopFile, "");
     for (String id : pinnedJobs) {
-      mosey.run("mosq", "wait", id).ok();
-      JsonNode job = mosey.json("mosq", "show", id);
-      assertThat(job.path("incarnation").asInt()).as(id).isEqualTo(1);
-      List<String> pids = mosey.run("mosq", "logs", id).ok().out().lines().toList();
-      assertThat(pids).as(id).hasSize(2);
-      assertThat(pids.getFirst()).as(id).isEqualTo(pids.getLast());
+      assertSamePid(awaitOutput(id));
+      assertThat(mosey.json("mosq", "show", id).path("incarnation").asInt()).as(id).isEqualTo(1);
+    }
+    liveJobs.forEach(id -> assertSamePid(awaitOutput(id)));
+    for (CompletableFuture<CommandResult> session : sessions) {
+      if (handsOverStreams) {
+        assertSamePid(session.join().ok());
+      } else {
+        assertThat(session.join().status()).as(session.join().err()).isEqualTo(137);
+      }
     }
     mosey.run("mosq", "wait", migratingId).ok();
     for (String id : heldJobs) {
@@ -170,6 +164,106 @@ class UpgradeIT {
         assertThat(mosey.run("mosq", "logs", id + "." + task).ok().out()).isEqualTo(task + "\n");
       }
     }
+  }
+
+  private static String nextNode(String node) {
+    return NODES.get((NODES.indexOf(node) + 1) % NODES.size());
+  }
+
+  private String host(String id) {
+    return mosey.json("mosq", "show", id).path("host").asText();
+  }
+
+  private void awaitRunning(String id) {
+    mosey.await(id + " to run", () -> mosey.state(id), "running"::equals);
+  }
+
+  private CommandResult awaitOutput(String id) {
+    mosey.run("mosq", "wait", id).ok();
+    return mosey.run("mosq", "logs", id).ok();
+  }
+
+  private static void assertSamePid(CommandResult result) {
+    assertThat(result.out()).matches("(\\d+\n)\\1");
+  }
+
+  /** Starts a job that migrates only on request. */
+  private String startLockedJob(String moveMode, String script) {
+    String id =
+        submit("alpha", "--move", moveMode, "--lock", "--", "sh", "-c", script, "" + stopFile);
+    awaitRunning(id);
+    return id;
+  }
+
+  /**
+   * Starts a {@code mosrun} session from the home to the next node, which lasts until the stop file
+   * exists.
+   */
+  private CompletableFuture<CommandResult> startSession(String home) {
+    Path startedFile = mosey.folder().resolve("session-" + home);
+    String[] command = {
+      tool(home, "mosrun"),
+      "--node",
+      urls.get(home),
+      "-r",
+      nextNode(home),
+      "sh",
+      "-c",
+      "touch $1; " + PID_SCRIPT,
+      "" + stopFile,
+      "" + startedFile
+    };
+    CompletableFuture<CommandResult> session =
+        CompletableFuture.supplyAsync(
+            () -> mosey.run(Duration.ofMinutes(15), command), Thread::startVirtualThread);
+    mosey.await(
+        "mosrun to start",
+        () -> Files.exists(startedFile) || session.isDone(),
+        Boolean::booleanValue);
+    assertThat(session).isNotDone();
+    return session;
+  }
+
+  /** Returns the path of a tool of the version that the node runs now. */
+  private String tool(String node, String name) {
+    Path version = isUpgraded(node) ? currentVersion : previousVersion.resolve("mosey");
+    return version.resolve("bin").resolve(name).toString();
+  }
+
+  private boolean isUpgraded(String node) {
+    return daemonCommandLine(node).contains(currentVersion.toString());
+  }
+
+  private List<ProcessHandle> keepers(String node) {
+    return ProcessHandle.of(daemonPids.get(node))
+        .orElseThrow()
+        .children()
+        .filter(child -> child.info().command().orElse("").endsWith("/mosd-keeper"))
+        .toList();
+  }
+
+  private void upgrade(String node) {
+    ProcessHandle keeper = keepers(node).getFirst();
+    mosey.run("mosctl", "restart", node).ok();
+    mosey.await(
+        node + " to run the current version", () -> isUpgraded(node), Boolean::booleanValue);
+    awaitAllNodesUp();
+    assertThat(keepers(node)).as("the keepers of " + node).containsExactly(keeper);
+    assertThat(keeper.info().command().orElseThrow()).startsWith(previousVersion.toString());
+  }
+
+  /** Migrates a job, unless it already runs on the target. */
+  private void migrate(String id, String target) {
+    JsonNode before = mosey.json("mosq", "show", id);
+    if (before.path("host").asText().equals(target)) {
+      return;
+    }
+    mosey.run("migrate", id, target).ok();
+    awaitRunning(id);
+    JsonNode after = mosey.json("mosq", "show", id);
+    assertThat(after.path("host").asText()).isEqualTo(target);
+    assertThat(after.path("moves").size()).isEqualTo(before.path("moves").size() + 1);
+    assertThat(after.path("restarts").asInt()).isZero();
   }
 
   /** Covers old homes with new hosts, and new homes with old hosts. */
@@ -183,6 +277,13 @@ class UpgradeIT {
                     .ok()
                     .out())
             .isEqualTo(home + " " + host + "\n");
+        CommandResult result =
+            mosey.run("sh", "-c", PIPE_SCRIPT, tool(home, "mosrun"), urls.get(home), host);
+        String description = "mosrun from " + home + " to " + host + ": " + result.err();
+        assertThat(result.status()).as(description).isEqualTo(3);
+        assertThat(result.out()).as(description).isEqualTo(Installation.counterOutput(50_000));
+        // A new home first warns that an old host cannot verify the working directory.
+        assertThat(result.err()).as(description).endsWith("ran on " + host + "\n");
       }
     }
   }

@@ -19,7 +19,7 @@ import java.util.Map;
  * and describes the progress of the current benchmark.
  */
 final class BenchReport {
-  private static final String ROW_FORMAT = "%-11s %-52s %10s %-4s %-8s %s%n";
+  private static final String ROW_FORMAT = "%-11s %-56s %10s %-4s %-8s %s%n";
 
   private final Path file;
   private final boolean quick;

@@ -19,6 +19,8 @@ import java.util.Optional;
 final class SlurmBench {
   static final String NAME = "slurm";
   private static final String BASELINE = "baseline: Slurm, ";
+  private static final int WARMUP_ROUNDS = 17;
+  private static final int WARM_ROUNDS = 9;
   private static final int NODES = 3;
   private static final int CORES = Runtime.getRuntime().availableProcessors();
 
@@ -57,9 +59,14 @@ final class SlurmBench {
             ? Optional.empty()
             : SlurmCluster.start(Files.createTempDirectory("mosey-bench-slurm-"), NODES, CORES);
     try {
-      for (String suite : List.of("scripts", "make", "snakemake")) {
-        bench.compare(suite, slurm, quick ? 1 : 3);
+      int rounds = quick ? 1 : 3;
+      bench.compare("scripts", "", slurm, rounds);
+      bench.compare("make", "", slurm, rounds);
+      if (!quick) {
+        bench.warmUp("make");
+        bench.compare("make", ", warm", slurm, WARM_ROUNDS);
       }
+      bench.compare("snakemake", "", slurm, rounds);
     } finally {
       slurm.ifPresent(SlurmCluster::close);
     }
@@ -71,7 +78,18 @@ final class SlurmBench {
     }
   }
 
-  private void compare(String suite, Optional<SlurmCluster> slurm, int rounds)
+  /** Repeats a suite until the daemons have compiled the code that runs once per job. */
+  private void warmUp(String suite) throws IOException, InterruptedException {
+    for (int round = 1; round <= WARMUP_ROUNDS; round++) {
+      report.step(suite + ", warm-up round", round, WARMUP_ROUNDS);
+      runTimed(
+          "",
+          new LinkedHashMap<>(),
+          moseyCommand(cluster, distribution, "bash", script.toString(), suite));
+    }
+  }
+
+  private void compare(String suite, String suffix, Optional<SlurmCluster> slurm, int rounds)
       throws IOException, InterruptedException {
     if (suite.equals("snakemake") && !Files.isExecutable(Path.of("/usr/bin/snakemake"))) {
       report.add(BenchResult.absent(NAME, "Snakemake (it is not installed)"));
@@ -94,14 +112,21 @@ final class SlurmBench {
         (labelPrefix, samples) ->
             report.add(
                 new BenchResult(
-                    NAME, labelPrefix + SUITE_LABELS.get(suite), samples.median(), "s", rounds)));
+                    NAME,
+                    labelPrefix + SUITE_LABELS.get(suite) + suffix,
+                    samples.median(),
+                    "s",
+                    rounds)));
     if (slurm.isPresent() && suite.equals("make")) {
       double ratio = times.get("").median() / times.get(BASELINE).median();
-      report.add(new BenchResult(NAME, "make: time relative to Slurm", ratio, "x", "< 1", rounds));
+      report.add(
+          new BenchResult(
+              NAME, "make: time relative to Slurm" + suffix, ratio, "x", "< 1", rounds));
     }
     if (slurm.isPresent()) {
       report.add(
-          new BenchResult(NAME, suite + ": lines that differ", differenceCount, "", "< 1", rounds));
+          new BenchResult(
+              NAME, suite + ": lines that differ" + suffix, differenceCount, "", "< 1", rounds));
     }
   }
 

@@ -232,7 +232,7 @@ public final class HostMachine {
 
   /** Returns how long a change of free capacity may go unannounced without a slot becoming idle. */
   public long capacitySlackMillis() {
-    return ReportSlack.ofFreedSlot(table);
+    return ReportSlack.ofCapacity(table);
   }
 
   /** Returns how many more guests the host will prefetch beyond its slots. */

@@ -56,13 +56,6 @@ final class PrefetchQueue {
             : meanRunTimeMillis + SMOOTHING_FACTOR * (sampleMillis - meanRunTimeMillis);
   }
 
-  /** Estimates how long the queued guests will keep all slots busy; 0 if that is unknown. */
-  long queuedWorkMillis(Capacity capacity) {
-    return meanRunTimeMillis == UNKNOWN
-        ? 0
-        : (long) (queuedGuests.size() * meanRunTimeMillis / Math.max(1, capacity.slots()));
-  }
-
   /**
    * True if a queued guest should return to its home. It stays while short tasks keep finishing,
    * because it would only join another queue.
@@ -70,10 +63,11 @@ final class PrefetchQueue {
   boolean hasTimedOut(Guest guest, HostTransition transition) {
     HostPolicySettings settings = transition.table.settings;
     long nowMillis = transition.now.epochMillis();
+    double queuedWorkMillis =
+        queuedGuests.size() * meanRunTimeMillis / transition.table.capacity.slots();
     boolean isAdvancing =
-        meanRunTimeMillis != UNKNOWN
-            && Math.abs(nowMillis - lastExitEpochMillis) < settings.prefetchMillis()
-            && queuedWorkMillis(transition.table.capacity) < settings.prefetchTimeoutMillis();
+        Math.abs(nowMillis - lastExitEpochMillis) < settings.prefetchMillis()
+            && queuedWorkMillis < settings.prefetchTimeoutMillis();
     return !isAdvancing && nowMillis - guest.arrivedAtMillis() >= settings.prefetchTimeoutMillis();
   }
 

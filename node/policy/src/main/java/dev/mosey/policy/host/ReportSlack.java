@@ -5,12 +5,15 @@ package dev.mosey.policy.host;
  * trivial task, so one report should cover many such tasks.
  */
 final class ReportSlack {
+  private static final long OFFER_SLACK_MILLIS = 25;
+
   private ReportSlack() {}
 
   /** Returns the slack for a changed guest, in milliseconds. */
   static long of(Guest guest, HostTransition transition) {
     if (guest.phase() == Guest.Phase.ENDED) {
-      return ofFreedSlot(transition.table);
+      // The first exit after the queue has drained flushes the delayed ones.
+      return transition.table.prefetchQueue.isEmpty() ? 0 : Long.MAX_VALUE;
     }
     boolean isNewBatchTask =
         guest.spec() != null
@@ -26,8 +29,8 @@ final class ReportSlack {
     return isNewBatchTask && isStarting ? Long.MAX_VALUE : 0;
   }
 
-  /** Leaves half of the prefetched work to cover the round trip that brings more tasks. */
-  static long ofFreedSlot(GuestTable table) {
-    return table.prefetchQueue.queuedWorkMillis(table.capacity) / 2;
+  /** Returns the slack for capacity offers, which must refill the queue before it has drained. */
+  static long ofCapacity(GuestTable table) {
+    return table.prefetchQueue.isEmpty() ? 0 : OFFER_SLACK_MILLIS;
   }
 }

@@ -187,8 +187,13 @@ class PrefetchQueueTest {
 
     start(2, 3, 4, 5);
     runToCompletion(2, 10);
-    assertThat(lastReportSlack()).as("exit with 20 ms of queued work").isEqualTo(10);
-    assertThat(host.capacitySlackMillis()).isEqualTo(10);
+    assertThat(lastReportSlack()).as("exit with queued tasks").isEqualTo(Long.MAX_VALUE);
+    assertThat(host.capacitySlackMillis()).isEqualTo(25);
+
+    runToCompletion(3, 10);
+    runToCompletion(4, 10);
+    assertThat(lastReportSlack()).as("exit that drains the queue").isZero();
+    assertThat(host.capacitySlackMillis()).isZero();
   }
 
   @Test

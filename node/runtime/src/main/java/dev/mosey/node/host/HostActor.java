@@ -291,6 +291,17 @@ final class HostActor {
     }
   }
 
+  /** An offer that is still being prepared would otherwise reserve a slot after its withdrawal. */
+  private void onOfferWithdrawn(OfferWithdrawn withdrawn) {
+    HostInput.OfferReceived pending = pendingOffers.get(withdrawn.id());
+    if (pending != null
+        && pending.offer().incarnation() == withdrawn.incarnation()
+        && pending.offer().move() == withdrawn.move()) {
+      pendingOffers.remove(withdrawn.id());
+    }
+    handle(new HostInput.OfferWithdrawnReceived(withdrawn));
+  }
+
   private void onEnvelope(Envelope envelope) {
     NodeName source = envelope.from().node();
     switch (envelope.message()) {
@@ -303,7 +314,7 @@ final class HostActor {
       case OfferAnswer answer -> handle(new HostInput.OfferAnswerReceived(answer));
       case TakeImage request -> handle(new HostInput.TakeImageReceived(source, request));
       case ImageTaken ack -> handle(new HostInput.ImageTakenReceived(ack));
-      case OfferWithdrawn withdrawn -> handle(new HostInput.OfferWithdrawnReceived(withdrawn));
+      case OfferWithdrawn withdrawn -> onOfferWithdrawn(withdrawn);
       case WireMessage other ->
           context.getLog().warn("event=unknown-message message={}", WireMessage.nameOf(other));
     }

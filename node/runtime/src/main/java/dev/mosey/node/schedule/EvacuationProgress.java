@@ -1,6 +1,7 @@
 package dev.mosey.node.schedule;
 
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
+import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.schedule.Scheduler.EvacuationResult;
 import dev.mosey.policy.balance.BalanceDecision;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
@@ -75,10 +76,12 @@ final class EvacuationProgress {
       attempts.merge(departure.id(), 1, Integer::sum);
       startMigration.accept(departure);
     }
-    boolean shouldRetry =
-        nowMillis < deadlineMillis
-            && plan.stays().values().stream()
-                .anyMatch(stay -> !PERMANENT_REASONS.contains(stay.reason()));
+    boolean awaitsArrival =
+        migrations.guestViews().stream()
+            .anyMatch(guest -> guest.phase() == Phase.ARRIVING && taskFilter.test(guest.id()));
+    boolean awaitsTarget =
+        plan.stays().values().stream().anyMatch(stay -> !PERMANENT_REASONS.contains(stay.reason()));
+    boolean shouldRetry = nowMillis < deadlineMillis && (awaitsArrival || awaitsTarget);
     if (!migrations.migratingTasks().isEmpty() || shouldRetry) {
       return false;
     }

@@ -14,6 +14,9 @@ import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.wire.CallAnswer;
 import dev.mosey.protocol.wire.Envelope;
+import dev.mosey.protocol.wire.Offer;
+import dev.mosey.protocol.wire.OfferWithdrawn;
+import dev.mosey.protocol.wire.WireMessage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
@@ -79,6 +83,40 @@ class ProcessHostTest {
         assertThat(cluster.home.log(tasks.get(job - 1), 1)).as("seed %d", seed).isEqualTo(expected);
       }
       assertThat(cluster.home.violations).isEmpty();
+    }
+  }
+
+  @Test
+  void offerThatIsWithdrawnDuringPreparationReservesNothing() {
+    try (TwoHostCluster cluster = new TwoHostCluster(directory, 1, 0, FAST_RESEND)) {
+      NodeName beta = TwoHostCluster.BETA.node();
+      Consumer<WireMessage> send =
+          message ->
+              cluster
+                  .hosts
+                  .get(beta)
+                  .tell(
+                      new ProcessHost.Received(new Envelope(TwoHostCluster.GAMMA, beta, message)));
+      TestProbe<ProcessHost.Guests> watcher = cluster.testKit.createTestProbe();
+      cluster.hosts.get(beta).tell(new ProcessHost.Watch(watcher.ref()));
+      JobSpec spec = HostSpecs.shell(MoveMode.RESTART, "true");
+      ProcessId withdrawn = ProcessId.parse("alpha.1");
+      ProcessId expected = ProcessId.parse("alpha.2");
+
+      List.of(
+              new Offer(withdrawn, 1, 1, spec, 0),
+              new OfferWithdrawn(withdrawn, 1, 1),
+              new Offer(expected, 1, 1, spec, 0))
+          .forEach(send);
+
+      List<ProcessId> reserved = List.of();
+      while (!reserved.contains(expected)) {
+        reserved =
+            watcher.receiveMessage(Duration.ofSeconds(30)).guests().stream()
+                .map(ProcessHost.GuestView::id)
+                .toList();
+      }
+      assertThat(reserved).containsExactly(expected);
     }
   }
 

@@ -484,6 +484,22 @@ class SchedulerTest {
   }
 
   @Test
+  void evacuationWaitsForArrivingTask() {
+    fixture.withMembers(0, 0, 0);
+    fixture.publishGuests(
+        GuestSamples.of(
+            List.of(GuestSamples.guest(2, Phase.ARRIVING, MoveMode.LIVE, WALL_START_MILLIS)), 4));
+    TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
+    fixture.scheduler.tell(new Scheduler.Evacuate("drain", id -> true, replyProbe.ref()));
+    replyProbe.expectNoMessage();
+
+    fixture.publishGuests(
+        GuestSamples.of(
+            List.of(GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS)), 4));
+    assertThat(fixture.drainSingleMove().id()).isEqualTo(GuestSamples.id(2));
+  }
+
+  @Test
   void evacuationHonorsCustomTimeout() {
     fixture.publishGuests(
         GuestSamples.of(

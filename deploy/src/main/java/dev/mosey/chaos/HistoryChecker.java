@@ -176,7 +176,8 @@ final class HistoryChecker {
       } else if (line.event() == Event.START) {
         if (!startTimes.isEmpty()
             && startTimes.lastKey() >= line.incarnation()
-            && !resumesInPlace(kind, previous, line)) {
+            && !resumesInPlace(kind, previous, line)
+            && !isRestoredBeforeFirstLine(kind, previous, line)) {
           addViolation(
               Guarantee.STALE_ATTEMPT,
               id,
@@ -232,6 +233,16 @@ final class HistoryChecker {
     return (previous.event() == Event.LEFT || kind == Kind.JAVA)
         && previous.incarnation() == start.incarnation()
         && previous.host().equals(start.host());
+  }
+
+  /**
+   * True if a live job was restored from a checkpoint that precedes its first line. It then logs
+   * its original attempt again. Its clock has been set back, which no new process's clock can be.
+   */
+  private static boolean isRestoredBeforeFirstLine(Kind kind, Line previous, Line start) {
+    return (kind == Kind.LIVE || kind == Kind.MOUNTED_LIVE)
+        && previous.incarnation() == start.incarnation()
+        && start.seconds() < previous.seconds();
   }
 
   private void addRecovery(String id, double lostAt, double restartedAt) {

@@ -85,6 +85,20 @@ class HistoryCheckerTest {
   }
 
   @Test
+  void liveJobMayRepeatItsStartOnlyWithRestoredClock() {
+    SubmittedTask liveTask = new SubmittedTask(ID, Kind.LIVE, 2, Double.NaN, 0, null);
+    logEvents(1, Event.START, Event.STEP).logFullRun(1);
+    assertThat(violations(liveTask, DONE)).contains(Guarantee.STALE_ATTEMPT);
+
+    lines.clear();
+    logEvents(1, Event.START, Event.STEP);
+    clock -= 2;
+    logFullRun(1);
+    assertThat(violations(liveTask, DONE)).isEmpty();
+    assertThat(violations(TASK, DONE)).contains(Guarantee.STALE_ATTEMPT);
+  }
+
+  @Test
   void voluntaryExitDoesNotCountAsRecovery() {
     logEvents(1, Event.START, Event.STEP, Event.LEFT).logFullRun(2);
     CheckResult checkResult = HistoryChecker.check(history(TASK, Map.of(ID, doneInAttempt(2))));

@@ -4,20 +4,24 @@ import dev.mosey.node.config.HomeSettings;
 import dev.mosey.node.home.journal.BooksRecord;
 import dev.mosey.node.home.journal.HomeSnapshot;
 import dev.mosey.node.home.journal.PersistentHomeState;
+import dev.mosey.node.store.journal.SnapshotWriter;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.persistence.SnapshotMetadata;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.RecoveryCompleted;
 import org.apache.pekko.persistence.typed.SnapshotAdapter;
-import org.apache.pekko.persistence.typed.SnapshotCompleted;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
 import org.apache.pekko.persistence.typed.javadsl.Effect;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
-import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Persists the journal records of {@link HomeActor}, with one sync per record, and recovers the job
@@ -25,7 +29,11 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  * slow sync.
  *
  * <p>After recovery, the home actor mutates the {@link PersistentHomeState}. This entity reads the
- * state only during a write, when the home changes nothing that a snapshot contains.
+ * state only during a write or while closing, when the home changes nothing that a snapshot
+ * contains.
+ *
+ * <p>Snapshots are saved in the background, one at a time, while writes continue. Only a running
+ * entity trims the journal, so a successor never loses the records that it is replaying.
  *
  * <p>A failed write stops the entity, and the home creates a new one that replays the journal.
  * Supervision cannot be used for this: Pekko would reuse the initial state object, which has been
@@ -33,7 +41,7 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  */
 final class BooksEntity
     extends EventSourcedBehavior<BooksEntity.Command, BooksRecord, PersistentHomeState> {
-  private static final int RETAINED_SNAPSHOTS = 2;
+  private static final Logger LOG = LoggerFactory.getLogger(Home.class);
 
   /** The messages that the entity accepts. */
   sealed interface Command {}
@@ -47,11 +55,18 @@ final class BooksEntity
   /** Stops the entity. Changes that were applied but not persisted are discarded. */
   record Discard() implements Command {}
 
+  /** The outcome of a background snapshot. {@code error} is null on success. */
+  private record SnapshotOutcome(SnapshotMetadata metadata, Throwable error) implements Command {}
+
   private final ActorContext<Command> context;
   private final HomeDependencies dependencies;
   private final HomeSettings settings;
   private final ActorRef<Home.Command> home;
   private final long historyOffset;
+  private final SnapshotWriter snapshots;
+  private long sequenceNumber;
+  private boolean isSavingSnapshot;
+  private boolean isClosing;
 
   private BooksEntity(
       ActorContext<Command> context,
@@ -64,6 +79,7 @@ final class BooksEntity
     this.settings = dependencies.settings();
     this.home = home;
     this.historyOffset = historyOffset;
+    this.snapshots = new SnapshotWriter(context.getSystem().classicSystem());
   }
 
   /**
@@ -94,7 +110,10 @@ final class BooksEntity
 
   @Override
   public EventHandler<PersistentHomeState, BooksRecord> eventHandler() {
-    return (state, record) -> state.onRecord(record, lastSequenceNumber(context));
+    return (state, record) -> {
+      sequenceNumber = lastSequenceNumber(context);
+      return state.onRecord(record, sequenceNumber);
+    };
   }
 
   @Override
@@ -114,25 +133,11 @@ final class BooksEntity
   }
 
   @Override
-  public RetentionCriteria retentionCriteria() {
-    return RetentionCriteria.snapshotEvery(settings.snapshotRecords(), RETAINED_SNAPSHOTS)
-        .withDeleteEventsOnSnapshot();
-  }
-
-  @Override
-  public boolean shouldSnapshot(
-      PersistentHomeState state, BooksRecord record, long sequenceNumber) {
-    return state.isClosing() || state.eventsSinceSnapshot() >= settings.snapshotEvents();
-  }
-
-  @Override
   public SignalHandler<PersistentHomeState> signalHandler() {
     return newSignalHandlerBuilder()
         .onSignal(
             RecoveryCompleted.instance(),
             state -> home.tell(new Home.Recovered(state, lastSequenceNumber(context))))
-        .onSignal(
-            SnapshotCompleted.class, (state, completed) -> home.tell(new Home.SnapshotSaved()))
         .build();
   }
 
@@ -141,15 +146,59 @@ final class BooksEntity
     return (state, command) ->
         switch (command) {
           case Write(var batch, var record) ->
-              Effect()
-                  .persist(record)
-                  .thenRun((PersistentHomeState newState) -> home.tell(new Home.Written(batch)));
+              Effect().persist(record).thenRun(() -> onWritten(state, batch));
           case Close(var finalRecord) ->
               Effect()
                   .persist(finalRecord)
-                  .thenRun((PersistentHomeState newState) -> home.tell(new Home.Closed()))
-                  .thenStop();
+                  .thenRun(
+                      () -> {
+                        isClosing = true;
+                        startSnapshot(state);
+                      });
+          case SnapshotOutcome outcome ->
+              Effect().none().thenRun(() -> onSnapshotFinished(state, outcome));
           case Discard() -> Effect().stop().thenNoReply();
         };
+  }
+
+  private void onWritten(PersistentHomeState state, long batch) {
+    if (state.recordsSinceSnapshot() >= settings.snapshotRecords()
+        || state.eventsSinceSnapshot() >= settings.snapshotEvents()) {
+      startSnapshot(state);
+    }
+    home.tell(new Home.Written(batch));
+  }
+
+  private void startSnapshot(PersistentHomeState state) {
+    if (!isSavingSnapshot) {
+      isSavingSnapshot = true;
+      SnapshotMetadata metadata =
+          new SnapshotMetadata(
+              persistenceId().id(), sequenceNumber, dependencies.wallClock().millis());
+      context.pipeToSelf(
+          snapshots.save(metadata, state.snapshot()),
+          (_, error) -> new SnapshotOutcome(metadata, error));
+    }
+  }
+
+  /** A failure loses nothing: the journal stays complete until a later snapshot succeeds. */
+  private void onSnapshotFinished(PersistentHomeState state, SnapshotOutcome outcome) {
+    isSavingSnapshot = false;
+    if (isClosing && outcome.metadata().sequenceNr() < sequenceNumber) {
+      startSnapshot(state);
+      return;
+    }
+    Home.Command notification = isClosing ? new Home.Closed() : new Home.SnapshotFinished();
+    CompletionStage<Void> trim =
+        outcome.error() == null
+            ? snapshots.deleteBefore(outcome.metadata())
+            : CompletableFuture.failedFuture(outcome.error());
+    trim.whenComplete(
+        (_, error) -> {
+          if (error != null) {
+            LOG.warn("event=snapshot-failed why=\"{}\"", error.getMessage());
+          }
+          home.tell(notification);
+        });
   }
 }

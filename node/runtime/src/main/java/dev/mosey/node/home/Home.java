@@ -181,8 +181,8 @@ public final class Home {
   /** The backoff has elapsed and the job records should be reopened. */
   record Reopen() implements Command {}
 
-  /** A snapshot is durable, so unreferenced blobs and output can be deleted. */
-  record SnapshotSaved() implements Command {}
+  /** A snapshot has been saved or has failed. This prompts a sweep of unused blobs and output. */
+  record SnapshotFinished() implements Command {}
 
   /** The final snapshot is durable. */
   record Closed() implements Command {}

@@ -196,7 +196,7 @@ final class HomeActor {
       case Home.Projected message -> onProjected(message.sequenceNumber());
       case Home.Recovered recovery -> onRecovered(recovery);
       case Home.Written message -> onWritten(message.batch());
-      case Home.SnapshotSaved message -> isSweepRequested = true;
+      case Home.SnapshotFinished message -> isSweepRequested = true;
       case Home.EntityStopped message -> onEntityStopped();
       case Home.ReplicaStopped message -> replica.spawn();
       case Home.Reopen reopen -> spawnEntity();

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
@@ -82,6 +83,47 @@ class HomeRestartTest {
       assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(400);
       assertThat(home.find(new JobId(TestHome.ALPHA, 400)).orElseThrow().command())
           .containsExactly("echo", "499".repeat(10_000));
+    }
+  }
+
+  @Test
+  void acceptsJobsWhileSnapshotIsBeingSaved() {
+    HomeSettings frequentSnapshots = TestSettings.with(settings -> settings.snapshotRecords(10));
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    try (TestHome home =
+        new TestHome(directory, frequentSnapshots, UnaryOperator.identity(), "books.readers = 1")) {
+      home.awaitOpen();
+      // Occupies the only thread that can serialize a snapshot.
+      CompletableFuture<Void> blockedRead = home.store.books().readAfterWrites(gate::join);
+      try {
+        for (int i = 0; i < 35; i++) {
+          home.submit(spec("true"));
+        }
+        assertThat(countJournalRecords(home)).isEqualTo(home.journal.recordCount.get());
+      } finally {
+        gate.complete(null);
+      }
+      blockedRead.join();
+      ConditionWait.until(() -> countJournalRecords(home) < home.journal.recordCount.get());
+    }
+    try (TestHome home = new TestHome(directory)) {
+      home.awaitOpen();
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(35);
+    }
+  }
+
+  @Test
+  void keepsJobsSubmittedAfterJournalWasFullyTrimmed() {
+    for (int run = 0; run < 4; run++) {
+      try (TestHome home = new TestHome(directory)) {
+        home.awaitOpen();
+        assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(run);
+        home.submit(spec("true"));
+        if (run % 2 == 0) {
+          home.stop();
+          assertThat(countJournalRecords(home)).isEqualTo(1);
+        }
+      }
     }
   }
 

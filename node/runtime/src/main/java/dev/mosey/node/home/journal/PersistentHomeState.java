@@ -40,7 +40,7 @@ public final class PersistentHomeState {
   private BooksRecord appliedRecord;
   private int unprojectedRowCount;
   private int eventsSinceSnapshot;
-  private boolean closing;
+  private int recordsSinceSnapshot;
 
   private PersistentHomeState(Books books, long historyOffset) {
     this.books = books;
@@ -75,6 +75,7 @@ public final class PersistentHomeState {
 
   public HomeSnapshot snapshot() {
     eventsSinceSnapshot = 0;
+    recordsSinceSnapshot = 0;
     List<HomeSnapshot.UnprojectedRows> rows = new ArrayList<>();
     rowsBySequenceNumber.forEach(
         (sequenceNumber, recordRows) ->
@@ -147,6 +148,7 @@ public final class PersistentHomeState {
   }
 
   private List<HistoryRow> collectRows(BooksRecord record, long sequenceNumber) {
+    recordsSinceSnapshot++;
     eventsSinceSnapshot += record.events().size();
     List<HistoryRow> rows = rowWriter.drainRows();
     if (!rows.isEmpty()) {
@@ -175,15 +177,14 @@ public final class PersistentHomeState {
     return eventsSinceSnapshot;
   }
 
-  /** Marks the state as closing and returns the record that triggers the final snapshot. */
+  public int recordsSinceSnapshot() {
+    return recordsSinceSnapshot;
+  }
+
+  /** Returns an empty record, which gives the final snapshot its own sequence number. */
   public BooksRecord close(long sequenceNumber) {
-    closing = true;
     BooksRecord finalRecord = new BooksRecord(List.of());
     onBatchApplied(finalRecord, sequenceNumber);
     return finalRecord;
-  }
-
-  public boolean isClosing() {
-    return closing;
   }
 }

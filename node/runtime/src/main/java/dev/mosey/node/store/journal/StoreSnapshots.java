@@ -19,8 +19,6 @@ import org.apache.pekko.persistence.serialization.Snapshot;
 import org.apache.pekko.persistence.snapshot.japi.SnapshotStore;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.apache.pekko.serialization.Serializer;
-import org.apache.pekko.serialization.Serializers;
 import scala.concurrent.Future;
 
 /**
@@ -29,13 +27,11 @@ import scala.concurrent.Future;
  * it may have been deleted.
  *
  * <p>A record holds the timestamp and Pekko's serialized snapshot. For a large snapshot, it holds
- * the timestamp, {@link #MULTIPART_MARKER}, the number of {@link SnapshotParts}, the serializer ID
- * and the manifest.
+ * the timestamp, {@link SnapshotWriter#MULTIPART_MARKER}, the number of {@link SnapshotParts}, the
+ * serializer ID and the manifest.
  */
 public final class StoreSnapshots extends SnapshotStore {
-  /** Takes the place of Pekko's header length, which is never negative. */
-  private static final int MULTIPART_MARKER = -1;
-
+  private final SnapshotWriter writer = new SnapshotWriter(context().system());
   private final BooksStore store = StoreSetup.storeOf(context().system());
   private final Serialization serialization = SerializationExtension.get(context().system());
 
@@ -66,7 +62,7 @@ public final class StoreSnapshots extends SnapshotStore {
 
   private Object read(SnapshotMetadata metadata, byte[] value) {
     ByteBuffer buffer = ByteBuffer.wrap(value).position(Long.BYTES);
-    if (buffer.getInt() != MULTIPART_MARKER) {
+    if (buffer.getInt() != SnapshotWriter.MULTIPART_MARKER) {
       byte[] bytes = Arrays.copyOfRange(value, Long.BYTES, value.length);
       return serialization.deserialize(bytes, Snapshot.class).get().data();
     }
@@ -101,53 +97,14 @@ public final class StoreSnapshots extends SnapshotStore {
     return timestamp <= criteria.maxTimestamp() && timestamp >= criteria.minTimestamp();
   }
 
-  /** Serializes on the reader pool, so that a large snapshot does not block other work. */
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
-    return Futures.toScala(
-        store
-            .readAfterWrites(() -> recordOf(metadata, snapshot))
-            .thenCompose(
-                value -> store.commit(new Commit().put(Family.SNAPSHOTS, keyOf(metadata), value))));
-  }
-
-  private byte[] recordOf(SnapshotMetadata metadata, Object snapshot) {
-    Serializer serializer = serialization.findSerializerFor(snapshot);
-    if (serializer instanceof StreamedSerializer streamed) {
-      SnapshotParts parts =
-          new SnapshotParts(store, metadata.persistenceId(), metadata.sequenceNr());
-      try {
-        streamed.write(snapshot, parts);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      int partCount = parts.finish();
-      if (partCount > 0) {
-        byte[] manifest =
-            Serializers.manifestFor(serializer, snapshot).getBytes(StandardCharsets.UTF_8);
-        return ByteBuffer.allocate(Long.BYTES + 3 * Integer.BYTES + manifest.length)
-            .putLong(metadata.timestamp())
-            .putInt(MULTIPART_MARKER)
-            .putInt(partCount)
-            .putInt(serializer.identifier())
-            .put(manifest)
-            .array();
-      }
-    }
-    byte[] bytes = serialization.serialize(new Snapshot(snapshot)).get();
-    return ByteBuffer.allocate(Long.BYTES + bytes.length)
-        .putLong(metadata.timestamp())
-        .put(bytes)
-        .array();
-  }
-
-  private static byte[] keyOf(SnapshotMetadata metadata) {
-    return RowKeys.numbered(RowKeys.prefix(metadata.persistenceId()), metadata.sequenceNr());
+    return Futures.toScala(writer.save(metadata, snapshot));
   }
 
   @Override
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
-    Commit commit = new Commit().delete(Family.SNAPSHOTS, keyOf(metadata));
+    Commit commit = new Commit().delete(Family.SNAPSHOTS, SnapshotWriter.keyOf(metadata));
     SnapshotParts.delete(
         commit, metadata.persistenceId(), metadata.sequenceNr(), metadata.sequenceNr());
     return Futures.toScala(store.commit(commit));

@@ -1,6 +1,5 @@
 package dev.mosey.sim.explore;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -10,6 +9,9 @@ import java.util.Random;
  * A model checker that visits every reachable state breadth first, so that the first violation has
  * a shortest trace. States are identified by a 64-bit fingerprint. With a million states, the
  * chance of a collision is about 1 in 40 million.
+ *
+ * <p>A state takes several kilobytes, so the frontier holds only the action that leads to each
+ * state. Consecutive states share most of their path, which makes replaying the rest cheap.
  */
 public final class Explorer {
   private final Profile profile;
@@ -17,6 +19,7 @@ public final class Explorer {
   private final LongSet visitedFingerprints = new LongSet();
   private int[] parents = new int[1 << 16];
   private short[] actionIndexes = new short[1 << 16];
+  private final List<SearchNode> currentPath = new ArrayList<>();
   private int stateCount;
   private long transitions;
   private int depth;
@@ -59,7 +62,7 @@ public final class Explorer {
     }
   }
 
-  private record SearchNode(ExploredState state, int stateIndex, int depth) {}
+  private record SearchNode(ExploredState state, int stateIndex, List<Action> actions) {}
 
   private Explorer(Profile profile, int statesMax) {
     this.profile = profile;
@@ -123,13 +126,16 @@ public final class Explorer {
   }
 
   private Result run() {
-    ArrayDeque<SearchNode> frontier = new ArrayDeque<>();
     ExploredState initialState = ExploredState.initial(profile);
     markVisited(initialState, -1, 0);
-    frontier.add(new SearchNode(initialState, 0, 0));
-    while (!frontier.isEmpty()) {
-      SearchNode node = frontier.poll();
-      depth = node.depth;
+    currentPath.add(new SearchNode(initialState, 0, Actions.of(initialState)));
+    int levelEnd = stateCount;
+    for (int index = 0; index < stateCount; index++) {
+      if (index == levelEnd) {
+        depth++;
+        levelEnd = stateCount;
+      }
+      SearchNode node = replayTo(index, depth);
       if (profile.livenessInterval > 0 && node.stateIndex % profile.livenessInterval == 0) {
         livenessChecks++;
         try {
@@ -138,7 +144,7 @@ public final class Explorer {
           return result(/* isComplete= */ false, violation, traceTo(node.stateIndex));
         }
       }
-      List<Action> actions = Actions.of(node.state);
+      List<Action> actions = node.actions;
       for (int i = 0; i < actions.size(); i++) {
         transitions++;
         ExploredState successor;
@@ -150,15 +156,24 @@ public final class Explorer {
           trace.add(actions.get(i).description().get());
           return result(/* isComplete= */ false, violation, trace);
         }
-        if (markVisited(successor, node.stateIndex, i)) {
-          frontier.add(new SearchNode(successor, stateCount - 1, node.depth + 1));
-        }
+        markVisited(successor, node.stateIndex, i);
       }
       if (stateCount >= statesMax) {
         return result(/* isComplete= */ false, /* violation= */ null, /* trace= */ List.of());
       }
     }
     return result(/* isComplete= */ true, /* violation= */ null, /* trace= */ List.of());
+  }
+
+  /** Makes the current path lead to a state at the given depth, and returns that state. */
+  private SearchNode replayTo(int stateIndex, int level) {
+    if (level >= currentPath.size() || currentPath.get(level).stateIndex != stateIndex) {
+      SearchNode parent = replayTo(parents[stateIndex], level - 1);
+      ExploredState state = parent.actions.get(actionIndexes[stateIndex]).apply(parent.state);
+      currentPath.subList(level, currentPath.size()).clear();
+      currentPath.add(new SearchNode(state, stateIndex, Actions.of(state)));
+    }
+    return currentPath.get(level);
   }
 
   private Result result(boolean isComplete, InvariantViolation violation, List<String> trace) {
@@ -172,9 +187,9 @@ public final class Explorer {
         trace);
   }
 
-  private boolean markVisited(ExploredState state, int parent, int actionIndex) {
+  private void markVisited(ExploredState state, int parent, int actionIndex) {
     if (!visitedFingerprints.add(StateFingerprint.of(state))) {
-      return false;
+      return;
     }
     if (stateCount == parents.length) {
       parents = Arrays.copyOf(parents, 2 * stateCount);
@@ -183,7 +198,6 @@ public final class Explorer {
     parents[stateCount] = parent;
     actionIndexes[stateCount] = (short) actionIndex;
     stateCount++;
-    return true;
   }
 
   /** Reconstructs the trace to a state by replaying its actions from the initial state. */

@@ -6,6 +6,8 @@ import dev.mosey.policy.lease.AbsenceRule;
 import dev.mosey.policy.lease.SafetyRules;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -194,11 +196,18 @@ class ExplorerTest {
     assertThat(result.violation()).contains("runs on a#1, but the job records say");
   }
 
-  @Test
+  /** {@code -Dmosey.profiles=REGEX} selects profiles by name. */
+  static Stream<Named<Profile>> largeProfiles() {
+    return Stream.concat(WIDE_PROFILES.stream(), Profiles.LARGE.stream())
+        .filter(profile -> profile.name.matches(System.getProperty("mosey.profiles", ".*")))
+        .map(profile -> Named.of(profile.name, profile));
+  }
+
+  @ParameterizedTest
+  @MethodSource("largeProfiles")
   @Tag("long")
-  @Timeout(value = 12, unit = TimeUnit.HOURS)
-  void invariantsHoldInLargeProfiles() {
-    WIDE_PROFILES.forEach(ExplorerTest::assertInvariantsHold);
-    Profiles.LARGE.forEach(ExplorerTest::assertInvariantsHold);
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void invariantsHoldInLargeProfiles(Profile profile) {
+    assertInvariantsHold(profile);
   }
 }

@@ -218,7 +218,11 @@ final class Installation implements AutoCloseable {
       builder.environment().putAll(environment);
       Process process = builder.start();
       if (!process.waitFor(timeout.toSeconds(), TimeUnit.SECONDS)) {
-        process.destroyForcibly();
+        // SIGTERM lets the command stop the daemons that it has started.
+        process.destroy();
+        if (!process.waitFor(1, TimeUnit.MINUTES)) {
+          process.destroyForcibly();
+        }
         throw new AssertionError(
             String.join(" ", command)
                 + " did not exit within "

@@ -86,6 +86,7 @@ final class ReplayCommand {
       throw Failure.usage(
           "--svg requires a single cluster and load", "use --plot to compare several");
     }
+    warnAboutIgnoredOptions(invocation, policies, log);
     if (parsed.has(PLOT)) {
       RunCommand.write(Path.of(parsed.text(PLOT)), ""); // Reports a bad path before the long runs.
     }
@@ -123,6 +124,31 @@ final class ReplayCommand {
     }
   }
 
+  private static void warnAboutIgnoredOptions(
+      SimulatorInvocation invocation, List<String> policies, JobLog log) {
+    Parsed<SimulatorInvocation> parsed = invocation.arguments();
+    if (Simulation.CENTRAL_POLICIES.containsAll(policies)) {
+      Stream.of(HOMES, RunCommand.TUNES)
+          .filter(parsed::has)
+          .forEach(
+              option ->
+                  invocation.warn(
+                      "ignoring " + option.name() + ", which does not apply to a central queue"));
+    } else if (parsed.has(HOMES)) {
+      for (MachineList cluster : clusters(parsed, log)) {
+        int size = cluster.machines().size();
+        if (homes(parsed) > size) {
+          invocation.warn("reducing --homes to " + size + " for the machines " + cluster.text());
+        }
+      }
+    }
+  }
+
+  private static int homes(Parsed<SimulatorInvocation> parsed) {
+    return (int)
+        parsed.number(HOMES, Simulation.LARGE_CLUSTER_NODES, 1, Simulation.LARGE_CLUSTER_NODES);
+  }
+
   private static List<String> policies(Parsed<SimulatorInvocation> parsed) {
     String policy = parsed.text(RunCommand.POLICY);
     return switch (policy) {
@@ -141,9 +167,7 @@ final class ReplayCommand {
     double limitFactor =
         parsed.has(LIMIT_FACTOR) ? factor(LIMIT_FACTOR, parsed.text(LIMIT_FACTOR), 1) : 0;
     boolean splitsWideJobs = parsed.text(WIDE, "split").equals("split");
-    int homes =
-        (int)
-            parsed.number(HOMES, Simulation.LARGE_CLUSTER_NODES, 1, Simulation.LARGE_CLUSTER_NODES);
+    int homes = homes(parsed);
     List<Replay> replays = new ArrayList<>();
     for (MachineList machines : clusters(parsed, log)) {
       for (String load : parsed.text(LOAD, "1").split(",", -1)) {

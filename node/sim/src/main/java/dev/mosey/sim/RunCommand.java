@@ -170,7 +170,7 @@ final class RunCommand {
     if (invocation.arguments().has(NODES) && trace.scenario().machines().size() != nodes) {
       warnings.add("ignoring --nodes, because the trace lists the machines");
     }
-    warnings.forEach(warning -> invocation.err().println("mosim: warning: " + warning));
+    warnings.forEach(invocation::warn);
   }
 
   static void writeHeatmap(Parsed<SimulatorInvocation> parsed, Simulation.Result result) {

@@ -12,4 +12,8 @@ import java.io.PrintStream;
  * @param err the stream for diagnostics
  */
 record SimulatorInvocation(
-    Parsed<SimulatorInvocation> arguments, boolean json, PrintStream out, PrintStream err) {}
+    Parsed<SimulatorInvocation> arguments, boolean json, PrintStream out, PrintStream err) {
+  void warn(String message) {
+    err.println("mosim: warning: " + message);
+  }
+}

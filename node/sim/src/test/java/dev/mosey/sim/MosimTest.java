@@ -262,6 +262,18 @@ class MosimTest {
     assertThat(err.toString(StandardCharsets.UTF_8)).contains(message);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "--policy easy --homes 1, ignoring --homes",
+    "--policy fcfs --tunes differential=1, ignoring --tunes",
+    "--machines 2x4 --homes 3, reducing --homes to 2"
+  })
+  void warnsAboutIgnoredReplayOptions(String options, String warning, @TempDir Path directory)
+      throws IOException {
+    assertThat(replayJobLog(directory, "--skip-bad-lines " + options)).isZero();
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains(warning);
+  }
+
   /** The history comes from a real two-node cluster: an array, a failed job and a cancelled job. */
   @Test
   void replaysHistoryOfRealCluster(@TempDir Path directory) throws IOException {

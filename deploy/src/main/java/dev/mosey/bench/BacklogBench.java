@@ -12,6 +12,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAccumulator;
 
 /**
  * Fills a daemon's queue to its limit with 2 KB jobs, then measures its memory use and its restart
@@ -70,6 +71,7 @@ final class BacklogBench {
   private static void fillQueue(BenchCluster cluster, int jobs, BenchReport report)
       throws Exception {
     AtomicInteger submitted = new AtomicInteger();
+    LongAccumulator slowestNanos = new LongAccumulator(Math::max, 0);
     Callable<Void> client =
         () -> {
           byte[] randomBytes = new byte[ARGUMENT_LENGTH / 2];
@@ -77,7 +79,9 @@ final class BacklogBench {
             // Use unique commands, because the journal would deduplicate identical ones.
             ThreadLocalRandom.current().nextBytes(randomBytes);
             List<String> command = List.of("echo", HexFormat.of().formatHex(randomBytes));
+            long startNanos = System.nanoTime();
             cluster.post("alpha", "jobs", Map.of("command", command, "cwd", "/", "hold", true));
+            slowestNanos.accumulate(System.nanoTime() - startNanos);
             report.step("job", submitted.incrementAndGet(), jobs);
           }
           return null;
@@ -87,5 +91,7 @@ final class BacklogBench {
         future.get();
       }
     }
+    report.add(
+        new BenchResult("backlog", "slowest submission", slowestNanos.get() / 1e9, "s", jobs));
   }
 }

@@ -108,6 +108,17 @@ final class BenchCluster implements AutoCloseable {
         node);
   }
 
+  /** Submits an array of no-op commands on the first node, and waits until all have succeeded. */
+  void runNoOpArray(int count) {
+    Map<String, Object> job = Map.of("command", List.of("true"), "cwd", "/", "array", "1-" + count);
+    String id = post("alpha", "jobs", job).path("id").asText();
+    await(id, () -> get("alpha", "jobs/" + id).hasNonNull("ended"));
+    long doneCount = get("alpha", "jobs/" + id).path("tasks").path("done").asLong();
+    if (doneCount != count) {
+      throw new DemoFailure(doneCount + " of " + count + " tasks were done");
+    }
+  }
+
   /** Polls until the condition holds, or fails on timeout. */
   void await(String description, BooleanSupplier condition) {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;

@@ -6,6 +6,7 @@ import java.util.List;
 final class IdleBench {
   private static final long SETTLING_MILLIS = 30_000;
   private static final long MEASUREMENT_MILLIS = 60_000;
+  private static final int ARRAY_SIZE = 10_000;
   private static final int QUICK_DIVISOR = 15;
 
   private IdleBench() {}
@@ -28,7 +29,16 @@ final class IdleBench {
         new BenchResult("idle", "start of three nodes", cluster.startupMillis, "ms", "< 5000", 1),
         new BenchResult("idle", "CPU time of a start", startupCpu.median(), "ms", 3),
         new BenchResult("idle", "resident memory", residentMebibytes.median(), "MiB", "< 220", 3),
-        new BenchResult("idle", "CPU use of one core", cpuPercent.median(), "%", "< 1", 3));
+        new BenchResult("idle", "CPU use of one core", cpuPercent.median(), "%", "< 1", 3),
+        memoryAfterWork(cluster, quick ? QUICK_DIVISOR : 1));
+  }
+
+  private static BenchResult memoryAfterWork(BenchCluster cluster, int divisor) {
+    cluster.runNoOpArray(ARRAY_SIZE / divisor);
+    BenchCluster.pause(SETTLING_MILLIS / divisor);
+    double mebibytes = ProcessUsage.residentMebibytes(List.of(cluster.daemons().getFirst()));
+    return new BenchResult(
+        "idle", "resident memory of a home after an array", mebibytes, "MiB", "< 220", 1);
   }
 
   private static double cpuMillis(ProcessHandle daemon) {

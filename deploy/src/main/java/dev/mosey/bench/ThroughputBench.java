@@ -165,13 +165,7 @@ final class ThroughputBench {
   }
 
   private void runArray(int count) {
-    String id =
-        submit("alpha", Map.of("command", List.of("true"), "cwd", "/", "array", "1-" + count));
-    cluster.await(id, () -> cluster.get("alpha", "jobs/" + id).hasNonNull("ended"));
-    long doneCount = cluster.get("alpha", "jobs/" + id).path("tasks").path("done").asLong();
-    if (doneCount != count) {
-      throw new DemoFailure(doneCount + " of " + count + " tasks were done");
-    }
+    cluster.runNoOpArray(count);
   }
 
   private void runIndividualJobs(int count) throws Exception {
@@ -193,10 +187,6 @@ final class ThroughputBench {
       String home = id.substring(0, id.indexOf('.'));
       cluster.await(id, () -> cluster.get(home, "jobs/" + id).hasNonNull("ended"));
     }
-  }
-
-  private String submit(String node, Map<String, Object> job) {
-    return cluster.post(node, "jobs", job).path("id").asText();
   }
 
   private static void runForEachLine(int count, String... command)

@@ -450,12 +450,7 @@ public final class Chaos {
 
   private void tearDown(boolean hasPassed) throws IOException {
     loadGenerator.close();
-    for (ChaosNode node : nodes) {
-      if (node.isAlive()) {
-        PosixSignals.send("CONT", node.processes(/* includeKeeper= */ true));
-        node.kill();
-      }
-    }
+    nodes.forEach(ChaosNode::close);
     authenticatedClient.close();
     if (!hasPassed) {
       testbed.preserveData();

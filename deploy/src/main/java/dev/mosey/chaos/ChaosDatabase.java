@@ -1,5 +1,6 @@
 package dev.mosey.chaos;
 
+import dev.mosey.demo.CleanUp;
 import dev.mosey.demo.DemoFailure;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ final class ChaosDatabase implements AutoCloseable {
   private final Path directory;
   private final String host;
   private final int port;
+  private final CleanUp cleanUp;
 
   /**
    * Initializes and starts a server.
@@ -50,6 +52,7 @@ final class ChaosDatabase implements AutoCloseable {
         Path.of(dataDirectory(), "pg_hba.conf"),
         "host all all " + host + "/16 trust\n",
         StandardOpenOption.APPEND);
+    this.cleanUp = new CleanUp(this::stop);
     start();
   }
 
@@ -135,6 +138,10 @@ final class ChaosDatabase implements AutoCloseable {
 
   @Override
   public void close() {
+    cleanUp.close();
+  }
+
+  private void stop() {
     try {
       crash();
     } catch (DemoFailure e) {

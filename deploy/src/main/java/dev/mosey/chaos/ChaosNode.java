@@ -1,5 +1,6 @@
 package dev.mosey.chaos;
 
+import dev.mosey.demo.CleanUp;
 import dev.mosey.demo.DemoFailure;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +13,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /** Controls one node's daemon, which can be killed and restarted with the same ports and disk. */
-final class ChaosNode {
+final class ChaosNode implements AutoCloseable {
   private static final long EXIT_TIMEOUT_SECONDS = 90;
   private static final String ID_VARIABLE_PREFIX = "MOSEY_ID=";
 
@@ -24,7 +25,9 @@ final class ChaosNode {
   private final Path dataDirectory;
   private final Path logFile;
   private final String url;
+  private final CleanUp cleanUp = new CleanUp(this::shutDown);
   private Process process;
+  private boolean isClosed;
 
   /** Creates the node without starting it. */
   ChaosNode(String name, String url, List<String> command, Path dataDirectory, Path logFile) {
@@ -55,6 +58,9 @@ final class ChaosNode {
 
   /** Starts the daemon with additional environment variables. */
   synchronized void start(Map<String, String> environment) {
+    if (isClosed) {
+      throw new DemoFailure("interrupted");
+    }
     try {
       ProcessBuilder builder = new ProcessBuilder(command);
       builder.environment().putAll(environment);
@@ -77,6 +83,20 @@ final class ChaosNode {
   synchronized void kill() {
     process.destroyForcibly();
     awaitExit();
+  }
+
+  /** Kills the daemon, and prevents a fault in progress from restarting it. */
+  @Override
+  public void close() {
+    cleanUp.close();
+  }
+
+  private synchronized void shutDown() {
+    isClosed = true;
+    if (isAlive()) {
+      PosixSignals.send("CONT", processes(/* includeKeeper= */ true));
+      kill();
+    }
   }
 
   /** Sends SIGTERM and waits for the daemon to exit. */

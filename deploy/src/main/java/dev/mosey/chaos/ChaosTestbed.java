@@ -1,10 +1,12 @@
 package dev.mosey.chaos;
 
 import dev.mosey.chaos.FaultPlan.Requirement;
+import dev.mosey.demo.CleanUp;
 import dev.mosey.machines.SeparateMachines;
 import dev.mosey.protocol.image.Trees;
 import dev.mosey.tools.service.Ports;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,7 +31,7 @@ final class ChaosTestbed implements AutoCloseable {
   private final NodeDisks disks;
   private final ChaosDatabase database;
   private final SeparateMachines machines;
-  private final Path machineDisks;
+  private final CleanUp machinesCleanUp;
   private final boolean hasMachines;
   private final Map<String, NodeLocation> locations = new HashMap<>();
 
@@ -50,8 +52,9 @@ final class ChaosTestbed implements AutoCloseable {
       Path distribution,
       List<String> nodes)
       throws IOException, InterruptedException {
-    this.machineDisks = Files.createTempDirectory("mosey-chaos-machines-");
+    Path machineDisks = Files.createTempDirectory("mosey-chaos-machines-");
     this.machines = new SeparateMachines(machineDisks, distribution, nodes);
+    this.machinesCleanUp = new CleanUp(() -> removeMachines(machineDisks));
     machines.share(directory);
     this.hasMachines = machines.unavailableReason() == null;
     this.database = database;
@@ -178,10 +181,18 @@ final class ChaosTestbed implements AutoCloseable {
     }
   }
 
+  private void removeMachines(Path machineDisks) {
+    machines.close();
+    try {
+      Trees.delete(machineDisks);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   @Override
   public void close() throws IOException {
-    machines.close();
-    Trees.delete(machineDisks);
+    machinesCleanUp.close();
     if (database != null) {
       database.close();
     }

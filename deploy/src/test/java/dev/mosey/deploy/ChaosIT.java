@@ -64,6 +64,32 @@ class ChaosIT {
   }
 
   @Test
+  @Tag("long")
+  void terminationLeavesNoNodeRunning() throws Exception {
+    try (Installation mosey = new Installation()) {
+      Process chaos =
+          new ProcessBuilder(mosey.root().resolve("deploy/chaos").toString())
+              .redirectErrorStream(true)
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .start();
+      List<ProcessHandle> daemons;
+      try {
+        daemons =
+            mosey.await(
+                "five daemons", () -> chaos.children().toList(), children -> children.size() >= 5);
+      } finally {
+        chaos.destroy();
+      }
+      try {
+        assertThat(chaos.waitFor(1, TimeUnit.MINUTES)).isTrue();
+        assertThat(daemons).noneMatch(ProcessHandle::isAlive);
+      } finally {
+        daemons.forEach(ProcessHandle::destroyForcibly);
+      }
+    }
+  }
+
+  @Test
   void unknownOptionPrintsErrorAndHint() {
     try (Installation mosey = new Installation()) {
       CommandResult result =

@@ -18,8 +18,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * Runs one round of a migrating policy and accounts for the departures chosen so far. Policies
- * differ only in their gain function; this class handles eligibility, capacity, memory shortage,
- * herd avoidance and migration limits for all of them.
+ * differ only in their gain function and guard; this class handles eligibility, capacity, memory
+ * shortage, herd avoidance and migration limits for all of them.
  */
 final class BalanceRound {
   /** The number of least loaded nodes that are considered for each task. */
@@ -54,6 +54,7 @@ final class BalanceRound {
   private final double margin;
   private final MemoryThresholds memoryThresholds;
   private final PricingContext pricing;
+  private final WideJobGuard wideJobGuard;
 
   private NodeState self;
   private double busyCoresMax;
@@ -64,7 +65,12 @@ final class BalanceRound {
   private final Map<ProcessId, Stay> stays = new HashMap<>();
   private final Map<NodeName, Boolean> acceptsBatch = new HashMap<>();
 
-  BalanceRound(Tunes tunes, GainFunction gainFunction, BalanceInput input, RandomGenerator random) {
+  BalanceRound(
+      Tunes tunes,
+      GainFunction gainFunction,
+      WideJobGuard wideJobGuard,
+      BalanceInput input,
+      RandomGenerator random) {
     this.tunes = tunes;
     this.gainFunction = gainFunction;
     this.input = input;
@@ -75,6 +81,7 @@ final class BalanceRound {
     this.self = input.self();
     this.targets = new ArrayList<>(freshPeers());
     this.pricing = new PricingContext(input.peers().size() + 1);
+    this.wideJobGuard = wideJobGuard;
     for (NodeState peer : targets) {
       acceptsBatch.put(peer.name(), peer.running() == 0 || peer.knownMillis() < NEW_NODE_MILLIS);
     }
@@ -121,7 +128,8 @@ final class BalanceRound {
   /** Estimates the first candidate's migration to each target. Uses no randomness. */
   static List<MoveEstimate> estimateMoves(
       Tunes tunes, GainFunction gainFunction, BalanceInput input) {
-    BalanceRound round = new BalanceRound(tunes, gainFunction, input, new SplittableRandom(0));
+    BalanceRound round =
+        new BalanceRound(tunes, gainFunction, WideJobGuard.NONE, input, new SplittableRandom(0));
     return round.targets.stream()
         .map(target -> round.evaluate(input.candidates().getFirst(), target))
         .map(option -> new MoveEstimate(option.target().name(), option.gain(), option.cost()))
@@ -379,6 +387,7 @@ final class BalanceRound {
       if (requiredTarget != null && !requiredTarget.equals(target.name())
           || batchOnly && !acceptsBatch.get(target.name())
           || !crossesDifferential(candidate, target)
+          || wideJobGuard.forbids(self, candidate.request(), target)
           || staysAsleep(candidate, target)) {
         continue;
       }
@@ -472,6 +481,10 @@ final class BalanceRound {
     }
     if (staysAsleep(candidate, best.target())) {
       return Stay.because(StayReason.SLEEPING);
+    }
+    if (isWorthwhile(best, margin)
+        && wideJobGuard.forbids(self, candidate.request(), best.target())) {
+      return createStay(StayReason.WIDE_JOBS, candidate, best.target());
     }
     StayReason reason =
         isWorthwhile(best, margin)

@@ -155,6 +155,17 @@ public record NodeState(
     return Math.max(0, slots - running);
   }
 
+  /** Returns the cores that tasks may reserve. Older nodes publish only their physical cores. */
+  double offeredCores() {
+    double publishedCores = totalResources.get(Resources.NODE_CORES);
+    return publishedCores > 0 ? publishedCores : cores;
+  }
+
+  /** Returns the mean number of cores that a task on this node reserves, or 0 without tasks. */
+  public double reservedCoresPerTask() {
+    return running == 0 ? 0 : (offeredCores() - free.cores()) / running;
+  }
+
   /** Returns the load after a task with this request arrives. */
   public double loadAfter(Resources request) {
     return Loads.afterArrival(load, Loads.demand(sized(request)), cores, speed);

@@ -27,9 +27,10 @@ import java.util.random.RandomGenerator;
  * @param tunes the current tunes
  * @param sustainedLoad the load history; the longer load has persisted, the more a new task pays
  *     for slowing down others
+ * @param wideJobGuard keeps small tasks from migrating to the nodes that wide jobs need
  */
-public record OpportunityCostPolicy(Tunes tunes, SustainedLoad sustainedLoad)
-    implements BalancePolicy {
+public record OpportunityCostPolicy(
+    Tunes tunes, SustainedLoad sustainedLoad, WideJobGuard wideJobGuard) implements BalancePolicy {
   /**
    * Shapes the memory cost: negligible below 7/8 utilization, 1 at that point, and n when memory is
    * full. Unused memory has no value, but overcommitting slows down all tasks at once.
@@ -46,12 +47,15 @@ public record OpportunityCostPolicy(Tunes tunes, SustainedLoad sustainedLoad)
 
   /** Creates a policy that treats all load as sustained. */
   public OpportunityCostPolicy(Tunes tunes) {
-    this(tunes, SustainedLoad.UNKNOWN);
+    this(tunes, SustainedLoad.UNKNOWN, WideJobGuard.NONE);
   }
 
   @Override
   public BalancePolicy observe(Collection<NodeState> nodes, long nowMillis) {
-    return new OpportunityCostPolicy(tunes, sustainedLoad.withSample(nodes, nowMillis));
+    return new OpportunityCostPolicy(
+        tunes,
+        sustainedLoad.withSample(nodes, nowMillis),
+        wideJobGuard.withSample(nodes, nowMillis));
   }
 
   @Override
@@ -84,7 +88,8 @@ public record OpportunityCostPolicy(Tunes tunes, SustainedLoad sustainedLoad)
 
   @Override
   public BalanceDecision decide(BalanceInput input, RandomGenerator random) {
-    return new BalanceRound(tunes, OpportunityCostPolicy::gain, input, random).decide();
+    return new BalanceRound(tunes, OpportunityCostPolicy::gain, wideJobGuard, input, random)
+        .decide();
   }
 
   @Override

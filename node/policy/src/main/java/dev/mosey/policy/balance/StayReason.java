@@ -27,6 +27,7 @@ public enum StayReason {
   OTHER_MACHINES("no other eligible node can restore the task"),
   BELOW_DIFFERENTIAL("no other node has a sufficiently lower load (differential)"),
   GAIN_TOO_SMALL("the expected gain is too small for the cost of a migration"),
+  WIDE_JOBS("the faster nodes are kept free for jobs that need more cores than this node has"),
   CAUTIOUS(
       "recent migrations saved less time than predicted, so a larger gain is required for now"),
   ROUND_FULL("other tasks used up the migrations allowed in this balancing round"),

@@ -40,7 +40,8 @@ public record ThresholdPolicy(Tunes tunes) implements BalancePolicy {
 
   @Override
   public BalanceDecision decide(BalanceInput input, RandomGenerator random) {
-    return new BalanceRound(tunes, ThresholdPolicy::gain, input, random).decide();
+    return new BalanceRound(tunes, ThresholdPolicy::gain, WideJobGuard.NONE, input, random)
+        .decide();
   }
 
   @Override

@@ -133,14 +133,7 @@ public final class HostRanking {
   static boolean packs(BalancePolicy policy, Resources request, Stream<NodeState> hosts) {
     return policy.hostSelection() == HostSelection.PRICE
         && (request.cores() > 1
-            || request.cores() > 0 && hosts.anyMatch(HostRanking::runsMultiCoreTask));
-  }
-
-  private static boolean runsMultiCoreTask(NodeState state) {
-    // A node may offer more or fewer cores than it has. Older nodes do not publish that number.
-    double offeredCores = state.totalResources().get(Resources.NODE_CORES);
-    double reservedCores = (offeredCores > 0 ? offeredCores : state.cores()) - state.free().cores();
-    return state.running() > 0 && reservedCores > state.running();
+            || request.cores() > 0 && hosts.anyMatch(host -> host.reservedCoresPerTask() > 1));
   }
 
   /** Returns how many tasks, from 1 to {@code max}, a host can take before its price rises. */

@@ -158,6 +158,11 @@ final class LiveDriver implements Driver, StepClock.Listener {
 
   /** Called by the placer when a task has arrived, started, migrated or finished. */
   void onActivity() {
+    if (cluster.tasks.isBatch() && !clock.isRunning()) {
+      // Real nodes also observe the tasks that run during skipped steps.
+      policy =
+          policy.observe(Stream.of(nodes).map(this::currentState).toList(), cluster.nowMillis());
+    }
     clock.onActivity();
   }
 

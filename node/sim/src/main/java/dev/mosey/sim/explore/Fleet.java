@@ -19,12 +19,15 @@ import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.wire.WireMessage;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 
 /**
  * A deterministic simulation of the whole protocol, using the production state machines of many
@@ -84,7 +87,7 @@ public final class Fleet implements ModelEnvironment {
               a.dueMillis != b.dueMillis
                   ? Long.compare(a.dueMillis, b.dueMillis)
                   : Long.compare(a.sequence, b.sequence));
-  private final ArrayList<String> trace = new ArrayList<>();
+  private final Deque<Supplier<String>> trace = new ArrayDeque<>();
   private long nextSequence;
   private long time = 1_000_000;
   private long events;
@@ -119,7 +122,8 @@ public final class Fleet implements ModelEnvironment {
       }
       restarts += node.home.countRestarts();
     }
-    List<String> trace = violation == null ? List.of() : List.copyOf(fleet.trace);
+    List<String> trace =
+        violation == null ? List.of() : fleet.trace.stream().map(Supplier::get).toList();
     return new Result(seed, fleet.events, finishedJobs, restarts, violation, trace);
   }
 
@@ -191,12 +195,13 @@ public final class Fleet implements ModelEnvironment {
     scheduleAt(time + millis, action);
   }
 
-  /** Appends an event to the bounded trace that is printed on a violation. */
+  /** Appends an immutable event to the bounded trace, which is formatted only on a violation. */
   void recordTrace(String actor, Object event) {
     if (trace.size() == TRACE_LINES_MAX) {
       trace.removeFirst();
     }
-    trace.add("%,d %s %s".formatted(time, actor, event));
+    long atMillis = time;
+    trace.add(() -> "%,d %s %s".formatted(atMillis, actor, event));
   }
 
   private void scheduleRepeating(long intervalMillisMax, FleetNode node, Runnable action) {

@@ -321,6 +321,16 @@ public final class HomeLinks {
     return link;
   }
 
+  /**
+   * True if the host has restarted since this session. The home's own node need not report that.
+   */
+  boolean isSuperseded(Books books, HostId host) {
+    HostLink link = hosts.get(host.node());
+    HostId self = books.openedBy();
+    return link != null && link.host().session() > host.session()
+        || self.node().equals(host.node()) && self.session() > host.session();
+  }
+
   /** Returns the link to a node, or null if there is none. */
   public HostLink host(NodeName node) {
     return hosts.get(node);

@@ -73,10 +73,8 @@ final class PlacementCheck {
   }
 
   private boolean isHostEligible(Job job, Assignment assignment) {
-    NodeName node = assignment.host().node();
-    HostLink link = links.host(node);
-    boolean isStaleSession = link != null && link.host().session() > assignment.host().session();
-    return !isStaleSession && job.spec().mayRunOn(node);
+    return !links.isSuperseded(books, assignment.host())
+        && job.spec().mayRunOn(assignment.host().node());
   }
 
   private List<Run> claimStartableTasks(Job job, Assignment assignment) {

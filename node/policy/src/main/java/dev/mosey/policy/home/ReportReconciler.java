@@ -200,7 +200,6 @@ final class ReportReconciler {
   }
 
   private String migrationObstacle(TaskState taskState, HostId target) {
-    HostLink link = links.host(target.node());
     if (taskState.cancelled()) {
       return "the task was cancelled";
     }
@@ -210,9 +209,7 @@ final class ReportReconciler {
     if (target.node().equals(taskState.host().node())) {
       return "the task is already on that node";
     }
-    return link != null && link.host().session() > target.session()
-        ? target.node() + " was restarted"
-        : null;
+    return links.isSuperseded(books, target) ? target.node() + " was restarted" : null;
   }
 
   private void onLeft(TaskKey task, TaskState taskState, GuestState.Left left, HostId host) {

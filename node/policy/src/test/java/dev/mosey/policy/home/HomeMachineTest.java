@@ -372,6 +372,19 @@ class HomeMachineTest {
   }
 
   @Test
+  void assignsNoTaskToEarlierSessionOfOwnNode() {
+    HostId earlierSession = new HostId(JobFixtures.HOME, 1);
+    home.run(new BooksCommand.Open(new HostId(JobFixtures.HOME, 2), "store", false));
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, earlierSession, 0);
+    assertThat(home.orders(earlierSession)).isEmpty();
+    home.place(jobNumber, BETA, 0);
+    assertThat(home.report(BETA, guest(jobNumber, 1, moveRequested(1, earlierSession, null))))
+        .singleElement()
+        .isInstanceOf(BooksEvent.MoveAborted.class);
+  }
+
+  @Test
   void cancelOverridesMigrationAndSuccessfulExit() {
     long jobNumber = home.submit(JobFixtures.job().spec());
     home.place(jobNumber, BETA, 0);

@@ -38,6 +38,11 @@ class FleetTest {
   }
 
   @Test
+  void finishesTaskThatMigratesToItsRestartingHome() {
+    assertInvariantsHold(FleetConfig.SMALL, 18_283, 18_284);
+  }
+
+  @Test
   void invariantsHoldWithHundredsOfNodes() {
     assertInvariantsHold(FleetConfig.LARGE, 1, 3);
   }

@@ -3,6 +3,8 @@
 
 # Maps each job's name to the random token that it printed when it started.
 declare -gA tokens=()
+# Maps each job's name to its ID. Selecting a job by name fails just after another node is lost.
+declare -gA ids=()
 
 # Submits a job that prints a token and then counts seconds until it gets SIGUSR1, and waits for its
 # start: submit_counter USER@MACHINE NAME OPTION... The job also writes to the file $COPY, if set.
@@ -16,7 +18,7 @@ sub emit { syswrite $_, "@_\n" or die $! for *STDOUT, *COPY }
 emit 'token', rand;
 until ($done) { emit ++$count; select undef, undef, undef, 1 }
 PROGRAM
-  types "$user" "mosq submit -J $name $* -- perl counter.pl $name"
+  ids[$name]=$(types "$user" "mosq submit -J $name $* -- perl counter.pl $name")
   await as "$user" "mosq logs $name | grep -x 2"
   tokens[$name]=$(as "$user" "mosq logs $name" | sed -n 1p)
 }
@@ -24,7 +26,7 @@ PROGRAM
 # Checks that a job succeeded in one run with complete output: check_counter USER@MACHINE NAME.
 check_counter() {
   local user=$1 name=$2 output
-  types "$user" "mosq wait --timeout 2m $name"
+  types "$user" "mosq wait --timeout 2m ${ids[$name]}"
   output=$(as "$user" "mosq logs $name")
   [[ $output == "${tokens[$name]}"$'\n'"$(seq "${output##*$'\n'}")" ]] || fail "$name restarted, or its output has a gap"
   if as "$user" "mosq show $name" | grep -E '^restarts +[1-9]'; then fail "$name ran once, but reports a restart"; fi
@@ -36,6 +38,6 @@ finish_counter() {
   local user=$1 name=$2 count
   count=$(as "$user" "mosq logs $name" | tail -n 1)
   await as "$user" "mosq logs $name | grep -x $((count + 3))"
-  types "$user" "mosq signal USR1 $name"
+  types "$user" "mosq signal USR1 ${ids[$name]}"
   check_counter "$user" "$name"
 }

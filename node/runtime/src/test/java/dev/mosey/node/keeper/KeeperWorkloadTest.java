@@ -164,7 +164,8 @@ class KeeperWorkloadTest extends KeeperFixture {
   void rejectsInputBeyondWindow() {
     KeeperWorkload workload =
         keeper.spawn(KeeperTestSupport.shell("sleep 60").stdinPipe().build(), new Recorder());
-    workload.write(WorkloadStream.STDIN, new byte[KeeperWorkload.INPUT_WINDOW_BYTES]);
+    // The pipe absorbs up to 256 KiB, so at least one byte stays in the window.
+    send(workload, WorkloadStream.STDIN, new byte[(256 << 10) + 1]);
     byte[] excess = new byte[KeeperWorkload.INPUT_WINDOW_BYTES];
     assertThatThrownBy(() -> workload.write(WorkloadStream.STDIN, excess))
         .isInstanceOf(IllegalStateException.class)

@@ -2,6 +2,7 @@ package dev.mosey.node.cluster;
 
 import com.typesafe.config.Config;
 import java.io.Closeable;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,9 +31,15 @@ import scala.concurrent.duration.FiniteDuration;
 public final class ExactScheduler extends AbstractScheduler implements Closeable {
   private static final double FREQUENCY_MAX_HZ = 1_000;
   private static final long ALIGNMENT_NANOS = 250_000_000;
+  private static final int DRIFT_DIVISOR = 73;
 
   private final ScheduledThreadPoolExecutor timers;
   private final Set<Runnable> runOnCloseTasks = ConcurrentHashMap.newKeySet();
+
+  /** Shortens an interval by about 1%, so that its timer drifts relative to the aligned timers. */
+  public static Duration unaligned(Duration interval) {
+    return interval.minus(interval.dividedBy(DRIFT_DIVISOR));
+  }
 
   /**
    * Returns the next due time of a periodic task that was due at {@code lastDueNanos} and has just

@@ -1,5 +1,6 @@
 package dev.mosey.node.load;
 
+import dev.mosey.node.cluster.ExactScheduler;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.LoadSettings;
@@ -219,7 +220,9 @@ public final class LoadMonitor {
             settings.cores(),
             speed.orElse(STANDARD_SPEED),
             dependencies.machine().sample());
-    timers.startTimerWithFixedDelay(new Sample(), settings.sampleInterval());
+    // An aligned sample would count the threads that the node's other timers have just woken.
+    timers.startTimerWithFixedDelay(
+        new Sample(), ExactScheduler.unaligned(settings.sampleInterval()));
     timers.startTimerWithFixedDelay(new GossipTick(), settings.gossipInterval());
     if (speed.isEmpty()) {
       timers.startSingleTimer(new Calibrate(), settings.calibrationDelay());

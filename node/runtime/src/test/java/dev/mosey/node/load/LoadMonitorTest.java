@@ -58,6 +58,7 @@ class LoadMonitorTest {
   private final TestProbe<LoadSnapshot> loads = kit.createTestProbe(LoadSnapshot.class);
   private final List<Map<String, Double>> usageUpdates = new CopyOnWriteArrayList<>();
   private final TestProbe<TuneSet> tunes = kit.createTestProbe(TuneSet.class);
+  private final List<Long> sampleMillis = new CopyOnWriteArrayList<>();
   @TempDir private Path directory;
   private ActorRef<Command> currentMonitor;
 
@@ -93,6 +94,7 @@ class LoadMonitorTest {
         new MachineProbe() {
           @Override
           public Sample sample() {
+            sampleMillis.add(clock.get());
             return new Sample(0, 4, 0, 8_000, 4_000, 0, 0, 0, 0, 0, "m", List.of("io: missing"));
           }
 
@@ -131,10 +133,14 @@ class LoadMonitorTest {
   }
 
   private void advanceTime(long millis) {
+    advanceTime(millis, 100);
+  }
+
+  private void advanceTime(long millis, long stepMillis) {
     read(currentMonitor, LoadView::localReport);
-    for (long elapsedMillis = 0; elapsedMillis < millis; elapsedMillis += 100) {
-      clock.addAndGet(100);
-      time.advance(Duration.ofMillis(100));
+    for (long elapsedMillis = 0; elapsedMillis < millis; elapsedMillis += stepMillis) {
+      clock.addAndGet(stepMillis);
+      time.advance(Duration.ofMillis(stepMillis));
       read(currentMonitor, LoadView::localReport);
     }
   }
@@ -482,5 +488,15 @@ class LoadMonitorTest {
     }
     Envelope envelope = new Envelope(SELF, BETA, new Gossip(window, TuneSet.DEFAULTS));
     assertThat(WireCodec.encode(envelope)).hasSizeLessThan(64 * 1_024);
+  }
+
+  /** The node's other timers fire on multiples of 250 ms, and briefly fill the run queue. */
+  @Test
+  void samplesDriftRelativeToAlignedTimers() {
+    read(start(), LoadView::localReport);
+    sampleMillis.clear();
+    advanceTime(20_000, 10);
+    assertThat(sampleMillis).hasSize(20);
+    assertThat(sampleMillis).filteredOn(millis -> millis % 250 == 0).hasSizeLessThan(2);
   }
 }

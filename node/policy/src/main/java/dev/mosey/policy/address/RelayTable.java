@@ -14,6 +14,7 @@ import java.util.TreeMap;
 public final class RelayTable {
   private final long timeoutMillis;
   private final Set<NodeName> suspects = new HashSet<>();
+  private final Map<NodeName, Long> directTestStartMillis = new TreeMap<>();
   private final Map<NodeName, Route> routes = new TreeMap<>();
 
   private record Route(NodeName relay, long firstReplyMillis, long lastReplyMillis) {}
@@ -23,11 +24,30 @@ public final class RelayTable {
     this.timeoutMillis = timeoutMillis;
   }
 
+  /** Marks a member for probing until it replies directly. */
+  public void suspect(NodeName peer) {
+    suspects.add(peer);
+  }
+
   /**
-   * Marks a member for probing until it replies directly. Returns false if it was already marked.
+   * Records that a member has probed this node through a relay. Returns true if the caller must
+   * test the direct route, because no such test is in progress.
    */
-  public boolean suspect(NodeName peer) {
-    return suspects.add(peer);
+  public boolean onRelayedRequest(NodeName peer, long nowMillis) {
+    return !suspects.contains(peer) && directTestStartMillis.putIfAbsent(peer, nowMillis) == null;
+  }
+
+  /**
+   * Suspects the members whose direct test started by this time and is still unanswered. Without a
+   * delay, two slow nodes would keep triggering each other's relayed probes.
+   */
+  public void suspectUnansweredSince(long cutoffMillis) {
+    directTestStartMillis.forEach(
+        (peer, startMillis) -> {
+          if (startMillis <= cutoffMillis) {
+            suspect(peer);
+          }
+        });
   }
 
   /** Returns the members to probe. */
@@ -38,6 +58,7 @@ public final class RelayTable {
   /** Records a round trip without a relay. */
   public void onDirectReply(NodeName peer) {
     suspects.remove(peer);
+    directTestStartMillis.remove(peer);
     routes.remove(peer);
   }
 
@@ -58,6 +79,7 @@ public final class RelayTable {
   /** Drops former members, and relays that no longer deliver replies. */
   public void expire(Collection<NodeName> members, long nowMillis) {
     suspects.retainAll(members);
+    directTestStartMillis.keySet().retainAll(members);
     routes.keySet().retainAll(members);
     routes.values().removeIf(route -> nowMillis - route.lastReplyMillis() > timeoutMillis);
   }

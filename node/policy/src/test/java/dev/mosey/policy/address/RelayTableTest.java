@@ -47,6 +47,24 @@ class RelayTableTest {
   }
 
   @Test
+  void suspectsSenderOfRelayedRequestOnlyAfterDirectTestTimesOut() {
+    assertThat(table.onRelayedRequest(DELTA, 1_000)).isTrue();
+    assertThat(table.onRelayedRequest(DELTA, 2_000)).isFalse();
+    table.suspectUnansweredSince(999);
+    assertThat(table.suspects()).doesNotContain(DELTA);
+    table.suspectUnansweredSince(1_000);
+    assertThat(table.suspects()).contains(DELTA);
+  }
+
+  @Test
+  void directReplyEndsDirectTest() {
+    table.onRelayedRequest(DELTA, 1_000);
+    table.onDirectReply(DELTA);
+    table.suspectUnansweredSince(9_000);
+    assertThat(table.suspects()).doesNotContain(DELTA);
+  }
+
+  @Test
   void probesDeadMemberUntilItIsRemoved() {
     table.expire(List.of(BETA, GAMMA), 3_001);
     assertThat(table.relays()).isEmpty();

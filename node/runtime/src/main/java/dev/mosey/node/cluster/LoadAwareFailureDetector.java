@@ -79,15 +79,18 @@ public final class LoadAwareFailureDetector implements FailureDetector {
   @Override
   public synchronized boolean isAvailable() {
     if (!unavailable && !delegate.isAvailable()) {
-      // The factor is cubic, so that a merely busy machine detects failures as quickly as an idle
-      // one.
-      double pauseFactor =
-          Math.min(
-              PAUSE_FACTOR_MAX,
-              Math.pow(runnablePerCore.getAsDouble() / RUNNABLE_PER_CORE_THRESHOLD, 3));
-      unavailable = clock.getAsLong() - lastContactNanos > Math.max(1, pauseFactor) * pauseNanos;
+      Duration pause = extendForLoad(Duration.ofNanos(pauseNanos), runnablePerCore.getAsDouble());
+      unavailable = clock.getAsLong() - lastContactNanos > pause.toNanos();
     }
     return !unavailable;
+  }
+
+  /**
+   * The factor is cubic, so that a merely busy machine detects failures as quickly as an idle one.
+   */
+  static Duration extendForLoad(Duration timeout, double runnablePerCore) {
+    double factor = Math.pow(runnablePerCore / RUNNABLE_PER_CORE_THRESHOLD, 3);
+    return Duration.ofNanos((long) (timeout.toNanos() * Math.clamp(factor, 1, PAUSE_FACTOR_MAX)));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.node.kernel.RunQueue;
 import dev.mosey.policy.address.RelayTable;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.RouteProbe;
@@ -53,16 +54,19 @@ final class RouteMonitor {
   /** Sends one round of probes. Returns true if the broken routes have changed. */
   boolean onTick(long nowMillis) {
     Map<NodeName, Address> peers = registry.peersWith(RouteProbe.CAPABILITY);
+    // On an overloaded machine every peer seems slow, and probing them all would add to the load.
+    Duration timeout =
+        LoadAwareFailureDetector.extendForLoad(suspectAfter, RunQueue.runnablePerCore());
     // Pekko monitors only a few members, so unanswered lease messages also count.
-    transport.takeUnanswered(suspectAfter).forEach(table::suspect);
+    transport.takeUnanswered(timeout).forEach(table::suspect);
     peers.forEach(
         (peer, address) -> {
-          if (detectorOf(address)
-              .filter(detector -> detector.isOverdue(suspectAfter))
-              .isPresent()) {
+          if (detectorOf(address).filter(detector -> detector.isOverdue(timeout)).isPresent()) {
             table.suspect(peer);
           }
         });
+    // The peer has already waited for the normal timeout, so only the extension remains.
+    table.suspectUnansweredSince(nowMillis - timeout.minus(suspectAfter).toMillis());
     table.expire(peers.keySet(), nowMillis);
     for (NodeName peer : table.suspects()) {
       probe(peer, /* relay= */ null);
@@ -76,7 +80,7 @@ final class RouteMonitor {
     if (!probe.reply()) {
       transport.sendThrough(probe.relay(), peer, new RouteProbe(probe.relay(), /* reply= */ true));
       // The peer's messages need answers, so this end must also test the route.
-      if (probe.relay() != null && table.suspect(peer)) {
+      if (probe.relay() != null && table.onRelayedRequest(peer, nowMillis)) {
         probe(peer, /* relay= */ null);
       }
       return false;

@@ -50,6 +50,19 @@ class LoadAwareFailureDetectorTest {
     assertThat(detector.isAvailable()).isFalse();
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 2", "10, 2", "20, 16", "1000, 60"})
+  void extendedProbeTimeoutExpiresBeforeNodeIsUnavailable(double threads, long quietSeconds) {
+    Duration timeout = LoadAwareFailureDetector.extendForLoad(Duration.ofSeconds(2), threads);
+    threadsPerCore = threads;
+    detector.heartbeat();
+    nowSeconds += quietSeconds;
+    assertThat(detector.isOverdue(timeout)).isFalse();
+    nowSeconds++;
+    assertThat(detector.isOverdue(timeout)).isTrue();
+    assertThat(detector.isAvailable()).isTrue();
+  }
+
   @Test
   void unavailableNodeDoesNotRecoverWhenLoadRises() {
     detector.heartbeat();

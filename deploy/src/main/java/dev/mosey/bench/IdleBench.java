@@ -9,6 +9,9 @@ final class IdleBench {
   private static final int ARRAY_SIZE = 10_000;
   private static final int QUICK_DIVISOR = 15;
 
+  /** A node frees memory within 20 s, and the JVM returns it to the kernel within another 30. */
+  private static final long RELEASE_MILLIS = 60_000;
+
   private IdleBench() {}
 
   static List<BenchResult> run(BenchCluster cluster, boolean quick) {
@@ -35,7 +38,7 @@ final class IdleBench {
 
   private static BenchResult memoryAfterWork(BenchCluster cluster, int divisor) {
     cluster.runNoOpArray(ARRAY_SIZE / divisor);
-    BenchCluster.pause(SETTLING_MILLIS / divisor);
+    BenchCluster.pause(RELEASE_MILLIS / divisor);
     double mebibytes = ProcessUsage.residentMebibytes(List.of(cluster.daemons().getFirst()));
     return new BenchResult(
         "idle", "resident memory of a home after an array", mebibytes, "MiB", "< 220", 1);

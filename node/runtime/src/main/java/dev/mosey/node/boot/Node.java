@@ -22,6 +22,7 @@ import dev.mosey.node.gateway.query.NodeActors;
 import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.home.HomeDependencies;
+import dev.mosey.node.home.HomeView;
 import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.host.LinkProbe;
 import dev.mosey.node.host.ProcessHost;
@@ -88,6 +89,7 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import scala.concurrent.ExecutionContext;
 
 /**
  * Creates this node's actors and connects them to each other. The daemon creates the node before
@@ -427,15 +429,22 @@ final class Node {
    * recipients.
    */
   private void connectActors() {
+    IdleMemoryTrimmer trimmer = startMemoryTrimmer();
     Behavior<ProcessHost.Guests> fanOut =
         Behaviors.receiveMessage(
             guests -> {
               scheduler.tell(new Scheduler.GuestsChanged(guests));
               loadMonitor.tell(new LoadMonitor.GuestsChanged(guests));
+              trimmer.onTaskUpdates(guests.guests().size());
               return Behaviors.same();
             });
     host.tell(new ProcessHost.Watch(spawn(fanOut, "guests")));
-    home.tell(new Home.SubscribeToEvents(events::publish));
+    home.tell(
+        new Home.SubscribeToEvents(
+            batch -> {
+              events.publish(batch);
+              trimmer.onTaskUpdates(batch.size());
+            }));
     // A deputy has the home's name but not its disks, so it cannot export files.
     if (!dependencies.deputy()) {
       home.tell(new Home.WatchPlacements(files.exports()));
@@ -454,6 +463,38 @@ final class Node {
                 envelope -> scheduler.tell(new Scheduler.Received(envelope)),
                 envelope -> loadMonitor.tell(new LoadMonitor.Received(envelope)),
                 envelope -> gateway.onMessage(envelope)));
+  }
+
+  private IdleMemoryTrimmer startMemoryTrimmer() {
+    IdleMemoryTrimmer trimmer =
+        new IdleMemoryTrimmer(
+            this::countUnfinishedTasks,
+            () -> {
+              dependencies.store().releaseMemory();
+              System.gc();
+            });
+    system
+        .scheduler()
+        .scheduleWithFixedDelay(
+            IdleMemoryTrimmer.CHECK_INTERVAL,
+            IdleMemoryTrimmer.CHECK_INTERVAL,
+            () -> {
+              if (!isShuttingDown) {
+                trimmer.check();
+              }
+            },
+            ExecutionContext.fromExecutor(blockingExecutor));
+    return trimmer;
+  }
+
+  private long countUnfinishedTasks() {
+    return AskPattern.<Home.Command, Long>ask(
+            home,
+            replyTo -> new Home.Read<>(HomeView::liveTaskCount, replyTo),
+            OPEN_TIMEOUT,
+            system.scheduler())
+        .toCompletableFuture()
+        .join();
   }
 
   private void onQueueChanged(Home.Queue queue) {

@@ -222,6 +222,13 @@ public final class NodeStore implements AutoCloseable {
     return spool;
   }
 
+  /** Frees the memtables by flushing them, unless the disk is nearly full. Blocks until done. */
+  public void releaseMemory() {
+    if (directory.space().admitsNewWork()) {
+      localStore.flush();
+    }
+  }
+
   /** Returns the local RocksDB store, for backups. */
   RocksStore localBooks() {
     return localStore;

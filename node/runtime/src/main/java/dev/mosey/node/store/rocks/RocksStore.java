@@ -214,7 +214,7 @@ public final class RocksStore implements BooksStore {
   }
 
   /** Flushes the memtables to table files. */
-  void flush() {
+  public void flush() {
     whileOpen(
         () -> {
           try (FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true)) {

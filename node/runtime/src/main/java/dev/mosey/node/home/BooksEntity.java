@@ -58,6 +58,13 @@ final class BooksEntity
   /** The outcome of a background snapshot. {@code error} is null on success. */
   private record SnapshotOutcome(SnapshotMetadata metadata, Throwable error) implements Command {}
 
+  private enum Phase {
+    IDLE,
+    SAVING_SNAPSHOT,
+    /** The final record is written. The snapshot in progress may be older than that record. */
+    CLOSING
+  }
+
   private final ActorContext<Command> context;
   private final HomeDependencies dependencies;
   private final HomeSettings settings;
@@ -65,8 +72,7 @@ final class BooksEntity
   private final long historyOffset;
   private final SnapshotWriter snapshots;
   private long sequenceNumber;
-  private boolean isSavingSnapshot;
-  private boolean isClosing;
+  private Phase phase = Phase.IDLE;
 
   private BooksEntity(
       ActorContext<Command> context,
@@ -148,13 +154,7 @@ final class BooksEntity
           case Write(var batch, var record) ->
               Effect().persist(record).thenRun(() -> onWritten(state, batch));
           case Close(var finalRecord) ->
-              Effect()
-                  .persist(finalRecord)
-                  .thenRun(
-                      () -> {
-                        isClosing = true;
-                        startSnapshot(state);
-                      });
+              Effect().persist(finalRecord).thenRun(() -> onFinalRecordWritten(state));
           case SnapshotOutcome outcome ->
               Effect().none().thenRun(() -> onSnapshotFinished(state, outcome));
           case Discard() -> Effect().stop().thenNoReply();
@@ -162,33 +162,42 @@ final class BooksEntity
   }
 
   private void onWritten(PersistentHomeState state, long batch) {
-    if (state.recordsSinceSnapshot() >= settings.snapshotRecords()
-        || state.eventsSinceSnapshot() >= settings.snapshotEvents()) {
+    boolean isSnapshotDue =
+        state.recordsSinceSnapshot() >= settings.snapshotRecords()
+            || state.eventsSinceSnapshot() >= settings.snapshotEvents();
+    if (isSnapshotDue && phase == Phase.IDLE) {
+      phase = Phase.SAVING_SNAPSHOT;
       startSnapshot(state);
     }
     home.tell(new Home.Written(batch));
   }
 
-  private void startSnapshot(PersistentHomeState state) {
-    if (!isSavingSnapshot) {
-      isSavingSnapshot = true;
-      SnapshotMetadata metadata =
-          new SnapshotMetadata(
-              persistenceId().id(), sequenceNumber, dependencies.wallClock().millis());
-      context.pipeToSelf(
-          snapshots.save(metadata, state.snapshot()),
-          (_, error) -> new SnapshotOutcome(metadata, error));
+  private void onFinalRecordWritten(PersistentHomeState state) {
+    if (phase == Phase.IDLE) {
+      startSnapshot(state);
     }
+    phase = Phase.CLOSING;
+  }
+
+  private void startSnapshot(PersistentHomeState state) {
+    SnapshotMetadata metadata =
+        new SnapshotMetadata(
+            persistenceId().id(), sequenceNumber, dependencies.wallClock().millis());
+    context.pipeToSelf(
+        snapshots.save(metadata, state.snapshot()),
+        (_, error) -> new SnapshotOutcome(metadata, error));
   }
 
   /** A failure loses nothing: the journal stays complete until a later snapshot succeeds. */
   private void onSnapshotFinished(PersistentHomeState state, SnapshotOutcome outcome) {
-    isSavingSnapshot = false;
-    if (isClosing && outcome.metadata().sequenceNr() < sequenceNumber) {
+    if (phase == Phase.SAVING_SNAPSHOT) {
+      phase = Phase.IDLE;
+    } else if (outcome.metadata().sequenceNr() < sequenceNumber) {
       startSnapshot(state);
       return;
     }
-    Home.Command notification = isClosing ? new Home.Closed() : new Home.SnapshotFinished();
+    Home.Command notification =
+        phase == Phase.CLOSING ? new Home.Closed() : new Home.SnapshotFinished();
     CompletionStage<Void> trim =
         outcome.error() == null
             ? snapshots.deleteBefore(outcome.metadata())

@@ -96,9 +96,7 @@ class HomeRestartTest {
       // Occupies the only thread that can serialize a snapshot.
       CompletableFuture<Void> blockedRead = home.store.books().readAfterWrites(gate::join);
       try {
-        for (int i = 0; i < 35; i++) {
-          home.submit(spec("true"));
-        }
+        submitSequentially(home, 35);
         assertThat(countJournalRecords(home)).isEqualTo(home.journal.recordCount.get());
       } finally {
         gate.complete(null);
@@ -106,10 +104,44 @@ class HomeRestartTest {
       blockedRead.join();
       ConditionWait.until(() -> countJournalRecords(home) < home.journal.recordCount.get());
     }
-    try (TestHome home = new TestHome(directory)) {
+    assertPendingAfterRestart(35);
+  }
+
+  @Test
+  void keepsWholeJournalIfSnapshotsFail() {
+    HomeSettings frequentSnapshots = TestSettings.with(settings -> settings.snapshotRecords(10));
+    try (TestHome home = new TestHome(directory, frequentSnapshots, UnaryOperator.identity())) {
       home.awaitOpen();
-      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(35);
+      home.failsBackgroundReads = true;
+      submitSequentially(home, 35);
+      home.stop();
+      assertThat(countJournalRecords(home)).isEqualTo(home.journal.recordCount.get());
     }
+    assertPendingAfterRestart(35);
+  }
+
+  @Test
+  void savesFinalSnapshotIfStoppedDuringEarlierOne() {
+    HomeSettings frequentSnapshots = TestSettings.with(settings -> settings.snapshotRecords(10));
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    try (TestHome home =
+        new TestHome(directory, frequentSnapshots, UnaryOperator.identity(), "books.readers = 1")) {
+      home.awaitOpen();
+      CompletableFuture<Void> blockedRead = home.store.books().readAfterWrites(gate::join);
+      CompletableFuture<Void> stop;
+      try {
+        submitSequentially(home, 15);
+        int recordCount = home.journal.recordCount.get();
+        stop = CompletableFuture.runAsync(home::stop);
+        ConditionWait.until(() -> countJournalRecords(home) > recordCount);
+        assertThat(stop).isNotDone();
+      } finally {
+        gate.complete(null);
+      }
+      CompletableFuture.allOf(blockedRead, stop).join();
+      assertThat(countJournalRecords(home)).isEqualTo(1);
+    }
+    assertPendingAfterRestart(15);
   }
 
   @Test
@@ -124,6 +156,20 @@ class HomeRestartTest {
           assertThat(countJournalRecords(home)).isEqualTo(1);
         }
       }
+    }
+  }
+
+  private void assertPendingAfterRestart(int count) {
+    try (TestHome home = new TestHome(directory)) {
+      home.awaitOpen();
+      assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(count);
+    }
+  }
+
+  /** Awaits each reply, so that each job gets its own journal record. */
+  private static void submitSequentially(TestHome home, int count) {
+    for (int i = 0; i < count; i++) {
+      home.submit(spec("true"));
     }
   }
 

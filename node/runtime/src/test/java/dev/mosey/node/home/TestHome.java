@@ -8,6 +8,7 @@ import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.StoreFixtures;
 import dev.mosey.node.store.journal.StoreSetup;
+import dev.mosey.node.store.table.BooksStore;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.home.books.BooksLimits;
 import dev.mosey.policy.home.message.Assignment;
@@ -30,6 +31,10 @@ import dev.mosey.protocol.job.NodeLoss;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.Envelope;
 import dev.mosey.protocol.wire.WireMessage;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -107,6 +112,10 @@ public final class TestHome implements AutoCloseable {
   final AtomicLong wallSkewMillis = new AtomicLong();
   private volatile LongSupplier clock = () -> System.nanoTime() / 1_000_000;
   final List<String> fatalErrors = new CopyOnWriteArrayList<>();
+
+  /** If set, fails the reader pool's tasks for Pekko's plugins, which include saving snapshots. */
+  volatile boolean failsBackgroundReads;
+
   private final HostId self;
   private final Map<NodeName, FakeHost> hosts = new ConcurrentHashMap<>();
   private volatile HostId placementTarget;
@@ -133,10 +142,29 @@ public final class TestHome implements AutoCloseable {
             Behaviors.<Void>empty(),
             "home-test",
             ActorSystemSetup.create(
-                BootstrapSetup.create(CONFIG.resolve()), new StoreSetup(store.books()), journal));
+                BootstrapSetup.create(CONFIG.resolve()),
+                new StoreSetup(booksWithInjectedFailures()),
+                journal));
     testKit = ActorTestKit.create(system);
     actor = testKit.spawn(Home.create(customizer.apply(createDependencies(settings))), "home");
     actor.tell(new Home.SubscribeToQueue(this::place));
+  }
+
+  private BooksStore booksWithInjectedFailures() {
+    InvocationHandler handler =
+        (_, method, arguments) -> {
+          if (failsBackgroundReads && method.getName().equals("readAfterWrites")) {
+            return CompletableFuture.failedFuture(new IOException("injected read failure"));
+          }
+          try {
+            return method.invoke(store.books(), arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return (BooksStore)
+        Proxy.newProxyInstance(
+            BooksStore.class.getClassLoader(), new Class<?>[] {BooksStore.class}, handler);
   }
 
   private HomeDependencies createDependencies(HomeSettings settings) {

@@ -9,6 +9,7 @@ import dev.mosey.chaos.HistoryChecker.ReportedOutcome;
 import dev.mosey.chaos.HistoryChecker.RunHistory;
 import dev.mosey.chaos.HistoryChecker.SubmittedTask;
 import dev.mosey.chaos.HistoryChecker.Violation;
+import dev.mosey.demo.CleanUp;
 import dev.mosey.demo.DemoFailure;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.DirectoryImage.Bounds;
@@ -165,6 +166,7 @@ public final class Chaos {
   /** Returns the violations found in one run, or empty if the run itself failed. */
   private static Optional<List<Violation>> runOnce(ChaosOptions options) throws Exception {
     Path directory = Files.createTempDirectory("mosey-chaos-");
+    CleanUp logHint = new CleanUp(() -> printLogHint(options, directory));
     Chaos chaos = new Chaos(options, directory);
     Optional<List<Violation>> violations = Optional.empty();
     try {
@@ -181,11 +183,17 @@ public final class Chaos {
       chaos.tearDown(hasPassed);
       if (hasPassed) {
         deleteRecursively(directory);
-      } else {
-        System.err.println("hint: seed " + options.seed() + "; logs and journals in " + directory);
       }
+      logHint.close();
     }
     return violations;
+  }
+
+  /** A failed or interrupted run keeps its directory. */
+  private static void printLogHint(ChaosOptions options, Path directory) {
+    if (Files.exists(directory)) {
+      System.err.println("hint: seed " + options.seed() + "; logs and journals in " + directory);
+    }
   }
 
   private ChaosNode createNode(String name, Path keyDirectory, Path settings) {

@@ -25,6 +25,7 @@ final class ChaosDatabase implements AutoCloseable {
   private final String host;
   private final int port;
   private final CleanUp cleanUp;
+  private boolean isClosed;
 
   /**
    * Initializes and starts a server.
@@ -84,7 +85,10 @@ final class ChaosDatabase implements AutoCloseable {
   }
 
   /** Starts the server, initially or after a crash. */
-  void start() {
+  synchronized void start() {
+    if (isClosed) {
+      throw new DemoFailure("interrupted");
+    }
     runPostgresTool(
         "pg_ctl",
         "start",
@@ -141,7 +145,8 @@ final class ChaosDatabase implements AutoCloseable {
     cleanUp.close();
   }
 
-  private void stop() {
+  private synchronized void stop() {
+    isClosed = true;
     try {
       crash();
     } catch (DemoFailure e) {

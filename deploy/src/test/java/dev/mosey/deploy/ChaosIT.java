@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mosey.deploy.Installation.CommandResult;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -67,10 +68,11 @@ class ChaosIT {
   @Tag("long")
   void terminationLeavesNoNodeRunning() throws Exception {
     try (Installation mosey = new Installation()) {
+      Path log = mosey.folder().resolve("chaos.log");
       Process chaos =
           new ProcessBuilder(mosey.root().resolve("deploy/chaos").toString())
               .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .redirectOutput(log.toFile())
               .start();
       List<ProcessHandle> daemons;
       try {
@@ -83,6 +85,7 @@ class ChaosIT {
       try {
         assertThat(chaos.waitFor(1, TimeUnit.MINUTES)).isTrue();
         assertThat(daemons).noneMatch(ProcessHandle::isAlive);
+        assertThat(log).content().containsOnlyOnce("logs and journals in ");
       } finally {
         daemons.forEach(ProcessHandle::destroyForcibly);
       }

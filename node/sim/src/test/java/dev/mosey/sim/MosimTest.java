@@ -274,6 +274,13 @@ class MosimTest {
     assertThat(err.toString(StandardCharsets.UTF_8)).contains(warning);
   }
 
+  @Test
+  void reportsSkippedRecordsByReasonInJson(@TempDir Path directory) throws IOException {
+    assertThat(replayJobLog(directory, "--skip-bad-lines --policy easy --json")).isZero();
+    JsonNode json = new ObjectMapper().readTree(out.toByteArray());
+    assertThat(json.at("/items/0/skipped_by_reason/bad_line").asInt()).isEqualTo(1);
+  }
+
   /** The history comes from a real two-node cluster: an array, a failed job and a cancelled job. */
   @Test
   void replaysHistoryOfRealCluster(@TempDir Path directory) throws IOException {

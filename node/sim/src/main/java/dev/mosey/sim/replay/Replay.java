@@ -120,6 +120,7 @@ public final class Replay {
         settings.load(),
         splitJobs,
         oversizedJobs,
-        log.skipped().values().stream().mapToInt(Integer::intValue).sum());
+        log.skipped().values().stream().mapToInt(Integer::intValue).sum(),
+        log.skipped());
   }
 }

@@ -3,6 +3,8 @@ package dev.mosey.sim.replay;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.mosey.sim.cluster.QueueStatistics;
 import dev.mosey.sim.cluster.SimulationResult;
+import dev.mosey.sim.trace.SkipReason;
+import java.util.Map;
 
 /**
  * The outcome of one replay. As JSON, it extends the statistics of any other run.
@@ -19,4 +21,5 @@ public record ReplayResult(
     double load,
     int splitJobs,
     int oversizedJobs,
-    int skippedRecords) {}
+    int skippedRecords,
+    Map<SkipReason, Integer> skippedByReason) {}

@@ -22,6 +22,16 @@ final class SacctParser {
   private static final Pattern DATA = Pattern.compile("\\d");
   private static final Set<String> UNFINISHED_STATES = Set.of("RUNNING", "SUSPENDED", "R", "S");
 
+  /** The states of a finished run, by name or code. A plus sign marks text that sacct shortened. */
+  private static final Pattern FINAL_STATE =
+      Pattern.compile(
+          "BOOT_FAIL|CANCELLED( BY \\S+|\\+)?|COMPLETED|COMPLETING|DEADLINE|FAILED|NODE_FAIL"
+              + "|OUT_OF_ME(MORY|\\+)|PREEMPTED|REQUEUE(D|_FED|_HOLD)|RESIZING|REVOKED|SPECIAL_EXIT"
+              + "|TIMEOUT|BF|CA|CD|CG|DL|F|NF|OOM|PR|RF|RH|RQ|RS|RV|SE|TO");
+
+  /** Times are local, so they can go back by an hour when daylight saving time ends. */
+  private static final double CLOCK_CHANGE_SECONDS = 3_600;
+
   private SacctHeader header;
 
   SacctParser(String headerLine) {
@@ -73,6 +83,7 @@ final class SacctParser {
     } else if (UNFINISHED_STATES.contains(state(row)) || isUnset(row, "End")) {
       log.skip(SkipReason.UNFINISHED);
     } else {
+      validateFinishedJob(row);
       addFinishedJob(id, row, log);
     }
   }
@@ -80,9 +91,23 @@ final class SacctParser {
   /** Some versions of Slurm set the start time of a pending job when the job is cancelled. */
   private boolean hasStarted(SacctHeader.Row row) {
     return !isUnset(row, "Start")
-        && !state(row).equals("PENDING")
+        && !state(row).matches("PENDING|PD")
         && !text(row, "NodeList").equals("None assigned")
         && !(state(row).startsWith("CANCELLED") && runSeconds(row).orElse(0.0) == 0);
+  }
+
+  private static void validateFinishedJob(SacctHeader.Row row) {
+    Optional<Field> state = row.first("State");
+    if (state.isPresent() && !FINAL_STATE.matcher(state(row)).matches()) {
+      throw state.get().invalid("the state of a finished job");
+    }
+    Optional<Field> submit = row.first("Submit");
+    Optional<Field> end = row.first("End");
+    if (submit.isPresent()
+        && end.isPresent()
+        && end.get().epochSeconds() + CLOCK_CHANGE_SECONDS < submit.get().epochSeconds()) {
+      throw end.get().invalid("after the job's submission");
+    }
   }
 
   private void addFinishedJob(String id, SacctHeader.Row row, JobLogBuilder log) {

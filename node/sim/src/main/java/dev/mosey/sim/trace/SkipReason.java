@@ -1,5 +1,7 @@
 package dev.mosey.sim.trace;
 
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -16,6 +18,12 @@ public enum SkipReason {
 
   SkipReason(String label) {
     this.label = label;
+  }
+
+  /** Returns the reason's key in JSON output. */
+  @JsonValue
+  public String code() {
+    return name().toLowerCase(Locale.ROOT);
   }
 
   /** Formats counts such as {@code job steps: 4, bad lines: 1}. */

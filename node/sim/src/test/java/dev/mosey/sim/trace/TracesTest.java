@@ -159,6 +159,17 @@ class TracesTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"1000000060|COMPL, State 'COMPL'", "999990000|COMPLETED, End '999990000'"})
+  void reportsImplausibleFinishedJob(String endAndState, String message) throws IOException {
+    String jobDuringClockChange = "1|1000000000|01:00|1|999996460|OUT_OF_ME+\n";
+    JobLog log =
+        read(
+            HEADER + "|End|State\n" + jobDuringClockChange + "2|1000000000|01:00|1|" + endAndState);
+    assertThat(log.jobs()).hasSize(1);
+    assertThat(badLines).singleElement().asString().contains("line 3: " + message);
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "JobID|JobName|AllocCPUS|State, 'missing sacct columns: Submit, Elapsed'",
     "JobID   Submit   Elapsed, run sacct with -P",

@@ -104,7 +104,8 @@ public final class Bench {
     benchmarks.put("size", (quick, report) -> report.addAll(SizeBench.run(outputDirectory, quick)));
     benchmarks.put("backlog", (quick, report) -> BacklogBench.run(distribution, quick, report));
     benchmarks.put(
-        "crowd", (quick, report) -> report.addAll(ClusterFormationBench.run(distribution, quick)));
+        "crowd",
+        (quick, report) -> report.addAll(ClusterFormationBench.run(distribution, quick, report)));
     benchmarks.put("idle", (quick, report) -> report.addAll(IdleBench.run(startCluster(), quick)));
     benchmarks.put(
         "start", (quick, report) -> report.addAll(StartBench.run(startCluster(), quick)));

@@ -34,12 +34,14 @@ final class ClusterFormationBench implements AutoCloseable {
     this.cleanUp = new CleanUp(this::killAndDelete);
   }
 
-  static List<BenchResult> run(Path distribution, boolean quick) throws IOException {
+  static List<BenchResult> run(Path distribution, boolean quick, BenchReport report)
+      throws IOException {
     int nodeCount = quick ? QUICK_NODES : NODES;
     try (ClusterFormationBench bench = new ClusterFormationBench()) {
       long startNanos = System.nanoTime();
       bench.start(distribution, nodeCount);
-      while (!bench.hasConverged()) {
+      for (int converged = 0; converged < nodeCount; converged = bench.countConverged()) {
+        report.step("nodes that see all others:", converged, nodeCount);
         if (System.nanoTime() - startNanos > TIMEOUT_SECONDS * 1e9) {
           throw new DemoFailure(
               "the nodes did not form one cluster within " + TIMEOUT_SECONDS + " s");
@@ -47,7 +49,10 @@ final class ClusterFormationBench implements AutoCloseable {
         BenchCluster.pause(1_000);
       }
       double seconds = (System.nanoTime() - startNanos) / 1e9;
-      BenchCluster.pause(quick ? 0 : OBSERVATION_SECONDS * 1_000);
+      for (int second = 1; !quick && second <= OBSERVATION_SECONDS; second++) {
+        report.step("watching for removals, second", second, OBSERVATION_SECONDS);
+        BenchCluster.pause(1_000);
+      }
       long removedCount =
           bench.names.stream()
               .filter(name -> bench.readLog(name).contains("event=removed"))
@@ -79,15 +84,17 @@ final class ClusterFormationBench implements AutoCloseable {
     }
   }
 
-  /** True if each daemon's latest membership log line lists all nodes as reachable members. */
-  private boolean hasConverged() {
+  /** Counts the daemons whose latest membership log line lists all nodes as reachable members. */
+  private int countConverged() {
     if (!daemons.stream().allMatch(Process::isAlive)) {
       throw new DemoFailure("a daemon exited");
     }
     String expectedLine = "event=membership members=" + names + " unreachable=[]";
-    return names.stream()
-        .map(this::readLog)
-        .allMatch(log -> log.startsWith(expectedLine, log.lastIndexOf("event=membership")));
+    return (int)
+        names.stream()
+            .map(this::readLog)
+            .filter(log -> log.startsWith(expectedLine, log.lastIndexOf("event=membership")))
+            .count();
   }
 
   private String readLog(String name) {

@@ -76,7 +76,9 @@ final class ThroughputBench {
 
   /** Starts a cluster for each cold sample, and keeps the last one for the warm samples. */
   private void measure(Path distribution, int nodeCount, boolean quick) throws Exception {
-    Variant array = new Variant("cold array", this::runArray, taskCount, this::clusterCpuMillis);
+    Variant array =
+        new Variant(
+            "cold array", count -> cluster.runNoOpArray(count), taskCount, this::clusterCpuMillis);
     Variant xargs = xargs();
     int rounds = quick ? 1 : COLD_ROUNDS;
     for (int round = 1; round <= rounds; round++) {
@@ -95,7 +97,8 @@ final class ThroughputBench {
   }
 
   private void measureWarm(int warmupRounds, int rounds) throws Exception {
-    Variant array = new Variant("one array", this::runArray, taskCount, this::clusterCpuMillis);
+    Variant array =
+        new Variant("one array", cluster::runNoOpArray, taskCount, this::clusterCpuMillis);
     Variant jobs =
         new Variant("one by one", this::runIndividualJobs, taskCount / 2, this::clusterCpuMillis);
     Variant xargs = xargs();
@@ -116,7 +119,7 @@ final class ThroughputBench {
             ProcessUsage::reapedChildrenCpuMillis));
     for (int round = 1; round <= warmupRounds; round++) {
       report.step(prefix + "warm-up round", round, warmupRounds);
-      runArray(array.count);
+      cluster.runNoOpArray(array.count);
       runIndividualJobs(jobs.count);
     }
     for (int round = 1; round <= rounds; round++) {
@@ -162,10 +165,6 @@ final class ThroughputBench {
 
   private double clusterCpuMillis() {
     return ProcessUsage.cpuMillis(cluster.daemons());
-  }
-
-  private void runArray(int count) {
-    cluster.runNoOpArray(count);
   }
 
   private void runIndividualJobs(int count) throws Exception {

@@ -15,7 +15,7 @@ record WideJobGuard(double widestCores, long seenAtMillis) {
   static final WideJobGuard NONE = new WideJobGuard(0, 0);
 
   /** How long after a wide job another one is expected. */
-  private static final long MEMORY_MILLIS = 3_600_000;
+  private static final long RETENTION_MILLIS = 3_600_000;
 
   /** A fully reserved node can measure slightly more than one runnable process per core. */
   private static final double OVERLOAD_MIN = 1.25;
@@ -28,7 +28,7 @@ record WideJobGuard(double widestCores, long seenAtMillis) {
             .mapToDouble(NodeState::reservedCoresPerTask)
             .max()
             .orElse(0);
-    return cores >= widestCores || nowMillis - seenAtMillis > MEMORY_MILLIS
+    return cores >= widestCores || nowMillis - seenAtMillis > RETENTION_MILLIS
         ? new WideJobGuard(cores, nowMillis)
         : this;
   }

@@ -471,9 +471,7 @@ class SchedulerTest {
 
   @Test
   void evacuationTimesOutWithoutTarget() {
-    fixture.publishGuests(
-        GuestSamples.of(
-            List.of(GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS)), 4));
+    publishLiveGuest(Phase.RUNNING);
     TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
     fixture.scheduler.tell(new Scheduler.Evacuate("drain", id -> true, replyProbe.ref()));
     fixture.advanceTime(9_000);
@@ -486,24 +484,18 @@ class SchedulerTest {
   @Test
   void evacuationWaitsForArrivingTask() {
     fixture.withMembers(0, 0, 0);
-    fixture.publishGuests(
-        GuestSamples.of(
-            List.of(GuestSamples.guest(2, Phase.ARRIVING, MoveMode.LIVE, WALL_START_MILLIS)), 4));
+    publishLiveGuest(Phase.ARRIVING);
     TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
     fixture.scheduler.tell(new Scheduler.Evacuate("drain", id -> true, replyProbe.ref()));
     replyProbe.expectNoMessage();
 
-    fixture.publishGuests(
-        GuestSamples.of(
-            List.of(GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS)), 4));
+    publishLiveGuest(Phase.RUNNING);
     assertThat(fixture.drainSingleMove().id()).isEqualTo(GuestSamples.id(2));
   }
 
   @Test
   void evacuationHonorsCustomTimeout() {
-    fixture.publishGuests(
-        GuestSamples.of(
-            List.of(GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS)), 4));
+    publishLiveGuest(Phase.RUNNING);
     TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
     Duration timeout = Duration.ofSeconds(20);
     fixture.scheduler.tell(new Scheduler.Evacuate("expel", id -> true, timeout, replyProbe.ref()));
@@ -516,9 +508,7 @@ class SchedulerTest {
   @Test
   void evacuationGivesUpAfterThreeFailedMigrations() {
     fixture.withMembers(0, 0, 0);
-    fixture.publishGuests(
-        GuestSamples.of(
-            List.of(GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS)), 4));
+    publishLiveGuest(Phase.RUNNING);
     TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
     fixture.scheduler.tell(new Scheduler.Evacuate("drain", id -> true, replyProbe.ref()));
     MoveOut firstMove = fixture.drainSingleMove();
@@ -564,5 +554,11 @@ class SchedulerTest {
     assertThat(candidates)
         .extracting(candidate -> candidate.node() + " " + candidate.could())
         .containsExactly("alpha false", "beta true", "gamma false");
+  }
+
+  private void publishLiveGuest(Phase phase) {
+    fixture.publishGuests(
+        GuestSamples.of(
+            List.of(GuestSamples.guest(2, phase, MoveMode.LIVE, WALL_START_MILLIS)), 4));
   }
 }

@@ -30,6 +30,15 @@ class DemoIT {
   }
 
   @Test
+  void helpPrintsUsageWithoutStartingNodes() {
+    try (Installation mosey = new Installation()) {
+      assertThat(mosey.run(mosey.root().resolve("deploy/demo").toString(), "--help").ok().out())
+          .startsWith("usage: deploy/demo")
+          .doesNotContain("starting three nodes");
+    }
+  }
+
+  @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void demoReturnsAllResultsAfterMigrationsAndNodeLoss() {
     try (Installation mosey = new Installation()) {

@@ -265,6 +265,11 @@ static int write_all(int fd, const void *bytes, size_t count) {
     /* The server stops reading once its response is complete, which must not raise SIGPIPE here. */
     ssize_t n = fd == server ? send(fd, cursor, count, MSG_NOSIGNAL) : write(fd, cursor, count);
     if (n < 0 && errno == EINTR) continue;
+    /* Another process that shares the descriptor may have made it non-blocking. */
+    if (n < 0 && errno == EAGAIN) {
+      poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, -1);
+      continue;
+    }
     if (n <= 0) return 0;
     cursor += n;
     count -= (size_t)n;
@@ -426,10 +431,23 @@ static void suspend(void) {
   resume();
 }
 
+/* Whether input or output was lost, for example because the disk is full. */
+static int has_lost_data;
+
+/* Reports errno. An attached program keeps running, and sees an end of file or a broken pipe. */
+static void report_lost_data(const char *action) {
+  fprintf(stderr, "%s: cannot %s: %s\n", tool, action, strerror(errno));
+  if (!is_attached) exit(1);
+  has_lost_data = 1;
+}
+
 static int send_input(void) {
   static char chunk[INPUT_CHUNK_BYTES];
   ssize_t n = read(0, chunk, sizeof chunk);
-  if (n < 0 && errno == EINTR) return -1;
+  if (n < 0 && (errno == EINTR || errno == EAGAIN)) return -1;
+  /* No data is lost when a terminal hangs up, or when nohup has made stdin unreadable. */
+  struct stat input;
+  if (n < 0 && fstat(0, &input) == 0 && !S_ISCHR(input.st_mode)) report_lost_data("read stdin");
   if (n < 0) n = 0;
   unsigned char length[4] = {(unsigned char)(n >> 24), (unsigned char)(n >> 16),
                              (unsigned char)(n >> 8), (unsigned char)n};
@@ -442,25 +460,22 @@ static int send_input(void) {
   return sent;
 }
 
-/* A write error on stdout other than EPIPE, such as a full disk or a closed descriptor; 0 if there was none. */
-static int stdout_errno;
-
 /* A write failure is reported to an attached remote program as a broken pipe, and that program decides how to exit. */
 static void write_output(int fd, const void *bytes, size_t count) {
   static int is_broken[3];
   if (is_broken[fd] || write_all(fd, bytes, count)) return;
-  if (!is_attached) exit(1);
-  if (errno != EPIPE && fd == 1) stdout_errno = errno;
   is_broken[fd] = 1;
+  if (errno != EPIPE) {
+    /* A local program would also survive a full disk under its stderr. */
+    if (fd == 2) return;
+    report_lost_data("write to stdout");
+  }
+  if (!is_attached) exit(1);
   forward_signal(fd == 1 ? SIGPIPE : STDERR_CLOSED);
 }
 
 static _Noreturn void finish(int status) {
-  if (stdout_errno && status == 0) {
-    fprintf(stderr, "%s: cannot write the job's output to stdout: %s\n", tool, strerror(stdout_errno));
-    status = STATUS_TOOL_FAILED;
-  }
-  exit(status);
+  exit(has_lost_data && (status == 0 || status == 128 + SIGPIPE) ? STATUS_TOOL_FAILED : status);
 }
 
 static _Noreturn void handle_frames(void) {

@@ -7,10 +7,13 @@ import dev.mosey.deploy.Installation.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code mosrun} from a shell, xargs and make, on three nodes. */
 @ResourceLock(Installation.SHARED_CLUSTER_LOCK)
@@ -53,6 +56,65 @@ class MosrunIT {
     assertThat(missing.err()).contains("not found");
     assertThat(shell("mosrun -r nowhere true").status()).isEqualTo(125);
     assertThat(shell("mosrun yes | head -c 100000 | wc -c").line()).isEqualTo("100000");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "export MOSEY_NO_SERVER=1; "})
+  void failedWriteToStdoutIsReported(String setup) {
+    String job = shell("mosq submit -- echo output").line();
+    shell("mosq wait " + job).ok();
+    Map.of(
+            "mosrun echo lost",
+            125,
+            "mosrun -r beta yes",
+            125,
+            "mosrun sh -c 'echo lost; exit 7'",
+            7,
+            "mosq logs " + job,
+            1,
+            "mosctl status --json",
+            1,
+            "mosim --help",
+            1)
+        .forEach(
+            (command, status) -> {
+              CommandResult result = shell(setup + "LC_ALL=C " + command + " >/dev/full");
+              assertThat(result.status()).as(command).isEqualTo(status);
+              assertThat(result.err()).as(command).containsOnlyOnce("No space left on device");
+            });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "export MOSEY_NO_SERVER=1; "})
+  void failedWriteToStderrDoesNotKillTheProgram(String setup) {
+    String command = "mosrun -r beta sh -c 'head -c 20000000 /dev/zero >&2 && echo finished'";
+    assertThat(shell(setup + command + " 2>/dev/full").ok().out()).isEqualTo("finished\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "export MOSEY_NO_SERVER=1; "})
+  void closedNamedPipeIsNotReportedAsAnError(String setup) {
+    String script = "mkfifo fifo; head -1 fifo & mosrun -r beta yes >fifo; echo $?; rm fifo";
+    CommandResult result = shell(setup + script);
+    assertThat(result.out()).isEqualTo("y\n141\n");
+    assertThat(result.err()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "export MOSEY_NO_SERVER=1; "})
+  void failedReadFromStdinIsReported(String setup) {
+    CommandResult result = shell(setup + "LC_ALL=C mosrun -r beta wc -c </");
+    assertThat(result.status()).isEqualTo(125);
+    assertThat(result.err()).containsOnlyOnce("Is a directory");
+    assertThat(shell(setup + "mosrun -r beta cat 0>/dev/null").ok().err())
+        .as("stdin as nohup leaves it")
+        .isEmpty();
+  }
+
+  @Test
+  void lineWhoseOutputWasLostIsListedAsFailed() {
+    String script = "echo 'echo lost' >lines; mosrun -S1 lines,failed >/dev/full; cat failed";
+    assertThat(shell(script + "; rm lines failed").out()).isEqualTo("echo lost\n");
   }
 
   @Test

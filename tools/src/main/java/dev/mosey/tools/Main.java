@@ -7,18 +7,16 @@ import dev.mosey.protocol.option.Help;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Parser;
 import dev.mosey.protocol.text.Nearest;
+import dev.mosey.protocol.text.StandardOutput;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.caller.CallerEnvironment;
 import dev.mosey.tools.caller.Signals;
+import dev.mosey.tools.caller.StandardInput;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.run.Mosrun;
-import java.io.BufferedOutputStream;
-import java.io.FileDescriptor;
-import java.io.FileOutputStream;
 import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -30,7 +28,7 @@ import java.util.Map;
  * arguments.
  */
 public final class Main {
-  private static final int STDOUT_BUFFER_BYTES = 1 << 16;
+  private static final int SIGPIPE_STATUS = 128 + Signals.PIPE;
 
   /** Error messages are truncated to this length, because they may quote arbitrarily long input. */
   private static final int MESSAGE_LENGTH_MAX = 600;
@@ -42,8 +40,9 @@ public final class Main {
 
   /** Runs one tool and exits with its status. */
   public static void main(String[] arguments) {
-    PrintStream out = openStream(FileDescriptor.out, STDOUT_BUFFER_BYTES);
-    PrintStream err = openStream(FileDescriptor.err, 1 << 10);
+    StandardInput in = new StandardInput();
+    StandardOutput out = StandardOutput.stdout();
+    StandardOutput err = StandardOutput.stderr();
     if (arguments.length == 0) {
       err.println(
           "mosey: missing command name: expected one of " + String.join(", ", Tools.names()));
@@ -57,7 +56,7 @@ public final class Main {
             environment,
             CallerEnvironment.logicalDirectory(
                 ProcessHandle.current().pid(), physicalDirectory, environment),
-            System.in,
+            in,
             out,
             err,
             Caller.Terminal.ofThisProcess(),
@@ -71,15 +70,24 @@ public final class Main {
       out.flush();
       err.flush();
     }
+    if (in.readError() != null && Tools.isAttached(arguments[0])) {
+      status = reportLostData(arguments[0], "cannot read stdin: " + in.readError(), status, err);
+    }
+    if (out.writeError() != null) {
+      String message = "cannot write to stdout: " + out.writeError();
+      status = reportLostData(arguments[0], message, status, err);
+    }
     // There is nothing to shut down, and halt is milliseconds faster than exit.
     Runtime.getRuntime().halt(status);
   }
 
-  private static PrintStream openStream(FileDescriptor descriptor, int bufferBytes) {
-    return new PrintStream(
-        new BufferedOutputStream(new FileOutputStream(descriptor), bufferBytes),
-        descriptor == FileDescriptor.err, // auto-flush stderr
-        StandardCharsets.UTF_8);
+  /** Returns the exit status after a stream error. The native front end follows the same rule. */
+  private static int reportLostData(String name, String message, int status, PrintStream err) {
+    err.println(name + ": " + message);
+    if (status != 0 && status != SIGPIPE_STATUS) {
+      return status;
+    }
+    return Tools.isAttached(name) ? Failure.OWN : Failure.REFUSED;
   }
 
   /** Runs one tool, flushes the caller's streams and returns the exit status. */

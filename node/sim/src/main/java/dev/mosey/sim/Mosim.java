@@ -11,6 +11,7 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Parser;
 import dev.mosey.protocol.option.Values;
+import dev.mosey.protocol.text.StandardOutput;
 import dev.mosey.sim.cluster.Simulation;
 import dev.mosey.sim.cluster.Violation;
 import dev.mosey.sim.cluster.Workloads;
@@ -76,8 +77,13 @@ public final class Mosim {
 
   public static void main(String[] arguments) {
     String format = System.getenv("MOSEY_FORMAT");
-    int status = run(Arrays.asList(arguments), format, System.out, System.err);
-    System.out.flush();
+    StandardOutput out = StandardOutput.flushingStdout();
+    int status = run(Arrays.asList(arguments), format, out, System.err);
+    out.flush();
+    if (out.writeError() != null) {
+      System.err.println("mosim: cannot write to stdout: " + out.writeError());
+      status = Math.max(status, Failure.REFUSED);
+    }
     if (status != 0) {
       Runtime.getRuntime().halt(status);
     }

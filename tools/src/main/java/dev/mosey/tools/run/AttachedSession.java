@@ -3,6 +3,7 @@ package dev.mosey.tools.run;
 import dev.mosey.protocol.attach.AttachFrame;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.text.StandardOutput;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.caller.Tty;
@@ -17,8 +18,6 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -82,9 +81,6 @@ final class AttachedSession {
 
   /** The output streams that can no longer be written, identified by their closed-pipe signal. */
   private final Set<Integer> closedOutputs = ConcurrentHashMap.newKeySet();
-
-  /** True if stdout failed for a reason other than a closed pipe. */
-  private boolean isOutputLost;
 
   /**
    * True if a node accepted the latest request for the output, whether or not it reached the host.
@@ -468,23 +464,16 @@ final class AttachedSession {
     if (!closedOutputs.contains(pipeSignal)) {
       out.write(frame.bytes(), duplicateBytes, length - duplicateBytes);
       out.flush();
-      if (out.checkError()) {
+      // A local program would also survive a full disk under its stderr.
+      if (out.checkError() && (pipeSignal == Signals.PIPE || !hasWriteError(out))) {
         onOutputClosed(pipeSignal);
-        isOutputLost |=
-            pipeSignal == Signals.PIPE && caller.signals().isCurrentProcess() && !isStdoutPipe();
       }
     }
     return offset + length - duplicateBytes;
   }
 
-  /** Distinguishes a reader that has exited from a closed descriptor or a full disk. */
-  private static boolean isStdoutPipe() {
-    try {
-      String target = Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString();
-      return target.startsWith("pipe:") || target.startsWith("socket:");
-    } catch (IOException e) {
-      return false;
-    }
+  private static boolean hasWriteError(PrintStream stream) {
+    return stream instanceof StandardOutput output && output.writeError() != null;
   }
 
   private void onOutputClosed(int pipeSignal) {
@@ -505,10 +494,10 @@ final class AttachedSession {
     if (code == null && signal == null && cancelSignal != 0) {
       signal = cancelSignal;
     }
-    return isOutputLost && code != null && code == 0
-        ? new ProgramExit(
-            Failure.OWN, /* signal= */ null, "cannot write the program's output to stdout")
-        : new ProgramExit(code, signal, exitReason(exit));
+    if (code != null && code == 0 && hasWriteError(caller.out())) {
+      code = Failure.OWN; // Main prints the error once, even if several programs share stdout.
+    }
+    return new ProgramExit(code, signal, exitReason(exit));
   }
 
   private static String exitReason(JsonValue exit) {

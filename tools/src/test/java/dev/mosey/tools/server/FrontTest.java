@@ -494,6 +494,24 @@ class FrontTest {
   }
 
   @Test
+  void waitsWhileNonBlockingStdoutIsFull() throws Exception {
+    String output = "x".repeat(1_000_000);
+    try (ScriptedServer fakeServer = new ScriptedServer()) {
+      Process front =
+          startAttached(
+              "sh",
+              "-c",
+              "dd oflag=nonblock count=0 status=none; exec \"$0\" cat",
+              home + "/bin/mosrun");
+      fakeServer.acceptRequest();
+      fakeServer.sendFrame('o', output);
+      fakeServer.sendFrame('x', "\u0000");
+      assertThat(front.getInputStream().readAllBytes().length).isEqualTo(output.length());
+      assertThat(front.waitFor()).isZero();
+    }
+  }
+
+  @Test
   void reportsBrokenPipesToServer() throws Exception {
     try (ScriptedServer fakeServer = new ScriptedServer()) {
       Process front = startAttached();

@@ -109,7 +109,8 @@ final class CommandBatch {
             }
           });
     }
-    if (links.circuitBreaker().hasChanged(now.bootMillis())) {
+    queueChanged |= links.circuitBreaker().haveBlockedHostsChanged(now.bootMillis());
+    if (links.circuitBreaker().haveExcludedHostsChanged()) {
       queueChanged = true;
       effects.add(new HomeEffect.TrustChanged(links.circuitBreaker().excludedHosts()));
     }

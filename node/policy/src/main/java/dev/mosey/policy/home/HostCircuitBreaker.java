@@ -59,6 +59,7 @@ public final class HostCircuitBreaker {
   private final Map<Long, Map<NodeName, Long>> successesByJob = new LinkedHashMap<>();
   private final Map<NodeName, String> foreignHosts = new TreeMap<>();
   private Set<NodeName> lastBlockedHosts = Set.of();
+  private Set<NodeName> lastExcludedHosts = Set.of();
 
   /** Creates a circuit breaker with no recorded failures. */
   public HostCircuitBreaker(CircuitBreakerSettings settings) {
@@ -70,6 +71,7 @@ public final class HostCircuitBreaker {
     healthByHost.forEach((node, health) -> copy.healthByHost.put(node, health.copy()));
     copy.foreignHosts.putAll(foreignHosts);
     copy.lastBlockedHosts = lastBlockedHosts;
+    copy.lastExcludedHosts = lastExcludedHosts;
     copy.successesByJob.putAll(successesByJob);
     return copy;
   }
@@ -301,10 +303,18 @@ public final class HostCircuitBreaker {
   }
 
   /** True if the set of hosts that accept no tasks has changed since the last call. */
-  boolean hasChanged(long nowMillis) {
+  boolean haveBlockedHostsChanged(long nowMillis) {
     Set<NodeName> blockedHosts = blockedHosts(nowMillis).keySet();
     boolean changed = !blockedHosts.equals(lastBlockedHosts);
     lastBlockedHosts = Set.copyOf(blockedHosts);
+    return changed;
+  }
+
+  /** True if a host has been excluded or readmitted since the last call. */
+  boolean haveExcludedHostsChanged() {
+    Set<NodeName> excludedHosts = excludedHosts().keySet();
+    boolean changed = !excludedHosts.equals(lastExcludedHosts);
+    lastExcludedHosts = Set.copyOf(excludedHosts);
     return changed;
   }
 

@@ -17,12 +17,16 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Records the parts of a host report that are not written to the journal: which attempts have
  * started, refusals, and results for the circuit breaker.
  */
 final class HostObservations {
+  /** The statuses after SIGHUP, SIGINT, SIGPIPE and SIGTERM, which users and pipelines cause. */
+  private static final Set<Integer> INTERRUPTED_STATUSES = Set.of(129, 130, 141, 143);
+
   private final Books books;
   private final HomeLinks links;
   private final ClockReading now;
@@ -170,10 +174,16 @@ final class HostObservations {
     if (ExitClassifier.of(exit) == ExitClassifier.SUCCESS
         || !links.circuitBreaker().isImmediateFailure(runTimeMillis)) {
       links.circuitBreaker().recordSuccess(node, task, now.bootMillis());
-    } else {
+    } else if (mayIndicateFaultyHost(task, exit)) {
       String reason = books.processOf(task) + " exited with status " + exit.shellStatus();
       links.circuitBreaker().recordFailure(node, task, reason, now.bootMillis());
     }
+  }
+
+  /** A job that is pinned to one host cannot show whether it would succeed on another. */
+  private boolean mayIndicateFaultyHost(TaskKey task, Exit exit) {
+    return !INTERRUPTED_STATUSES.contains(exit.shellStatus())
+        && books.job(task.job()).spec().on().size() != 1;
   }
 
   private void recordStartFailure(TaskKey task, NodeName node, GuestState.Refused refused) {

@@ -27,6 +27,8 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A host on which tasks keep failing is excluded until a probe task succeeds or an operator
@@ -150,6 +152,48 @@ class HostCircuitBreakerTest {
       home.report(BETA, guest(jobNumber, ProcessId.SINGLE, 1, exited(1)));
     }
     assertThat(excludedHosts()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 13, 15})
+  void ignoresSignalsFromTheUserOrAClosedPipe(int signal) {
+    runJob(GAMMA, exited(0));
+    failOnBeta(SETTINGS.failureThreshold() - 1);
+    runJob(BETA, new GuestState.Ended(Exit.signal(signal), OutputEnds.NONE, 1, 2));
+    runJob(BETA, exited(128 + signal));
+    assertThat(isBetaExcluded()).isFalse();
+    runJob(BETA, new GuestState.Ended(Exit.signal(4), OutputEnds.NONE, 1, 2));
+    assertThat(isBetaExcluded()).as("SIGILL counts, and the count was not reset").isTrue();
+  }
+
+  @Test
+  void ignoresFailuresOfJobsThatMayRunOnlyOnThatHost() {
+    runJob(GAMMA, exited(0));
+    for (int i = 0; i < 2 * SETTINGS.failureThreshold(); i++) {
+      long jobNumber = home.submit(JobFixtures.job().onNodes(BETA.node()).spec());
+      assertThat(tryPlace(BETA, jobNumber)).isTrue();
+      home.report(BETA, guest(jobNumber, ProcessId.SINGLE, 1, exited(1)));
+    }
+    assertThat(excludedHosts()).isEmpty();
+  }
+
+  @Test
+  void probesAreNotReportedAsNewExclusions() {
+    excludeBeta();
+    home.advance(SETTINGS.backoffMillis());
+    home.run(new BooksCommand.Tick());
+    assertThat(home.effects()).noneMatch(HomeEffect.TrustChanged.class::isInstance);
+    placeProbe();
+    assertThat(home.effects()).noneMatch(HomeEffect.TrustChanged.class::isInstance);
+  }
+
+  @Test
+  void reportsReadmissionOfHostThatIsDueForProbe() {
+    excludeBeta();
+    home.advance(SETTINGS.backoffMillis());
+    home.run(new BooksCommand.Tick());
+    home.run(new BooksCommand.TrustHost(BETA.node()));
+    assertThat(home.effects()).contains(new HomeEffect.TrustChanged(Map.of()));
   }
 
   @Test

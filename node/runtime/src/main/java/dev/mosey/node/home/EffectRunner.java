@@ -6,6 +6,7 @@ import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Blob;
@@ -77,13 +78,18 @@ final class EffectRunner {
       case HomeEffect.AskDependency query -> unresolvedJobs.add(query.job());
       case HomeEffect.CheckSingleton check ->
           dependencies.peers().singletons().apply(check).thenAccept(commandSink);
-      case HomeEffect.TrustChanged changed ->
-          LOG.warn(
-              "event=hosts-left-out hosts={}",
-              changed.excluded().isEmpty() ? "none" : changed.excluded());
+      case HomeEffect.TrustChanged changed -> logExcludedHosts(changed.excluded());
       case HomeEffect.QueueChanged changed -> {
         // The home actor notifies queue observers itself.
       }
+    }
+  }
+
+  private static void logExcludedHosts(Map<NodeName, String> reasons) {
+    if (reasons.isEmpty()) {
+      LOG.info("event=hosts-left-out hosts=none");
+    } else {
+      LOG.warn("event=hosts-left-out hosts={}", reasons);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.mosey.tools.run;
 
 import static dev.mosey.tools.run.RunOptions.*;
 
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
@@ -363,7 +364,9 @@ public final class Mosrun {
     }
     return explanation.text("summary")
         + nodes.stream()
-            .min(Comparator.comparing(node -> node.isTrue("lasting")))
+            .min(
+                Comparator.comparing((JsonValue node) -> node.isTrue("lasting"))
+                    .thenComparing(node -> Cause.NODE_EXCLUDED.word().equals(node.text("cause"))))
             .map(node -> " (" + node.text("node") + ": " + node.text("why") + ")")
             .orElse("");
   }

@@ -183,6 +183,18 @@ class AttachedSessionTest {
     }
   }
 
+  @Test
+  void pendingReasonNamesANodeThatTheJobMayUse() {
+    String explanation =
+        """
+        {"state":"waiting","summary":"s","nodes":[
+          {"node":"alpha","why":"x","lasting":true,"cause":"node_excluded"},
+          {"node":"beta","why":"y","lasting":true,"cause":"node_failing"}]}
+        """;
+    assertThat(Mosrun.pendingReason(JsonText.parse(explanation), /* queued= */ false))
+        .isEqualTo("s (beta: y)");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

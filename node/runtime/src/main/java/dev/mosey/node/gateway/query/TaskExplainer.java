@@ -44,6 +44,11 @@ public final class TaskExplainer {
 
   private static final int FAILED_RANGES_MAX = 10;
 
+  /** Puts temporary obstacles first, and the nodes that the job itself excludes last. */
+  private static final Comparator<Candidate> MOST_RELEVANT_FIRST =
+      Comparator.comparing(Candidate::lasting)
+          .thenComparing(node -> node.cause() == Cause.NODE_EXCLUDED);
+
   private static final Map<Cause, String> LEGACY_REASON_CODES =
       Map.of(
           Cause.HOSTS_DIED, "held",
@@ -352,11 +357,10 @@ public final class TaskExplainer {
     if (nodeFilter.isPresent()) {
       return nodes.stream().filter(node -> nodeFilter.get().value().equals(node.node())).toList();
     }
-    Comparator<Candidate> temporaryFirst = Comparator.comparing(Candidate::lasting);
     return nodes.size() <= NODES_MAX
         ? nodes
         : nodes.stream()
-            .sorted(temporaryFirst.thenComparing(node -> !node.could()))
+            .sorted(MOST_RELEVANT_FIRST.thenComparing(node -> !node.could()))
             .limit(NODES_MAX)
             .toList();
   }
@@ -418,16 +422,13 @@ public final class TaskExplainer {
     return ProcessId.parse(head.id()).home().value();
   }
 
-  /**
-   * If no node can run the task now, describes the obstacle on one node, preferring a temporary
-   * one.
-   */
+  /** If no node can run the task now, describes the most relevant obstacle. */
   private static String describeObstacle(List<Candidate> nodes) {
     if (nodes.stream().anyMatch(node -> node.could() || node.keptFor() != null)) {
       return "";
     }
     return nodes.stream()
-        .min(Comparator.comparing(Candidate::lasting))
+        .min(MOST_RELEVANT_FIRST)
         .map(node -> " (" + node.node() + ": " + node.why() + ")")
         .orElse("");
   }

@@ -256,6 +256,13 @@ class TaskExplainerTest {
   }
 
   @Test
+  void namesTheObstacleOnANodeThatTheJobMayUse() {
+    Candidate excludedNode = new Candidate("alpha", false, "x", true, null, Cause.NODE_EXCLUDED);
+    Candidate failingNode = new Candidate("beta", false, "y", true, null, Cause.NODE_FAILING);
+    assertThat(explainHome("alpha", 1, excludedNode, failingNode).summary()).endsWith("(beta: y)");
+  }
+
+  @Test
   void explainsWhyQueueHeadDoesNotStart() {
     Candidate unsuitableNode = new Candidate("alpha", false, "gpu: 1 wanted, 0 in all", true);
     Candidate smallNode = new Candidate("beta", false, "memory: 9 MiB wanted, 2 MiB free", false);

@@ -426,9 +426,13 @@ final class HomeCommands {
     }
     boolean isMissingEverywhere = !codes.contains(RefusalCode.NOT_EXECUTABLE);
     String command = job.spec().command().isEmpty() ? "the program" : job.spec().command().get(0);
+    List<NodeName> searchedHosts =
+        noHostLeft.candidates().stream()
+            .filter(node -> refusals.get(node).code() == RefusalCode.NO_COMMAND)
+            .toList();
     Exit exit =
         isMissingEverywhere
-            ? Exit.code(127).withReason(ExitReasons.commandNotFound(command))
+            ? Exit.code(127).withReason(ExitReasons.commandNotFound(command, searchedHosts))
             : Exit.code(126).withReason(ExitReasons.notExecutable(command, execErrors(refusals)));
     return Decision.withoutReply(finishPendingTasks(job, job.waiting(), Outcome.FAILED, exit, now));
   }

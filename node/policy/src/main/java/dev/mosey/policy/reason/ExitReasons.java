@@ -137,13 +137,20 @@ public final class ExitReasons {
     return blob.equals(spec.script()) ? "script" : "input files (--in)";
   }
 
-  /** Every host reported ENOENT, which the kernel also returns for a missing interpreter. */
-  public static Reason commandNotFound(String command) {
+  /** The hosts reported ENOENT, which the kernel also returns for a missing interpreter. */
+  public static Reason commandNotFound(String command, List<NodeName> searchedHosts) {
+    String hostNames =
+        searchedHosts.size() > HOST_ERRORS_MAX
+            ? "any of the " + searchedHosts.size() + " eligible hosts"
+            : searchedHosts.stream()
+                .map(NodeName::value)
+                .sorted()
+                .collect(Collectors.joining(" or "));
     return new Reason(
         Cause.COMMAND_NOT_FOUND,
         command.contains("/")
-            ? command + ", or the interpreter in its first line, was not found on any host"
-            : command + ": not found on any host");
+            ? command + ", or the interpreter in its first line, was not found on " + hostNames
+            : command + ": not found on " + hostNames);
   }
 
   /**
@@ -152,7 +159,7 @@ public final class ExitReasons {
    * @param refusals the errors of the hosts that have the command. Each distinct one is shown once.
    */
   public static Reason notExecutable(String command, Map<NodeName, Reason> refusals) {
-    StringBuilder text = new StringBuilder(command + ": not executable on any host");
+    StringBuilder text = new StringBuilder(command + ": not executable on any eligible host");
     Set<String> shown = new HashSet<>();
     new TreeMap<>(refusals)
         .forEach(

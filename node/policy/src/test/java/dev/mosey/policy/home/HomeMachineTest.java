@@ -27,6 +27,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.NodeLoss;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
@@ -491,8 +492,8 @@ class HomeMachineTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "nosuch | nosuch: not found on any host",
-        "./a.py | ./a.py, or the interpreter in its first line, was not found on any host"
+        "nosuch | nosuch: not found on beta",
+        "./a.py | ./a.py, or the interpreter in its first line, was not found on beta"
       })
   void avoidsHostWithoutCommandAndFailsWhenNoneIsLeft(String command, String reason) {
     long jobNumber = home.submit(JobFixtures.job().command(command).spec());
@@ -508,7 +509,8 @@ class HomeMachineTest {
     assertThat(state(jobNumber)).isEqualTo(State.WAITING);
     home.run(new BooksCommand.NoHostLeft(jobNumber, java.util.Set.of(BETA.node())));
     assertThat(state(jobNumber)).isEqualTo(State.FAILED);
-    assertThat(job(jobNumber).exitOf(0).exit()).isEqualTo(Exit.code(127).because(reason));
+    assertThat(job(jobNumber).exitOf(0).exit())
+        .isEqualTo(Exit.code(127).withReason(new Reason(Cause.COMMAND_NOT_FOUND, reason)));
   }
 
   @Test

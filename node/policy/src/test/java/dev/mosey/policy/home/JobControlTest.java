@@ -121,7 +121,8 @@ class JobControlTest {
     assertThat(home.task(job, 0).why()).contains("./typo");
     home.run(new BooksCommand.NoHostLeft(job, Set.of(BETA.node(), GAMMA.node())));
     assertThat(job(job).exitOf(0).exit())
-        .isEqualTo(Exit.code(127).withReason(ExitReasons.commandNotFound("./typo")));
+        .isEqualTo(
+            Exit.code(127).withReason(ExitReasons.commandNotFound("./typo", List.of(BETA.node()))));
   }
 
   @Test

@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -60,6 +61,12 @@ class ReasonWordingTest {
           Map.entry("processes", List.of(900)),
           Map.entry("patterns", List.of(List.of("result*.csv"), List.of("a*", "b"))),
           Map.entry("command", List.of("gzp", "./run")),
+          Map.entry(
+              "searchedHosts",
+              List.of(
+                  List.of(BETA),
+                  List.of(NodeName.of("gamma"), BETA),
+                  Collections.nCopies(12, BETA))),
           Map.entry("leaseMillis", List.of(10_000L, 1_500L)),
           Map.entry("jobsAhead", List.of(0, 1, 2)),
           Map.entry("slots", List.of(1, 8)),

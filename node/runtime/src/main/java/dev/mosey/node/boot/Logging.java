@@ -6,10 +6,13 @@ import ch.qos.logback.classic.pattern.ThrowableProxyConverter;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ConfiguratorRank;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.LayoutBase;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.ContextAwareBase;
+import ch.qos.logback.core.spi.FilterReply;
 import ch.qos.logback.core.status.NopStatusListener;
 import dev.mosey.node.gateway.nodes.RecentLog;
 import java.time.Instant;
@@ -18,6 +21,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * Configures the daemon's logging. Logs go to stderr, so that stdout has only the ready line.
@@ -57,9 +61,28 @@ public final class Logging extends ContextAwareBase implements Configurator {
     String levelName = System.getProperty(LEVEL_VARIABLE, System.getenv(LEVEL_VARIABLE));
     context.getLogger("dev.mosey").setLevel(Level.toLevel(levelName, Level.INFO));
     context.getLogger("ROOT").setLevel(Level.WARN);
-    context.getLogger("ROOT").addAppender(stderr);
-    context.getLogger("ROOT").addAppender(new RecentLog(layout));
+    for (Appender<ILoggingEvent> appender : List.of(stderr, new RecentLog(layout))) {
+      appender.addFilter(new EarlyResponseFilter());
+      context.getLogger("ROOT").addAppender(appender);
+    }
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+  }
+
+  /**
+   * Drops Pekko's warning about a response to an unfinished input stream, which is normal when an
+   * attached program has exited. Pekko has neither a setting nor a separate logger for it.
+   */
+  private static final class EarlyResponseFilter extends Filter<ILoggingEvent> {
+    private static final Pattern WARNING =
+        Pattern.compile("Sending an 2xx 'early' response .*/jobs/[^/]+/input received");
+
+    @Override
+    public FilterReply decide(ILoggingEvent event) {
+      return event.getLevel().equals(Level.WARN)
+              && WARNING.matcher(String.valueOf(event.getFormattedMessage())).lookingAt()
+          ? FilterReply.DENY
+          : FilterReply.NEUTRAL;
+    }
   }
 
   /** Formats events as {@code 2030-01-31T08:00:00.000Z INFO Node event=books-opening}. */

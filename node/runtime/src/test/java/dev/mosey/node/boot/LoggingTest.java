@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.core.Appender;
+import ch.qos.logback.core.spi.FilterReply;
 import java.time.Instant;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +50,22 @@ class LoggingTest {
     assertThat(context.getLogger("org.apache.pekko.remote.artery.Any").getEffectiveLevel())
         .isEqualTo(Level.ERROR);
     assertThat(context.getLogger("org.example").getEffectiveLevel()).isEqualTo(Level.WARN);
+  }
+
+  @Test
+  void dropsEarlyResponseWarningOnlyForInputStreams() {
+    new Logging().configure(context);
+    Appender<ILoggingEvent> recentLog = context.getLogger("ROOT").getAppender("recent");
+    Function<String, FilterReply> decision =
+        route -> {
+          String text =
+              "Sending an 2xx 'early' response before end of request for"
+                  + " http://127.0.0.1:7626/mosey/v1/%s received... Note that".formatted(route);
+          return recentLog.getFilterChainDecision(
+              new LoggingEvent("", context.getLogger("ROOT"), Level.WARN, text, null, null));
+        };
+    assertThat(decision.apply("jobs/alpha.16/input")).isEqualTo(FilterReply.DENY);
+    assertThat(decision.apply("blobs")).isEqualTo(FilterReply.NEUTRAL);
   }
 
   @Test

@@ -20,6 +20,7 @@ final class SacctParser {
   private static final Pattern HEADER =
       Pattern.compile("(?i)\\b(JobID|JobIDRaw|Submit|Elapsed)\\b");
   private static final Pattern DATA = Pattern.compile("\\d");
+  private static final Set<String> PENDING_STATES = Set.of("PENDING", "PD");
   private static final Set<String> UNFINISHED_STATES = Set.of("RUNNING", "SUSPENDED", "R", "S");
 
   /** The states of a finished run, by name or code. A plus sign marks text that sacct shortened. */
@@ -91,7 +92,7 @@ final class SacctParser {
   /** Some versions of Slurm set the start time of a pending job when the job is cancelled. */
   private boolean hasStarted(SacctHeader.Row row) {
     return !isUnset(row, "Start")
-        && !state(row).matches("PENDING|PD")
+        && !PENDING_STATES.contains(state(row))
         && !text(row, "NodeList").equals("None assigned")
         && !(state(row).startsWith("CANCELLED") && runSeconds(row).orElse(0.0) == 0);
   }

@@ -13,6 +13,8 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -29,6 +31,9 @@ public final class Traces {
 
   /** Matches empty rows, comments, and warnings that were redirected along with sacct's output. */
   private static final Pattern IGNORED_LINE = Pattern.compile("[\\h|,;]*|#.*|sacct: .*");
+
+  /** A file is rejected if its format is still unknown after this many lines. */
+  private static final int UNKNOWN_LINES_MAX = 20;
 
   private static final String FORMATS_HINT =
       "use an SWF file, JSON lines, or the output of 'mosq history --export' or '"
@@ -98,18 +103,35 @@ public final class Traces {
   private static JobLog readJobLog(
       Path file, String firstLine, LineNumberReader reader, Consumer<String> onBadLine)
       throws IOException {
+    List<Integer> unknownLines = new ArrayList<>();
+    String line = firstLine;
+    while (!SwfParser.recognizes(line.strip()) && !SacctParser.isHeader(line)) {
+      unknownLines.add(reader.getLineNumber());
+      line = nextLine(reader);
+      if (line == null || unknownLines.size() > UNKNOWN_LINES_MAX) {
+        String reason =
+            firstLine.matches("\\d[^|]*\\|.*")
+                ? "the header is missing; run sacct without --noheader"
+                : "unknown trace format";
+        throw Failure.usage(describe(file, unknownLines.getFirst(), reason), FORMATS_HINT);
+      }
+    }
     BiConsumer<String, JobLogBuilder> parser;
     try {
-      parser = parserFor(firstLine);
+      parser = SwfParser.recognizes(line.strip()) ? SwfParser::parse : new SacctParser(line)::parse;
     } catch (IllegalArgumentException e) {
-      throw Failure.usage(describe(file, reader.getLineNumber(), e), FORMATS_HINT);
+      throw Failure.usage(describe(file, reader.getLineNumber(), e.getMessage()), FORMATS_HINT);
     }
     JobLogBuilder builder = new JobLogBuilder();
-    for (String line = firstLine; line != null; line = nextLine(reader)) {
+    for (int lineNumber : unknownLines) {
+      onBadLine.accept(describe(file, lineNumber, "expected an SWF job or a sacct header"));
+      builder.skip(SkipReason.BAD_LINE);
+    }
+    for (; line != null; line = nextLine(reader)) {
       try {
         parser.accept(line, builder);
       } catch (IllegalArgumentException e) {
-        onBadLine.accept(describe(file, reader.getLineNumber(), e));
+        onBadLine.accept(describe(file, reader.getLineNumber(), e.getMessage()));
         builder.skip(SkipReason.BAD_LINE);
       }
     }
@@ -124,19 +146,6 @@ public final class Traces {
     return log;
   }
 
-  private static BiConsumer<String, JobLogBuilder> parserFor(String firstLine) {
-    if (SwfParser.recognizes(firstLine.strip())) {
-      return SwfParser::parse;
-    }
-    if (SacctParser.isHeader(firstLine)) {
-      return new SacctParser(firstLine)::parse;
-    }
-    throw new IllegalArgumentException(
-        firstLine.matches("\\d[^|]*\\|.*")
-            ? "the header is missing; run sacct without --noheader"
-            : "unknown trace format");
-  }
-
   private static TaskTrace readTasks(
       Path file, String firstLine, LineNumberReader reader, int nodes) throws IOException {
     TraceBuilder builder = new TraceBuilder();
@@ -144,7 +153,7 @@ public final class Traces {
       builder.read(firstLine, reader);
     } catch (JsonProcessingException | IllegalArgumentException e) {
       throw Failure.usage(
-          describe(file, builder.lineNumber(), e),
+          describe(file, builder.lineNumber(), e.getMessage()),
           "use the output of 'mosq history --export', or JSON lines like {\"arrival\": 0.5,"
               + " \"cpu\": 12, \"memory\": 100, \"home\": \"alpha\"}");
     }
@@ -159,11 +168,7 @@ public final class Traces {
         builder.warnings());
   }
 
-  private static String describe(Path file, int line, Exception error) {
-    return file
-        + ", line "
-        + line
-        + ": "
-        + String.valueOf(error.getMessage()).lines().findFirst().orElse("");
+  private static String describe(Path file, int line, String reason) {
+    return file + ", line " + line + ": " + String.valueOf(reason).lines().findFirst().orElse("");
   }
 }

@@ -36,6 +36,28 @@ class TracesTest {
     return read(text.getBytes(StandardCharsets.UTF_8));
   }
 
+  @ParameterizedTest
+  @CsvSource({"1 x 5 100 4 -1 1024 8 300 2048 1 7 1 -1 -1 -1 -1 -1", "-1 -1", "Jobs of May"})
+  void reportsBadLinesBeforeTheFirstRecognizedOne(String line) throws IOException {
+    for (String log : List.of(SWF_JOB, HEADER + "\n1|1000000000|01:00|1\n")) {
+      badLines.clear();
+      JobLog result = read(line + "\n\n" + line + "\n" + log);
+      assertThat(result.jobs()).hasSize(1);
+      assertThat(result.skipped()).containsEntry(SkipReason.BAD_LINE, 2);
+      assertThat(badLines)
+          .satisfiesExactly(
+              first -> assertThat(first).contains("line 1: "),
+              second -> assertThat(second).contains("line 3: "));
+    }
+  }
+
+  @Test
+  void rejectsLongUnknownFileWithOneMessage() {
+    assertThatThrownBy(() -> read("hello\n".repeat(1_000) + SWF_JOB))
+        .hasMessageContaining("line 1: unknown trace format");
+    assertThat(badLines).isEmpty();
+  }
+
   @Test
   void readsSwf() throws IOException {
     JobLog log =

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 public final class RelayTable {
   private final long timeoutMillis;
   private final Set<NodeName> suspects = new HashSet<>();
-  private final Map<NodeName, Long> directTestStartMillis = new TreeMap<>();
+  private final Map<NodeName, Long> directProbeStartMillis = new TreeMap<>();
   private final Map<NodeName, Route> routes = new TreeMap<>();
 
   private record Route(NodeName relay, long firstReplyMillis, long lastReplyMillis) {}
@@ -31,18 +31,18 @@ public final class RelayTable {
 
   /**
    * Records that a member has probed this node through a relay. Returns true if the caller must
-   * test the direct route, because no such test is in progress.
+   * probe the direct route, because no such probe is in progress.
    */
   public boolean onRelayedRequest(NodeName peer, long nowMillis) {
-    return !suspects.contains(peer) && directTestStartMillis.putIfAbsent(peer, nowMillis) == null;
+    return !suspects.contains(peer) && directProbeStartMillis.putIfAbsent(peer, nowMillis) == null;
   }
 
   /**
-   * Suspects the members whose direct test started by this time and is still unanswered. Without a
+   * Suspects the members whose direct probe started by this time and is still unanswered. Without a
    * delay, two slow nodes would keep triggering each other's relayed probes.
    */
   public void suspectUnansweredSince(long cutoffMillis) {
-    directTestStartMillis.forEach(
+    directProbeStartMillis.forEach(
         (peer, startMillis) -> {
           if (startMillis <= cutoffMillis) {
             suspect(peer);
@@ -58,7 +58,7 @@ public final class RelayTable {
   /** Records a round trip without a relay. */
   public void onDirectReply(NodeName peer) {
     suspects.remove(peer);
-    directTestStartMillis.remove(peer);
+    directProbeStartMillis.remove(peer);
     routes.remove(peer);
   }
 
@@ -79,7 +79,7 @@ public final class RelayTable {
   /** Drops former members, and relays that no longer deliver replies. */
   public void expire(Collection<NodeName> members, long nowMillis) {
     suspects.retainAll(members);
-    directTestStartMillis.keySet().retainAll(members);
+    directProbeStartMillis.keySet().retainAll(members);
     routes.keySet().retainAll(members);
     routes.values().removeIf(route -> nowMillis - route.lastReplyMillis() > timeoutMillis);
   }

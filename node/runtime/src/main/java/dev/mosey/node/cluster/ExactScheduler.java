@@ -31,6 +31,8 @@ import scala.concurrent.duration.FiniteDuration;
 public final class ExactScheduler extends AbstractScheduler implements Closeable {
   private static final double FREQUENCY_MAX_HZ = 1_000;
   private static final long ALIGNMENT_NANOS = 250_000_000;
+
+  /** A prime, so that a shortened interval has no short common period with the aligned timers. */
   private static final int DRIFT_DIVISOR = 73;
 
   private final ScheduledThreadPoolExecutor timers;

@@ -79,7 +79,7 @@ final class RouteMonitor {
   boolean onProbe(NodeName peer, RouteProbe probe, long nowMillis) {
     if (!probe.reply()) {
       transport.sendThrough(probe.relay(), peer, new RouteProbe(probe.relay(), /* reply= */ true));
-      // The peer's messages need answers, so this end must also test the route.
+      // The peer's messages need answers, so this end must also probe the route.
       if (probe.relay() != null && table.onRelayedRequest(peer, nowMillis)) {
         probe(peer, /* relay= */ null);
       }

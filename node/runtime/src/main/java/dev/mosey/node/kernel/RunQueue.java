@@ -8,6 +8,11 @@ import java.util.stream.Stream;
 
 /** Reads from procfs how many threads are runnable, and how many CPUs they share. */
 public final class RunQueue {
+  private static final Path PROC = Path.of("/proc");
+
+  /** Counted once, because /proc/stat is slow to read on a large machine. */
+  private static final int CORE_COUNT = countCores(PROC);
+
   private RunQueue() {}
 
   /**
@@ -15,14 +20,14 @@ public final class RunQueue {
    * is higher.
    */
   public static double runnablePerCore() {
-    return runnablePerCore(Path.of("/proc"));
+    return runnablePerCore(PROC, CORE_COUNT);
   }
 
-  static double runnablePerCore(Path procRoot) {
+  static double runnablePerCore(Path procRoot, int coreCount) {
     try (KernelFile file = new KernelFile(procRoot.resolve("loadavg"))) {
       String text = file.read();
       double minuteAverage = text == null ? 0 : KernelText.parseLong(text.split("[. ]")[0]);
-      return Math.max(minuteAverage, parseRunnable(text)) / countCores(procRoot);
+      return Math.max(minuteAverage, parseRunnable(text)) / coreCount;
     }
   }
 

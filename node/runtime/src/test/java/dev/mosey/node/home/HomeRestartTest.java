@@ -88,12 +88,8 @@ class HomeRestartTest {
 
   @Test
   void acceptsJobsWhileSnapshotIsBeingSaved() {
-    HomeSettings frequentSnapshots = TestSettings.with(settings -> settings.snapshotRecords(10));
     CompletableFuture<Void> gate = new CompletableFuture<>();
-    try (TestHome home =
-        new TestHome(directory, frequentSnapshots, UnaryOperator.identity(), "books.readers = 1")) {
-      home.awaitOpen();
-      // Occupies the only thread that can serialize a snapshot.
+    try (TestHome home = openWithFrequentSnapshots()) {
       CompletableFuture<Void> blockedRead = home.store.books().readAfterWrites(gate::join);
       try {
         submitSequentially(home, 35);
@@ -109,9 +105,7 @@ class HomeRestartTest {
 
   @Test
   void keepsWholeJournalIfSnapshotsFail() {
-    HomeSettings frequentSnapshots = TestSettings.with(settings -> settings.snapshotRecords(10));
-    try (TestHome home = new TestHome(directory, frequentSnapshots, UnaryOperator.identity())) {
-      home.awaitOpen();
+    try (TestHome home = openWithFrequentSnapshots()) {
       home.failsBackgroundReads = true;
       submitSequentially(home, 35);
       home.stop();
@@ -122,11 +116,8 @@ class HomeRestartTest {
 
   @Test
   void savesFinalSnapshotIfStoppedDuringEarlierOne() {
-    HomeSettings frequentSnapshots = TestSettings.with(settings -> settings.snapshotRecords(10));
     CompletableFuture<Void> gate = new CompletableFuture<>();
-    try (TestHome home =
-        new TestHome(directory, frequentSnapshots, UnaryOperator.identity(), "books.readers = 1")) {
-      home.awaitOpen();
+    try (TestHome home = openWithFrequentSnapshots()) {
       CompletableFuture<Void> blockedRead = home.store.books().readAfterWrites(gate::join);
       CompletableFuture<Void> stop;
       try {
@@ -157,6 +148,15 @@ class HomeRestartTest {
         }
       }
     }
+  }
+
+  /** The home has one thread for reads and snapshots, so a blocked read delays the snapshots. */
+  private TestHome openWithFrequentSnapshots() {
+    HomeSettings settings = TestSettings.with(builder -> builder.snapshotRecords(10));
+    TestHome home =
+        new TestHome(directory, settings, UnaryOperator.identity(), "books.readers = 1");
+    home.awaitOpen();
+    return home;
   }
 
   private void assertPendingAfterRestart(int count) {

@@ -466,8 +466,11 @@ static void write_output(int fd, const void *bytes, size_t count) {
   if (is_broken[fd] || write_all(fd, bytes, count)) return;
   is_broken[fd] = 1;
   if (errno != EPIPE) {
-    /* A local program would also survive a full disk under its stderr. */
-    if (fd == 2) return;
+    if (fd == 2) {
+      /* Most local programs survive a full disk under their stderr, so only the exit status shows the loss. */
+      has_lost_data = 1;
+      return;
+    }
     report_lost_data("write to stdout");
   }
   if (!is_attached) exit(1);
@@ -475,7 +478,8 @@ static void write_output(int fd, const void *bytes, size_t count) {
 }
 
 static _Noreturn void finish(int status) {
-  exit(has_lost_data && (status == 0 || status == 128 + SIGPIPE) ? STATUS_TOOL_FAILED : status);
+  if (has_lost_data && (status == 0 || status == 128 + SIGPIPE)) status = is_attached ? STATUS_TOOL_FAILED : 1;
+  exit(status);
 }
 
 static _Noreturn void handle_frames(void) {

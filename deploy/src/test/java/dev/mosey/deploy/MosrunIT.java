@@ -86,9 +86,9 @@ class MosrunIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "export MOSEY_NO_SERVER=1; "})
-  void failedWriteToStderrDoesNotKillTheProgram(String setup) {
+  void failedWriteToStderrChangesOnlyTheExitStatus(String setup) {
     String command = "mosrun -r beta sh -c 'head -c 20000000 /dev/zero >&2 && echo finished'";
-    assertThat(shell(setup + command + " 2>/dev/full").ok().out()).isEqualTo("finished\n");
+    assertThat(shell(setup + command + " 2>/dev/full; echo $?").out()).isEqualTo("finished\n125\n");
   }
 
   @ParameterizedTest
@@ -109,6 +109,12 @@ class MosrunIT {
     assertThat(shell(setup + "mosrun -r beta cat 0>/dev/null").ok().err())
         .as("stdin as nohup leaves it")
         .isEmpty();
+  }
+
+  @Test
+  void hintForNonExecutableFileNamesOnlyOptionsOfTheTool() {
+    CommandResult result = shell("touch plain; mosrun ./plain; rm plain");
+    assertThat(result.err()).contains("chmod +x").doesNotContain("--script");
   }
 
   @Test

@@ -16,7 +16,6 @@ import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.run.Mosrun;
-import java.io.PrintStream;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -70,24 +69,25 @@ public final class Main {
       out.flush();
       err.flush();
     }
-    if (in.readError() != null && Tools.isAttached(arguments[0])) {
-      status = reportLostData(arguments[0], "cannot read stdin: " + in.readError(), status, err);
-    }
-    if (out.writeError() != null) {
-      String message = "cannot write to stdout: " + out.writeError();
-      status = reportLostData(arguments[0], message, status, err);
-    }
     // There is nothing to shut down, and halt is milliseconds faster than exit.
-    Runtime.getRuntime().halt(status);
+    Runtime.getRuntime().halt(reportLostData(arguments[0], status, in, out, err));
   }
 
-  /** Returns the exit status after a stream error. The native front end follows the same rule. */
-  private static int reportLostData(String name, String message, int status, PrintStream err) {
-    err.println(name + ": " + message);
-    if (status != 0 && status != SIGPIPE_STATUS) {
-      return status;
+  /** Reports stream errors and returns the final exit status, as the native front end does. */
+  private static int reportLostData(
+      String name, int status, StandardInput in, StandardOutput out, StandardOutput err) {
+    boolean isInputLost = in.readError() != null && Tools.isAttached(name);
+    if (isInputLost) {
+      err.println(name + ": cannot read stdin: " + in.readError());
     }
-    return Tools.isAttached(name) ? Failure.OWN : Failure.REFUSED;
+    if (out.writeError() != null) {
+      err.println(name + ": cannot write to stdout: " + out.writeError());
+    }
+    boolean isDataLost = isInputLost || out.writeError() != null || err.writeError() != null;
+    if (isDataLost && (status == 0 || status == SIGPIPE_STATUS)) {
+      return Tools.isAttached(name) ? Failure.OWN : Failure.REFUSED;
+    }
+    return status;
   }
 
   /** Runs one tool, flushes the caller's streams and returns the exit status. */

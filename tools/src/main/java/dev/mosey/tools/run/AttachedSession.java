@@ -464,7 +464,7 @@ final class AttachedSession {
     if (!closedOutputs.contains(pipeSignal)) {
       out.write(frame.bytes(), duplicateBytes, length - duplicateBytes);
       out.flush();
-      // A local program would also survive a full disk under its stderr.
+      // Most local programs survive a full disk under their stderr.
       if (out.checkError() && (pipeSignal == Signals.PIPE || !hasWriteError(out))) {
         onOutputClosed(pipeSignal);
       }
@@ -494,7 +494,7 @@ final class AttachedSession {
     if (code == null && signal == null && cancelSignal != 0) {
       signal = cancelSignal;
     }
-    if (code != null && code == 0 && hasWriteError(caller.out())) {
+    if (code != null && code == 0 && (hasWriteError(caller.out()) || hasWriteError(caller.err()))) {
       code = Failure.OWN; // Main prints the error once, even if several programs share stdout.
     }
     return new ProgramExit(code, signal, exitReason(exit));

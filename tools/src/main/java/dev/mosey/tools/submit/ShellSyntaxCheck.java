@@ -53,13 +53,11 @@ public final class ShellSyntaxCheck {
       if (isPath && Files.isRegularFile(file) && !Files.isExecutable(file)) {
         warn(
             "'" + program + "' is not executable",
-            "run 'chmod +x " + program + "', or use --script");
+            "run 'chmod +x " + program + (isMosq() ? "', or use --script" : "'"));
       }
       return;
     }
-    String toolPrefix =
-        context.arguments().tool().name()
-            + (context.arguments().tool().verbs().isEmpty() ? " " : " submit -- ");
+    String toolPrefix = context.arguments().tool().name() + (isMosq() ? " submit -- " : " ");
     if (SHELL_METACHARACTERS.matcher(program).find()) {
       throw Failure.usage(
           "command not found: '" + program + "' was passed as a single word",
@@ -83,6 +81,11 @@ public final class ShellSyntaxCheck {
           "'" + program + "' is not on your PATH; the file in this directory is ./" + program,
           "use 'mosq submit --script " + program + "' to send the file with the job");
     }
+  }
+
+  /** The other callers, such as mosrun, have no subcommands. */
+  private boolean isMosq() {
+    return !context.arguments().tool().verbs().isEmpty();
   }
 
   private void warn(String message, String hint) {

@@ -38,6 +38,7 @@ final class SwfParser {
       throw new IllegalArgumentException(
           "expected the 18 fields of an SWF job, but found " + fields.length);
     }
+    double jobNumber = number("job number", fields[0]);
     double submit = number("submit time", fields[1]);
     double wait = number("wait time", fields[2]);
     double run = number("run time", fields[3]);
@@ -57,7 +58,7 @@ final class SwfParser {
     } else {
       double kbPerCore = requestedKb > 0 ? requestedKb : Math.max(0, usedKb);
       log.add(
-          fields[0] + " " + submit + " " + wait,
+          jobNumber + " " + submit + " " + wait,
           new LoggedJob(
               submit,
               Math.max(0, wait),

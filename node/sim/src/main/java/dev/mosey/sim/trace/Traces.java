@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.LineNumberReader;
+import java.io.OutputStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,15 +52,10 @@ public final class Traces {
    * @throws Failure if the trace is unreadable or invalid; the message includes the line number
    */
   public static Trace read(Path file, int nodes, Consumer<String> onBadLine) {
-    try (InputStream input = new FileInputStream(file.toFile());
-        LineNumberReader reader = decode(input)) {
-      String firstLine = nextLine(reader);
-      if (firstLine == null) {
-        throw Failure.usage(file + ": the file is empty", FORMATS_HINT);
-      }
-      return TraceBuilder.recognizes(firstLine)
-          ? readTasks(file, firstLine, reader, nodes)
-          : readJobLog(file, firstLine, reader, onBadLine);
+    try (InputStream input = new BufferedInputStream(new FileInputStream(file.toFile()))) {
+      return peekTwoBytes(input) == GZIP_MAGIC
+          ? readGzip(file, input, nodes, onBadLine)
+          : readText(file, input, nodes, onBadLine);
     } catch (EOFException | ZipException e) {
       throw Failure.usage(
           file + ": the gzip data is truncated or corrupt", "copy or download the file again");
@@ -70,11 +66,32 @@ public final class Traces {
     }
   }
 
-  private static LineNumberReader decode(InputStream input) throws IOException {
-    InputStream bytes = new BufferedInputStream(input);
-    if (peekTwoBytes(bytes) == GZIP_MAGIC) {
-      bytes = new BufferedInputStream(new GZIPInputStream(bytes));
+  private static Trace readGzip(Path file, InputStream input, int nodes, Consumer<String> onBadLine)
+      throws IOException {
+    try (InputStream bytes = new BufferedInputStream(new GZIPInputStream(input))) {
+      try {
+        return readText(file, bytes, nodes, onBadLine);
+      } catch (Failure failure) {
+        // Corruption produces invalid lines long before the checksum at the end reveals it.
+        bytes.transferTo(OutputStream.nullOutputStream());
+        throw failure;
+      }
     }
+  }
+
+  private static Trace readText(Path file, InputStream bytes, int nodes, Consumer<String> onBadLine)
+      throws IOException {
+    LineNumberReader reader = decode(bytes);
+    String firstLine = nextLine(reader);
+    if (firstLine == null) {
+      throw Failure.usage(file + ": the file is empty", FORMATS_HINT);
+    }
+    return TraceBuilder.recognizes(firstLine)
+        ? readTasks(file, firstLine, reader, nodes)
+        : readJobLog(file, firstLine, reader, onBadLine);
+  }
+
+  private static LineNumberReader decode(InputStream bytes) throws IOException {
     Charset charset =
         UTF_16_MARKS.contains(peekTwoBytes(bytes))
             ? StandardCharsets.UTF_16
@@ -116,9 +133,10 @@ public final class Traces {
         throw Failure.usage(describe(file, unknownLines.getFirst(), reason), FORMATS_HINT);
       }
     }
+    boolean isSwf = SwfParser.recognizes(line.strip());
     BiConsumer<String, JobLogBuilder> parser;
     try {
-      parser = SwfParser.recognizes(line.strip()) ? SwfParser::parse : new SacctParser(line)::parse;
+      parser = isSwf ? SwfParser::parse : new SacctParser(line)::parse;
     } catch (IllegalArgumentException e) {
       throw Failure.usage(describe(file, reader.getLineNumber(), e.getMessage()), FORMATS_HINT);
     }
@@ -141,7 +159,10 @@ public final class Traces {
           log.skipped().isEmpty() ? "" : " (" + SkipReason.describe(log.skipped()) + ")";
       throw Failure.usage(
           file + ": no finished jobs" + skipped,
-          "export a longer period; without -S and -a, sacct lists only your own jobs of today");
+          isSwf
+              ? "check that job lines follow the header, whose lines start with ';'"
+              : "export a longer period; without -S and -a, sacct lists only your own jobs of"
+                  + " today");
     }
     return log;
   }

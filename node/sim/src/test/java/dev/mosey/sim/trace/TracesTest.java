@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +50,37 @@ class TracesTest {
               first -> assertThat(first).contains("line 1: "),
               second -> assertThat(second).contains("line 3: "));
     }
+  }
+
+  @Test
+  void reportsGzipCorruptionInsteadOfTheInvalidLineThatItCauses() throws IOException {
+    ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+    try (GZIPOutputStream out = new GZIPOutputStream(compressed)) {
+      out.write(("garbled\n" + SWF_JOB.repeat(10_000)).getBytes(StandardCharsets.UTF_8));
+    }
+    byte[] bytes = compressed.toByteArray();
+    Path file = Files.write(directory.resolve("log.gz"), bytes);
+    Consumer<String> stop =
+        message -> {
+          throw Failure.usage(message, /* hint= */ null);
+        };
+    assertThatThrownBy(() -> Traces.read(file, 2, stop)).hasMessageContaining("line 1");
+    bytes[bytes.length - 8] ^= 1; // The trailer starts with the checksum.
+    Files.write(file, bytes);
+    assertThatThrownBy(() -> Traces.read(file, 2, stop)).hasMessageContaining("corrupt");
+  }
+
+  @Test
+  void rejectsInvalidSwfJobNumber() throws IOException {
+    assertThat(read(SWF_JOB + "x" + SWF_JOB).jobs()).hasSize(1);
+    assertThat(badLines).singleElement().asString().contains("line 2: job number");
+  }
+
+  @Test
+  void hintForSwfWithoutJobsDoesNotMentionSacct() {
+    assertThatThrownBy(() -> read("; MaxProcs: 64\n"))
+        .isInstanceOfSatisfying(
+            Failure.class, failure -> assertThat(failure.hint()).doesNotContain("sacct"));
   }
 
   @Test

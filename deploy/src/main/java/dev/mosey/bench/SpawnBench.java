@@ -10,10 +10,13 @@ import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.node.keeper.WorkloadListener;
 import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.keeper.WorkloadStream;
+import dev.mosey.node.user.Account;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -34,6 +37,10 @@ final class SpawnBench {
   private static final int SPAWNS = 1000;
   private static final int QUICK_SPAWNS = 200;
   private static final int TIMEOUT_SECONDS = 60;
+  private static final String PAM_LABEL = "keeper with PAM sessions, 2 at once";
+  private static final Path PAM_FILE = Path.of("/etc/pam.d/mosey");
+  private static final Account NOBODY =
+      new Account("nobody", 65_534, 65_534, List.of(), Path.of("/"), "/bin/sh");
 
   private interface Spawner {
     void run(int spawns) throws IOException, InterruptedException;
@@ -46,6 +53,8 @@ final class SpawnBench {
     int rounds = quick ? 1 : ROUNDS;
     Map<String, Measurements> rates = new LinkedHashMap<>();
     Map<String, Measurements> cpuTimes = new LinkedHashMap<>();
+    boolean canOpenPamSession =
+        "root".equals(System.getProperty("user.name")) && Files.exists(PAM_FILE);
     KeeperSettings settings =
         new KeeperSettings(
             Optional.empty(),
@@ -57,8 +66,13 @@ final class SpawnBench {
             Duration.ofSeconds(1));
     try (Keeper keeper = Keepers.start(settings, UUID.randomUUID().toString(), keeperExit -> {})) {
       Map<String, Spawner> spawners = new LinkedHashMap<>();
-      spawners.put("keeper, 2 at once", count -> spawnWithKeeper(keeper, count, 2));
-      spawners.put("keeper, 4 at once", count -> spawnWithKeeper(keeper, count, 4));
+      WorkloadSpec spec = trueCommand().build();
+      spawners.put("keeper, 2 at once", count -> spawnWithKeeper(keeper, spec, count, 2));
+      spawners.put("keeper, 4 at once", count -> spawnWithKeeper(keeper, spec, count, 4));
+      if (canOpenPamSession) {
+        WorkloadSpec pamSpec = trueCommand().runAs(NOBODY).directory(Path.of("/")).build();
+        spawners.put(PAM_LABEL, count -> spawnWithKeeper(keeper, pamSpec, count, 2));
+      }
       spawners.put("baseline: xargs -P2", SpawnBench::spawnWithXargs);
       spawners.put("baseline: ProcessBuilder, 2 threads", SpawnBench::spawnWithProcessBuilder);
       for (Spawner spawner : spawners.values()) {
@@ -85,14 +99,19 @@ final class SpawnBench {
           double cpuPerSpawn = cpuTimes.get(label).median();
           results.add(new BenchResult("spawn", label + ", CPU each", cpuPerSpawn, "ms", rounds));
         });
+    if (!canOpenPamSession) {
+      results.add(BenchResult.absent("spawn", PAM_LABEL + " (needs root and " + PAM_FILE + ")"));
+    }
     return results;
   }
 
-  private static void spawnWithKeeper(Keeper keeper, int spawns, int parallelism)
+  private static WorkloadSpec.Builder trueCommand() {
+    return WorkloadSpec.of("/bin/true").environment(Map.of("PATH", "/usr/bin:/bin")).nice(5);
+  }
+
+  private static void spawnWithKeeper(Keeper keeper, WorkloadSpec spec, int spawns, int parallelism)
       throws InterruptedException {
     ConcurrencyLimiter limiter = new ConcurrencyLimiter(parallelism);
-    WorkloadSpec spec =
-        WorkloadSpec.of("/bin/true").environment(Map.of("PATH", "/usr/bin:/bin")).nice(5).build();
     for (int i = 0; i < spawns; i++) {
       limiter.acquire(1);
       keeper.spawn(spec, limiter);

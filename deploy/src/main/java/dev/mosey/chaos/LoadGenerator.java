@@ -503,7 +503,8 @@ final class LoadGenerator implements Runnable {
       String key = entry.getKey().key;
       Optional<String> id = submit(entry.getKey(), () -> System.nanoTime() > deadline);
       if (id.isEmpty() && System.nanoTime() > deadline) {
-        throw new DemoFailure(key + " was resubmitted, but no node answered");
+        String node = entry.getKey().node.name();
+        throw new DemoFailure("cannot resubmit " + key + ": " + node + " is down or refuses work");
       }
       // An empty id means that the dependency was lost, which the checker reports.
       if (id.isPresent() && !id.get().equals(entry.getValue())) {

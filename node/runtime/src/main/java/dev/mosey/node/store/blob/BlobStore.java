@@ -164,7 +164,10 @@ public interface BlobStore extends AutoCloseable {
   /** Returns the total size of all blobs. */
   long bytes();
 
-  /** The size of all blobs as a fraction of the configured limit. */
+  /**
+   * The size of all blobs as a fraction of the configured limit, or of the disk space available to
+   * them if that is less.
+   */
   default double usedFraction() {
     return 0;
   }

@@ -421,7 +421,9 @@ public final class FileBlobStore implements BlobStore {
 
   @Override
   public double usedFraction() {
-    return (double) totalBytes.get() / bytesMax;
+    double usedBytes = (double) totalBytes.get();
+    double capacityBytes = Math.min((double) bytesMax, usedBytes + space.spareBytes());
+    return usedBytes == 0 ? 0 : usedBytes / capacityBytes;
   }
 
   /** An action to run while deletion is suspended. */

@@ -30,7 +30,7 @@ public final class DiskSpaceMonitor {
   private final Ballast ballast;
   private final StoreSettings.Space settings;
   private long lastCheckNanos;
-  private long lastUsableBytes;
+  private volatile long lastUsableBytes;
   private long bytesSinceCheck;
   private volatile Level level = Level.NORMAL;
 
@@ -60,6 +60,11 @@ public final class DiskSpaceMonitor {
    */
   public Level level() {
     return level;
+  }
+
+  /** Returns the free space above the reserve at the last check. Never blocks. */
+  public long spareBytes() {
+    return Math.max(0, lastUsableBytes - settings.reserveBytes());
   }
 
   /** True if new work may be accepted. Checks the disk if the last reading is stale. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mosey.node.store.RecordingDisk;
 import dev.mosey.node.store.StoreFixtures;
+import dev.mosey.node.store.disk.Ballast;
 import dev.mosey.node.store.disk.DiskSpaceMonitor;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.disk.StoreSettings;
@@ -20,10 +21,13 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BlobStoreTest {
   /** Source: FIPS 180-2, appendix B.1: the SHA-256 of "abc". */
@@ -63,6 +67,22 @@ class BlobStoreTest {
     try (InputStream in = reopened.open(ABC_SHA256)) {
       assertThat(in.readAllBytes()).isEqualTo(bytes("abc"));
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100000, 0.1", "1100, 0.5", "1000, 1"})
+  void usedFractionReflectsTheDiskIfItIsSmallerThanTheLimit(long freeBytes, double expected) {
+    DiskSpaceMonitor space =
+        new DiskSpaceMonitor(
+            () -> freeBytes,
+            System::nanoTime,
+            new Ballast(directory.resolve("ballast"), 0, new Random(1)),
+            new StoreSettings.Space(0, /* reserveBytes= */ 1000, 0, 0));
+    Path root = directory.resolve("blobs");
+    StoreSettings.Blobs limit = new StoreSettings.Blobs(1000);
+    assertThat(FileBlobStore.open(disk, root, limit, space).usedFraction()).isZero();
+    open(1000).put(new byte[100]);
+    assertThat(FileBlobStore.open(disk, root, limit, space).usedFraction()).isEqualTo(expected);
   }
 
   @Test

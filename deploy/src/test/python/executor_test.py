@@ -200,7 +200,7 @@ class Calls(unittest.TestCase):
         with mosey.Executor(python="/usr/bin/python2.77") as pool:
             futures = [pool.submit(times, x) for x in range(20)]
             for each in futures:
-                with self.assertRaisesRegex(mosey.Broken, "python2.77, .* was not found on "):
+                with self.assertRaisesRegex(mosey.Broken, "python: not found on alpha or beta or gamma"):
                     each.result(60)
 
     def test_a_connection_that_breaks_loses_no_work(self):

@@ -231,7 +231,7 @@ public final class SeparateMachines implements AutoCloseable {
   private List<String> mountCommands(String name) throws IOException {
     List<String> commands = new ArrayList<>();
     if (isRoot()) {
-      commands.add("mount -t overlay -o lowerdir=etc:/etc overlay /etc");
+      commands.add("mount -t overlay -o xino=on,lowerdir=etc:/etc overlay /etc");
     }
     if (isRoot() && Files.exists(FUSE)) {
       // Distributions let every user open the device. A system without udev does not.
@@ -244,8 +244,10 @@ public final class SeparateMachines implements AutoCloseable {
               .filter(candidate -> Files.isDirectory(Path.of(candidate)))
               .findFirst()
               .orElseThrow();
+      // Without xino, files of layers on different file systems have other device numbers in stat
+      // than in /proc/PID/maps, which CRIU rejects.
       commands.add(
-          "mount -t overlay -o lowerdir=lib:%s overlay %s".formatted(libraries, libraries));
+          "mount -t overlay -o xino=on,lowerdir=lib:%s overlay %s".formatted(libraries, libraries));
     }
     for (Map.Entry<Path, Path> mount : mounts.entrySet()) {
       // A directory that the machine's own directories do not cover is visible anyway.

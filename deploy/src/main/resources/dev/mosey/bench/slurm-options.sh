@@ -25,6 +25,19 @@ script() {
   printf '%s\n' '#!/bin/bash' "$@" >job.sh
 }
 
+# Compares every variable, including those that must be unset. docs/for-slurm-users.md lists the
+# known differences.
+case_whole_environment() {
+  local options known='CONF|WORKING_CLUSTER|NODE_ALIASES|PRIO_PROCESS|TASK_PID|TOPOLOGY_ADDR.*'
+  for options in '' -c2 -N1 -n1 '-n2 -c2' --ntasks-per-node=2 '--mem=1G -t10 -Jname' --exclusive -a3; do
+    echo "options: $options"
+    # shellcheck disable=SC2086
+    batch $options --wrap env | grep ^SLURM | grep -Ev "^SLURM_($known)=" |
+      sed -E 's/(JOB_?ID|NODELIST|SUBMIT_DIR)=.+/\1=set/' | sort
+  done
+  salloc -c2 env | grep -E '^SLURM_(JOB_NAME|NTASKS|NPROCS|PROCID|LOCALID|NODEID|GTIDS)='
+}
+
 case_cores_and_tasks() {
   local cores='CPUS_ON_NODE JOB_CPUS_PER_NODE CPUS_PER_TASK TASKS_PER_NODE NNODES'
   variables "$cores NTASKS" -n 4

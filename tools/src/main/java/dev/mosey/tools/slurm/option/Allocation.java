@@ -69,6 +69,11 @@ public record Allocation(
         parseExclusive(values));
   }
 
+  /** Returns the task count if the options give or imply one, or else null. */
+  Integer requestedTasks(OptionValues values) {
+    return values.has("ntasks") || values.has("ntasks-per-node") || tasks > 1 ? tasks : null;
+  }
+
   private static void requireSingleNode(OptionValues values) {
     Matcher range = NODE_RANGE.matcher(values.text("nodes", "1").replaceFirst("^-", "1-"));
     int minNodes = range.matches() ? Integer.parseInt(range.group(1)) : 0;

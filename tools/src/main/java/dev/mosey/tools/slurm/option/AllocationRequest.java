@@ -88,7 +88,7 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
       context.printNote(
           values.describe("signal") + " takes effect only if the job has a time limit (--time)");
     }
-    return new AllocationRequest(fields, JobVariables.of(values, allocation, context.caller()));
+    return new AllocationRequest(fields, JobVariables.of(values, allocation, context));
   }
 
   private static OptionValues withOneMemoryOption(OptionValues values, CommandContext context) {
@@ -184,9 +184,7 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
       }
       settings.put(key, values.text(key));
     }
-    boolean hasTaskCount =
-        values.has("ntasks") || values.has("ntasks-per-node") || allocation.tasks() > 1;
-    settings.put("ntasks", hasTaskCount ? allocation.tasks() : null);
+    settings.put("ntasks", allocation.requestedTasks(values));
     settings.put("cpus_per_task", values.has("cpus-per-task") ? allocation.cpusPerTask() : null);
     for (String unit : List.of("cpu", "gpu")) {
       long megabytes = Allocation.megabytes(values, "mem-per-" + unit);

@@ -2,6 +2,7 @@ package dev.mosey.tools.slurm.option;
 
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.command.CommandContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +53,9 @@ public final class JobVariables {
     return remaining;
   }
 
-  static Map<String, String> of(OptionValues values, Allocation allocation, Caller caller) {
+  static Map<String, String> of(
+      OptionValues values, Allocation allocation, CommandContext context) {
+    Caller caller = context.caller();
     Map<String, String> variables = new TreeMap<>();
     put(variables, "mosey", "CLUSTER_NAME");
     put(variables, caller.directory(), "SUBMIT_DIR");
@@ -63,8 +66,17 @@ public final class JobVariables {
     put(variables, ownId("uid"), "JOB_UID");
     put(variables, ownId("gid"), "JOB_GID");
     put(variables, 1, "JOB_NUM_NODES", "NNODES");
-    put(variables, 0, "PROCID", "LOCALID", "NODEID", "GTIDS");
-    put(variables, allocation.tasks(), "NTASKS", "NPROCS", "TASKS_PER_NODE");
+    // The command of salloc is not a task, and so has no rank.
+    put(
+        variables,
+        context.arguments().tool().name().equals("salloc") ? null : 0,
+        "PROCID",
+        "LOCALID",
+        "NODEID",
+        "GTIDS");
+    put(variables, allocation.tasks(), "TASKS_PER_NODE");
+    // Programs such as PyTorch Lightning take these as proof that srun has started all their ranks.
+    put(variables, allocation.requestedTasks(values), "NTASKS", "NPROCS");
     put(variables, allocation.cores(), "CPUS_ON_NODE", "JOB_CPUS_PER_NODE");
     put(variables, values.has("overcommit") ? 1 : null, "OVERCOMMIT");
     put(variables, allocation.memoryMb() > 0 ? allocation.memoryMb() : null, "MEM_PER_NODE");

@@ -93,8 +93,8 @@ public final class Salloc {
         runsShell
             ? List.of(Objects.requireNonNullElse(caller.variable("SHELL"), "/bin/sh"))
             : options.operands();
-    OptionValues values =
-        ForegroundJob.withDefaultName(options, runsShell ? "interactive" : command.getFirst());
+    // By this name, PyTorch Lightning knows that it has to start its ranks itself.
+    OptionValues values = ForegroundJob.withDefaultName(options, "interactive");
     ForegroundJob job =
         new ForegroundJob(
             context,

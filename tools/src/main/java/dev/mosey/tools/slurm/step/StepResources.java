@@ -24,7 +24,7 @@ final class StepResources {
   private final Allocation request;
 
   StepResources(OptionValues options, Map<String, String> job) {
-    // Every job has SLURM_NTASKS, even if its submitter did not choose a task count.
+    // Jobs of earlier releases have SLURM_NTASKS even if their submitter chose no task count.
     boolean overridesTaskCount =
         options.isFromEnvironment("ntasks")
             && (options.has("ntasks-per-node")

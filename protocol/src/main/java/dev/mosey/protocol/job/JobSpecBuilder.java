@@ -16,6 +16,7 @@ public final class JobSpecBuilder {
   private String stdoutFile;
   private String stderrFile;
   private long timeLimitMillis;
+  private long checkpointMillis;
   private int retries;
   private NodeLoss nodeLoss;
   private List<NodeName> on;
@@ -43,6 +44,7 @@ public final class JobSpecBuilder {
     this.stdoutFile = original.stdoutFile();
     this.stderrFile = original.stderrFile();
     this.timeLimitMillis = original.timeLimitMillis();
+    this.checkpointMillis = original.checkpointMillis();
     this.retries = original.retries();
     this.nodeLoss = original.nodeLoss();
     this.on = original.on();
@@ -57,6 +59,12 @@ public final class JobSpecBuilder {
     this.placeholders = original.placeholders();
     this.onExpiry = original.onExpiry();
     this.submittedAtMillis = original.submittedAtMillis();
+  }
+
+  /** Sets the interval between periodic checkpoints, or 0 for none. */
+  public JobSpecBuilder checkpointMillis(long value) {
+    checkpointMillis = value;
+    return this;
   }
 
   /** Sets the name. */
@@ -232,7 +240,7 @@ public final class JobSpecBuilder {
         beginMillis,
         original.jar(),
         original.className(),
-        original.checkpointMillis(),
+        checkpointMillis,
         original.attached(),
         original.script(),
         original.idleLimitMillis(),

@@ -13,8 +13,10 @@ import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Witnesses;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
@@ -146,8 +148,28 @@ final class OrdersWriter {
 
   private JobSpec specForTask(ProcessId id) {
     TaskKey task = books.taskOf(id);
-    return MemoryRequests.afterFailures(
-        books.job(task.job()).specOf(task.position()), books.taskState(task).failures());
+    TaskState taskState = books.taskState(task);
+    JobSpec spec = books.job(task.job()).specOf(task.position());
+    return postponeCheckpoints(MemoryRequests.afterFailures(spec, taskState.failures()), taskState);
+  }
+
+  /**
+   * Lengthens the checkpoint interval for each attempt that exited instead of checkpointing. The
+   * program may have been in its last step, which the same timing would interrupt again. That step
+   * ended within one interval and grace period of a checkpoint, and the home may have only the
+   * checkpoint before that one.
+   */
+  private static JobSpec postponeCheckpoints(JobSpec spec, TaskState taskState) {
+    if (spec.move() != MoveMode.CHECKPOINT || spec.checkpointMillis() <= 0) {
+      return spec;
+    }
+    long exits =
+        taskState.attempts().stream().filter(attempt -> attempt.cause() == Cause.NOT_SAVED).count();
+    return exits == 0
+        ? spec
+        : spec.toBuilder()
+            .checkpointMillis((spec.checkpointMillis() + spec.graceMillis()) << exits)
+            .build();
   }
 
   /**

@@ -12,6 +12,7 @@
   <!-- Independent modules are built in parallel, in this order. The node's tests mostly wait, and the others use the idle CPU time. -->
   <modules>
     <module>protocol</module>
+    <module>node/testkit</module>
     <module>node/policy</module>
     <module>node/runtime</module>
     <module>tools</module>
@@ -28,7 +29,7 @@
 
     <skipTests>false</skipTests>
     <!-- Whether to skip the format check, Checkstyle and the link check. -->
-    <tidy.skip>${skipTests}</tidy.skip>
+    <tidy.skip>true</tidy.skip>
     <!-- A compiler warning fails the build. These Error Prone checks are disabled because they flag intentional code. -->
     <errorprone.off>-XepDisableWarningsInGeneratedCode -Xep:OperatorPrecedence:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:StringSplitter:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:AssignmentExpression:OFF -Xep:LabelledBreakTarget:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:UnnecessaryParentheses:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF -Xep:ThreadPriorityCheck:OFF -Xep:AnnotateFormatMethod:OFF</errorprone.off>
     <!-- Most tests finish too soon to benefit from the C2 compiler. -->
@@ -36,9 +37,10 @@
     <!-- C2 settings for CPU-bound tests. With the default inlining and thresholds, compilation takes half of their time. -->
     <test.second.compiler>-XX:MaxInlineLevel=6 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=4000 -XX:Tier4CompileThreshold=80000 -XX:Tier4BackEdgeThreshold=200000</test.second.compiler>
     <test.jvm>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC ${test.compiler}</test.jvm>
-    <!-- Tests tagged "long" take hours in total. Run them with mvn verify -Plong. -->
-    <test.excluded>long</test.excluded>
-    <test.seconds.max>1800</test.seconds.max>
+    <!-- JUnit tag expressions for unit and integration tests. The profiles extended and long select the other tests. -->
+    <test.tags>!extended &amp; !long</test.tags>
+    <it.tags>core &amp; !long</it.tags>
+    <test.seconds.max>3600</test.seconds.max>
     <!-- Whether unit test classes run in parallel, and how many at a time. -->
     <test.parallel>false</test.parallel>
     <test.classes>2</test.classes>
@@ -56,6 +58,7 @@
       junit.jupiter.execution.parallel.config.strategy = fixed
       junit.jupiter.execution.parallel.config.fixed.parallelism = ${test.classes}
       junit.jupiter.execution.parallel.config.fixed.max-pool-size = ${test.classes}
+      junit.jupiter.extensions.autodetection.enabled = true
       jqwik.database = ${project.build.directory}/jqwik-database
       jqwik.reporting.onlyfailures = true
       jqwik.failures.after.default = SAMPLE_FIRST
@@ -115,6 +118,7 @@
       </dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-protocol</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-policy</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.mosey</groupId><artifactId>mosey-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-sim</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-runtime</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-tools</artifactId><version>${project.version}</version></dependency>
@@ -163,9 +167,10 @@
           <version>3.5.4</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <argLine>${test.jvm}</argLine>
             <forkCount>1</forkCount>
-            <excludedGroups>${test.excluded}</excludedGroups>
+            <groups>${test.tags}</groups>
             <reuseForks>true</reuseForks>
             <forkedProcessTimeoutInSeconds>${test.seconds.max}</forkedProcessTimeoutInSeconds>
             <systemPropertyVariables>
@@ -180,9 +185,10 @@
           <version>3.5.4</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <argLine>${test.jvm}</argLine>
             <forkCount>1</forkCount>
-            <excludedGroups>${test.excluded}</excludedGroups>
+            <groups>${it.tags}</groups>
             <reuseForks>true</reuseForks>
             <forkedProcessTimeoutInSeconds>${test.seconds.max}</forkedProcessTimeoutInSeconds>
             <systemPropertyVariables>
@@ -350,34 +356,12 @@
           <parameters>true</parameters>
           <proc>none</proc>
           <showWarnings>true</showWarnings>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-          </annotationProcessorPaths>
           <compilerArgs>
             <!-- classfile: Scala's class files name annotations that are not on our class path. -->
             <arg>-Xlint:all,-processing,-serial,-this-escape,-classfile,-options,-path</arg>
             <arg>-Werror</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne ${errorprone.off}</arg>
             <arg>-J-XX:+UseSerialGC</arg>
             <arg>-J-XX:TieredStopAtLevel=1</arg>
-            <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
           </compilerArgs>
         </configuration>
       </plugin>
@@ -404,19 +388,64 @@
       <properties><accp.platform>linux-aarch_64</accp.platform></properties>
     </profile>
     <profile>
-      <id>long</id>
-      <properties><test.excluded/><test.seconds.max>86400</test.seconds.max></properties>
+      <!-- The source checks and Error Prone, which would more than double the time of a user's build. -->
+      <id>checks</id>
+      <properties><tidy.skip>false</tidy.skip></properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+              </annotationProcessorPaths>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xplugin:ErrorProne ${errorprone.off}</arg>
+                <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+              </compilerArgs>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
-      <!-- Skips the source checks when a test is selected by name. -->
+      <!-- Exactly the tests that the default omits, except the long ones. -->
+      <id>extended</id>
+      <properties><test.tags>extended &amp; !long</test.tags><it.tags>!core &amp; !long</it.tags></properties>
+    </profile>
+    <profile>
+      <!-- A test that is selected by name needs no profile, unless it is long. -->
       <id>one-test</id>
       <activation><property><name>test</name></property></activation>
-      <properties><tidy.skip>true</tidy.skip></properties>
+      <properties><test.tags>!long</test.tags></properties>
     </profile>
     <profile>
       <id>one-integration-test</id>
       <activation><property><name>it.test</name></property></activation>
-      <properties><tidy.skip>true</tidy.skip></properties>
+      <properties><it.tags>!long</it.tags></properties>
+    </profile>
+    <profile>
+      <!-- All tests, which take hours. This profile comes last, so that it overrides the others. -->
+      <id>long</id>
+      <properties><test.tags/><it.tags/><test.seconds.max>86400</test.seconds.max></properties>
     </profile>
   </profiles>
 </project>

@@ -23,6 +23,7 @@
     <!-- Needed by the earlier release that UpgradeIT builds. -->
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>2.5</version><scope>test</scope></dependency>
+    <dependency><groupId>dev.mosey</groupId><artifactId>mosey-testkit</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <properties>
@@ -119,6 +120,24 @@
                   <arg value="${project.build.directory}/mosey-${project.version}.tar.gz"/>
                 </exec>
               </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- This module is built last, so the list covers all modules. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>skipped-tests</id>
+            <phase>post-integration-test</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>java</executable>
+              <skip>${skipTests}</skip>
+              <workingDirectory>${mosey.root}</workingDirectory>
+              <commandlineArgs>-XX:TieredStopAtLevel=1 .ci/SkippedTests.java ${maven.build.timestamp}</commandlineArgs>
             </configuration>
           </execution>
         </executions>

@@ -27,6 +27,7 @@ enum { STATUS_SAVED = 85, STATUS_FAILED = 125 };
 
 /* The command-line options and startup state of mosd-live. */
 struct options {
+  int probe_timeout_ms; /* for each step of the test migration */
   const char *criu, *guard;
   const char *images;      /* a new image is left in its subdirectory "commit" */
   const char *source;      /* the image to resume from, if there is one */

@@ -5,12 +5,13 @@
  *                          \___________ private namespaces ____________/
  *
  * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-s] IMAGES PROGRAM ARGUMENT...
- * mosd-live [-c CRIU] [-g GUARD] -p
+ * mosd-live [-c CRIU] [-g GUARD] [-w MILLISECONDS] -p
  *
  *   -t  a directory that migrates with the job, which sees it as /dev/shm/job on every node
  *   -m  a directory on the mount of the home's files
  *   -s  the working directory is known to be shared between nodes
  *   -p  test whether live migration works on this node, and print the result
+ *   -w  the timeout for each step of that test
  *
  * If the directory IMAGES contains an image, the job is restored from it; otherwise PROGRAM is started. mosd-live
  * forwards signals to the program and exits with its status. It reads commands from descriptor 3 (see supervisor.c) and
@@ -123,15 +124,16 @@ static const char *locate_criu(const char *name) {
 }
 
 int main(int count, char **arguments) {
-  struct options options = {.criu = "criu", .guard = "mosd-guard", .is_root = geteuid() == 0};
+  struct options options = {.criu = "criu", .guard = "mosd-guard", .is_root = geteuid() == 0, .probe_timeout_ms = 10000};
   bool is_probe = false;
   syscall(SYS_close_range, REPLY_FD + 1, ~0u, 0); /* leaked descriptors could not be checkpointed */
-  for (int option; (option = getopt(count, arguments, "+c:g:t:m:ps")) > 0;) {
+  for (int option; (option = getopt(count, arguments, "+c:g:t:m:w:ps")) > 0;) {
     if (option == 'c') options.criu = optarg;
     if (option == 'g') options.guard = optarg;
     if (option == 't') options.private_dir = optarg;
     if (option == 'm') options.export = optarg;
     if (option == 's') options.shares_directory = true;
+    if (option == 'w') options.probe_timeout_ms = atoi(optarg);
     if (option == 'p') is_probe = true;
     if (option == '?') return 2;
   }

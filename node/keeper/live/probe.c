@@ -1,5 +1,6 @@
 /* Tests for live migration support with a real checkpoint and restore, because simpler checks give false positives. */
 #define _GNU_SOURCE
+#include "../view/view.h"
 #include "live.h"
 
 #include <cpuid.h>
@@ -16,19 +17,21 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { REPLY_TIMEOUT_MS = 10000, COMMAND_FD = 3, REPLY_FD = 4, FIRST_FREE_FD = 10, XSAVE_LEAF = 13, FXSAVE_BYTES = 512 };
+enum { COMMAND_FD = 3, REPLY_FD = 4, FIRST_FREE_FD = 10, XSAVE_LEAF = 13, FXSAVE_BYTES = 512 };
 
 static char last_reply[512];
+static bool has_timed_out;
 
 struct trial {
   pid_t pid;
-  int commands, replies;
+  int commands, replies, timeout_ms;
 };
 
 static struct trial start_trial(const struct options *options, const char *images) {
   int commands[2] = {-1, -1}, replies[2] = {-1, -1};
-  struct trial trial = {-1, -1, -1};
-  if (pipe2(commands, O_CLOEXEC) == 0 && pipe2(replies, O_CLOEXEC) == 0) trial = (struct trial){fork(), commands[1], replies[0]};
+  struct trial trial = {-1, -1, -1, 0};
+  if (pipe2(commands, O_CLOEXEC) == 0 && pipe2(replies, O_CLOEXEC) == 0)
+    trial = (struct trial){fork(), commands[1], replies[0], options->probe_timeout_ms};
   if (trial.pid < 0) snprintf(last_reply, sizeof last_reply, "lost cannot start the test migration: %s", strerror(errno));
   if (trial.pid == 0) {
     int null_fd = open("/dev/null", O_RDWR | O_CLOEXEC), command_fd = fcntl(commands[0], F_DUPFD_CLOEXEC, FIRST_FREE_FD),
@@ -51,8 +54,8 @@ static bool expect_reply(const struct trial *trial, const char *expected) {
   if (trial->pid < 0) return false;
   memset(last_reply, 0, sizeof last_reply);
   while (!strchr(last_reply, '\n')) {
-    if (poll(&polled, 1, REPLY_TIMEOUT_MS) <= 0) {
-      snprintf(last_reply, sizeof last_reply, "lost the test migration timed out\n");
+    if (poll(&polled, 1, trial->timeout_ms) <= 0) {
+      has_timed_out = true;
       break;
     }
     ssize_t received = read(trial->replies, last_reply + size, sizeof last_reply - 1 - size);
@@ -82,8 +85,7 @@ static const char *suggest_fix(const char *reason) {
   static const struct {
     const char *pattern, *fix;
   } known[] = {{"no such program", INSTALL_CRIU},
-               {"No space left on device", "sysctl -w user.max_user_namespaces=15000"},
-               {"user namespace", "sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"},
+               {"namespace", NAMESPACE_FIX},
                {"private /proc", "start the daemon outside the container, or in a container that does not mask parts of /proc"},
                {"CRIU", INSTALL_CRIU}};
   for (size_t i = 0; i < sizeof known / sizeof *known; i++)
@@ -164,6 +166,10 @@ int probe(const struct options *options) {
   }
   nftw(directory, delete_entry, 16, FTW_DEPTH | FTW_PHYS);
   const char *reason = strchr(last_reply, ' ') ? strchr(last_reply, ' ') + 1 : "the test migration failed without an error message";
+  if (has_timed_out) {
+    puts("timeout");
+    return 1;
+  }
   if (!restored) {
     printf("unable\t%s\t%s\n", reason, suggest_fix(reason));
     return 1;

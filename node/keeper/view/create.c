@@ -28,9 +28,6 @@
 enum { DEVICE, USER_NAMESPACE, MOUNT_NAMESPACE, PASSED_FDS, ADDED_ARGUMENTS = 6 };
 
 static const char FUSE_FIX[] = "modprobe fuse && chmod 666 /dev/fuse; start a container with --device /dev/fuse";
-static const char NAMESPACE_FIX[] =
-    "allow user namespaces: sysctl user.max_user_namespaces=15000 kernel.unprivileged_userns_clone=1 "
-    "kernel.apparmor_restrict_unprivileged_userns=0";
 
 union rights {
   struct cmsghdr header;

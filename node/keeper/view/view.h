@@ -10,6 +10,12 @@
 enum { COMMAND_BYTES = 4096 };
 #define MOUNT_COMMAND _IOWR('M', 1, char[COMMAND_BYTES])
 
+/* How to allow user namespaces permanently. */
+#define NAMESPACE_FIX                                                                                                  \
+  "allow user namespaces. With AppArmor (Ubuntu), run 'sudo libexec/system-settings install' in Mosey's directory. "   \
+  "Otherwise, put user.max_user_namespaces=15000 and kernel.unprivileged_userns_clone=1 in /etc/sysctl.d/mosey.conf, " \
+  "and run 'sudo sysctl --system'"
+
 /* Prints "CONTEXT: the error's text", a tab and the fix if one is known, and exits with status 1. */
 _Noreturn void fail(const char *context, const char *fix);
 

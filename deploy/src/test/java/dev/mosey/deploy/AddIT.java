@@ -46,9 +46,7 @@ class AddIT {
         mosey.run("id", "-u").line().equals("0")
             && Stream.of("sshd", "nft", "fish")
                 .allMatch(name -> mosey.run("sh", "-c", "command -v " + name).status() == 0);
-    assumeTrue(
-        hasPrerequisites || System.getenv("MOSEY_NO_SKIP") != null,
-        "needs root, sshd, nft and fish");
+    assumeTrue(hasPrerequisites, "needs root, sshd, nft and fish");
     // Use the default settings on every machine, to prove that the documented ports are sufficient.
     mosey.environment().keySet().removeIf(name -> name.startsWith("MOSD_"));
     createNamespaces("switch");

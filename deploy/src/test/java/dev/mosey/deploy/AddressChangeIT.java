@@ -2,6 +2,7 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.testkit.Prerequisites;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -26,7 +27,7 @@ class AddressChangeIT {
 
   @BeforeAll
   static void start() {
-    Installation.assumeRoot();
+    Prerequisites.assumeRoot();
     lab = new NetworkLab();
     for (int i = 1; i <= 3; i++) {
       lab.add("pc" + i, "10.77.0.1" + i + "/24");

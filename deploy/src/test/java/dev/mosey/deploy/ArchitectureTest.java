@@ -9,8 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.mosey.node.store.disk.AtomicFile;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -51,6 +53,60 @@ class ArchitectureTest {
           "schedule",
           "gateway",
           "boot");
+
+  /** Calls that wait for a disk, a database, a process or another thread. */
+  private static final Pattern BLOCKING_CALL =
+      Pattern.compile(
+          "(java\\.nio\\.file\\.(Files|FileStore)|java\\.nio\\.channels\\.FileChannel"
+              + "|java\\.io\\.(File\\w*|RandomAccessFile)|org\\.rocksdb|java\\.sql)\\..*"
+              + "|java\\.(util\\.concurrent|lang\\.Thread|lang\\.Process)"
+              + ".*(Future\\.get|join|await\\w*|sleep|waitFor)\\(.*");
+
+  /** The methods in which an actor may make such calls. */
+  private static final Pattern MAY_BLOCK =
+      Pattern.compile(
+          String.join(
+              "|",
+              // These run when the daemon starts or stops.
+              "(HostActor|HomeActor|Scheduler|LoadMonitor|Membership)\\.(<init>|initialize|release)",
+              "OutputReceiver.start|NativeKeeper.resumeAfterHandover|CriuCheckpointer.onAdopted",
+              // These use only /proc and /sys.
+              "(LinuxMachine|RunQueue|OomKillDetector|SigtermHandling|JobProcesses)\\..*",
+              "(WorkloadCgroups|Pipes)\\..*|SlurmVariables.hostname",
+              // These return a result that was cached at startup or while the task was prepared.
+              "LiveProbe.of|SystemUsers.account"));
+
+  @Test
+  void actorsNeverWaitForDisk() {
+    List<JavaMethod> handlers =
+        CLASSES.stream()
+            .flatMap(type -> type.getMethods().stream())
+            .filter(
+                method ->
+                    method
+                        .getRawReturnType()
+                        .getName()
+                        .matches("org\\.apache\\.pekko\\..*(Behavior|Handler)"))
+            .toList();
+    assertThat(handlers)
+        .map(CallGraph::nameOf)
+        .contains(
+            "HostActor.running", "HomeActor.receive", "Scheduler.handle", "LoadMonitor.handle");
+
+    assertThat(
+            CallGraph.findChains(
+                handlers,
+                method -> MAY_BLOCK.matcher(CallGraph.nameOf(method)).matches(),
+                call -> BLOCKING_CALL.matcher(call.getTarget().getFullName()).matches()))
+        .isEmpty();
+  }
+
+  /** {@link CallGraph} cannot follow a stored callback, which could hide a sync in an actor. */
+  @Test
+  void stateFilesAreNotWrittenThroughCallbacks() {
+    assertThat(CLASSES.get(AtomicFile.class).getMethodReferencesToSelf())
+        .noneMatch(reference -> reference.getName().startsWith("write"));
+  }
 
   @Test
   void packagesHaveNoCycles() {

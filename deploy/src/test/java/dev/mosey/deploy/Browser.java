@@ -38,7 +38,7 @@ final class Browser implements AutoCloseable {
     Optional<File> chromium = findExecutable("chromium");
     Optional<File> chromedriver = findExecutable("chromedriver");
     assumeTrue(
-        chromium.isPresent() && chromedriver.isPresent() || System.getenv("MOSEY_NO_SKIP") != null,
+        chromium.isPresent() && chromedriver.isPresent(),
         "no browser: chromium and chromedriver are not installed");
     ChromeDriverService service =
         new ChromeDriverService.Builder()

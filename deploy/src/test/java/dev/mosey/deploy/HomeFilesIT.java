@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.machines.SeparateMachines;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -57,7 +59,7 @@ class HomeFilesIT {
 
   @BeforeAll
   static void createPerMachineFiles() {
-    mosey = TestMachines.shared();
+    mosey = TestMachines.sharedForFiles();
     for (String machine : TestMachines.NODES) {
       mosey.runOn(machine, "mkdir .ssh; hostname | tee .ssh/key >machine").ok();
     }
@@ -82,6 +84,7 @@ class HomeFilesIT {
   }
 
   @Test
+  @Tag("core")
   void arrayTasksSeeSubmitterFilesOnEveryMachine() throws IOException {
     Files.writeString(
         file("task.sh"),
@@ -100,6 +103,7 @@ class HomeFilesIT {
 
   @Test
   void scriptsStdinNestedSubmitsAndPythonUseMount() throws IOException {
+    Prerequisites.assumeInstalled("python3");
     Files.writeString(file("job.sh"), "#!/bin/sh\nhostname; cat - ~/machine\n");
     assertThat(
             runInProject("echo in >in; mosq submit --follow --on beta --stdin in --script job.sh")
@@ -120,6 +124,7 @@ class HomeFilesIT {
   }
 
   @Test
+  @Tag("core")
   void exportsCredentialsOnlyOnRequest() {
     assertThat(runInProject("mosrun -r beta cat ~/.ssh/key").ok().line()).isEqualTo("pc-beta");
     assertThat(runInProject("mosrun -r beta --files ~/.ssh cat ~/.ssh/key").ok().line())
@@ -133,6 +138,7 @@ class HomeFilesIT {
   }
 
   @Test
+  @Tag("core")
   void directoryExportedBySymlinkIsVisibleUnderBothPaths() {
     runInProject(
             "mkdir -p /var/tmp/disk/set; hostname >/var/tmp/disk/set/input;"
@@ -153,6 +159,7 @@ class HomeFilesIT {
   }
 
   @Test
+  @Tag("core")
   void otherDirectoriesAreExportedOnRequest() {
     String data = "/var/tmp/only/on/alpha";
     runInProject("mkdir -p %s; hostname >%1$s/input".formatted(data)).ok();
@@ -175,6 +182,8 @@ class HomeFilesIT {
 
   @Test
   void liveJobMigratesWithExecutableOpenFilesAndMappings() throws IOException {
+    Prerequisites.assumeInstalled("python3");
+    mosey.assumeLiveMigration();
     Files.writeString(
         file("count.py"),
         """
@@ -213,6 +222,8 @@ class HomeFilesIT {
 
   @Test
   void locksStayHeldAcrossMigrationsAndDaemonRestarts() throws IOException {
+    Prerequisites.assumeInstalled("python3");
+    mosey.assumeLiveMigration();
     Files.writeString(
         file("hold.py"),
         """
@@ -271,6 +282,8 @@ class HomeFilesIT {
 
   @Test
   void hostLossRollsBackFilesUnlessChangedByAnotherProgram() throws IOException {
+    Prerequisites.assumeInstalled("python3");
+    mosey.assumeLiveMigration();
     Files.writeString(file("change.py"), CHANGE_EVERYTHING);
     String submit = "mosq submit --move live -A 1h --lease 4s --lock --on beta,gamma -- ";
     mosey.run("mosctl", "block", "gamma").ok();

@@ -1,7 +1,6 @@
 package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.protocol.json.Json;
@@ -142,12 +141,6 @@ final class Installation implements AutoCloseable {
       shared = cluster;
     }
     return new Installation(shared);
-  }
-
-  /** Skips the test when not running as root, unless MOSEY_NO_SKIP is set. */
-  static void assumeRoot() {
-    boolean isRoot = System.getProperty("user.name").equals("root");
-    assumeTrue(isRoot || System.getenv("MOSEY_NO_SKIP") != null, "needs root");
   }
 
   /** The exit status and output of a command. */

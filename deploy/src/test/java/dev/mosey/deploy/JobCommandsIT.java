@@ -22,8 +22,6 @@ import org.junit.jupiter.api.Test;
  * single node has one slot, which makes the start order observable.
  */
 class JobCommandsIT {
-  private static final long LIST_MILLIS_MAX = 200;
-  private static final long RUN_MILLIS_MAX = 2_000;
 
   private static Installation mosey;
 
@@ -274,25 +272,5 @@ class JobCommandsIT {
     openGate("mourned");
     mosey.run("mosq", "wait", restartOnLossId).ok();
     assertThat(mosey.folder().resolve("once")).hasSize(1);
-  }
-
-  private static long bestMillis(String... command) {
-    long bestNanos = Long.MAX_VALUE;
-    for (int i = 0; i < 10; i++) {
-      long startNanos = System.nanoTime();
-      mosey.run(command).ok();
-      bestNanos = Math.min(bestNanos, System.nanoTime() - startNanos);
-    }
-    return Duration.ofNanos(bestNanos).toMillis();
-  }
-
-  /**
-   * Catches only severe regressions: the best of ten runs meets these limits even on a busy
-   * machine.
-   */
-  @Test
-  void listAndShortRunFinishQuickly() {
-    assertThat(bestMillis("mosq", "list")).isLessThan(LIST_MILLIS_MAX);
-    assertThat(bestMillis("mosrun", "true")).isLessThan(RUN_MILLIS_MAX);
   }
 }

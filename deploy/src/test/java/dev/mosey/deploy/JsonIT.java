@@ -256,5 +256,6 @@ class JsonIT {
     checkFailure("mosctl retire beta --deadline 0s");
     check("mosctl shutdown beta");
     check("mosixd stop alpha");
+    check("mosixd discard --force");
   }
 }

@@ -2,6 +2,7 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -318,7 +319,7 @@ class LiveProcessStateIT {
 
   @Test
   void jobSeesMountCreatedAfterStart() throws IOException {
-    Installation.assumeRoot();
+    Prerequisites.assumeRoot();
     Path automounts = Files.createDirectory(job.folder().resolve("auto"));
     try (Installation root = new Installation()) {
       root.run(
@@ -341,7 +342,7 @@ class LiveProcessStateIT {
 
   @Test
   void rootJobMigratesWithInotifyAndSeccomp() throws IOException {
-    Installation.assumeRoot();
+    Prerequisites.assumeRoot();
     job.asCaller()
         .start(
             """
@@ -367,7 +368,7 @@ class LiveProcessStateIT {
   /** CRIU 4.1 reads an option of every socket that newer kernels provide only for some kinds. */
   @Test
   void rootJobLoopbackConnectionMigratesIfCriuSupportsKernel() throws IOException {
-    Installation.assumeRoot();
+    Prerequisites.assumeRoot();
     job.asCaller()
         .start(
             """

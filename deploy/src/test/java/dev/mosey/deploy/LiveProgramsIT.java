@@ -119,6 +119,7 @@ class LiveProgramsIT {
   @BeforeAll
   static void start() {
     mosey = new TestMachines();
+    mosey.assumeLiveMigration();
   }
 
   @AfterEach

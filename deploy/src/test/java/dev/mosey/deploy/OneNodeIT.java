@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests a single node through the command-line tools: the durable queue, workloads, their output
  * and exit status.
  */
+@Tag("core")
 class OneNodeIT {
   private static Installation mosey;
 

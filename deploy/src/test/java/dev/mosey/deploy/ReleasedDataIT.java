@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code keep-data} script next to the archives creates one for each release that changed the
  * storage format.
  */
+@Tag("core")
 class ReleasedDataIT {
   private static final Path ARCHIVES = Path.of("deploy/src/test/resources/released");
 

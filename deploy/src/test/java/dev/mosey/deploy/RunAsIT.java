@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.protocol.key.Pass;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -35,7 +36,7 @@ class RunAsIT {
   @BeforeAll
   static void start() throws IOException {
     mosey = new Installation();
-    Installation.assumeRoot();
+    Prerequisites.assumeRoot();
     Path folder = mosey.folder();
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
     removeUsers();
@@ -308,6 +309,7 @@ class RunAsIT {
 
   @Test
   void deliversFilesToPrivateFuseMount() {
+    Prerequisites.assumeInstalled("bindfs");
     // The capabilities replace fusermount, which needs a /dev/fuse that all users can open.
     String capabilities = "+sys_admin,+dac_override";
     mosey

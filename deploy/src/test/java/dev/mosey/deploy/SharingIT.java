@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -48,7 +49,7 @@ class SharingIT {
   @BeforeAll
   static void start() throws IOException {
     mosey = new Installation();
-    Installation.assumeRoot();
+    Prerequisites.assumeRoot();
     Path folder = mosey.folder();
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
     for (String user : List.of(ANN, BOB)) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mosey.deploy.Installation.CommandResult;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -134,7 +135,8 @@ class SystemdIT {
   /** Runs on private overlays of the system directories, starting from version 0.1's layout. */
   @Test
   void setupInstallsAndRemovesWhatThePackageProvides() {
-    Installation.assumeRoot();
+    Prerequisites.assumeRoot();
+    Prerequisites.assumeInstalled("apparmor_parser");
     String script =
         """
         mkdir layers && mount -t tmpfs none layers
@@ -151,7 +153,17 @@ class SystemdIT {
         echo old | tee /opt/mosey/share/systemd/mosd.service /etc/systemd/system/mosd.service
         echo pam_env | tee /etc/pam.d/cron /etc/pam.d/mosey
         echo other >/usr/local/bin/mon
+        [ -e /etc/apparmor.d/abi/4.0 ] || install -D /dev/null /etc/apparmor.d/abi/4.0
+        # The profile must not reach this machine's kernel.
+        mount -t tmpfs none /sys
         /opt/mosey-new/libexec/setup upgrade
+        grep -x RemoveIPC=no /usr/local/lib/systemd/logind.conf.d/50-mosey.conf
+        perl -e 'do "/etc/needrestart/conf.d/mosey.conf"; ($unit, $on) = %{$nrconf{override_rc}};
+          exit !("mosd.service" =~ $unit && "sshd.service" !~ $unit && $on eq 0)'
+        grep -x '  userns,' /etc/apparmor.d/mosey
+        # AppArmor 3 can check everything but the two lines that need version 4.
+        [ -s /etc/apparmor.d/abi/4.0 ] || sed -i '/^abi /d; /userns,/d' /etc/apparmor.d/mosey
+        apparmor_parser --skip-kernel-load --skip-cache /etc/apparmor.d/mosey
         cd /usr/local
         ls -L bin/features share/man/man1/mosq.1 share/bash-completion/completions/mosq
         ls /etc/default/mosd lib/systemd/system/mosd.service lib/systemd/system-generators/mosey
@@ -161,6 +173,8 @@ class SystemdIT {
         /opt/mosey/libexec/setup remove
         test "$(find $OLDPWD/layers/usr/local -type f,l -printf %f)" = mon
         grep other bin/mon
+        test ! -e /etc/apparmor.d/mosey
+        test ! -e /etc/needrestart/conf.d/mosey.conf
         """;
     try (Installation mosey = new Installation()) {
       mosey.run("unshare", "-m", "sh", "-exc", script, mosey.binDirectory().toString()).ok();

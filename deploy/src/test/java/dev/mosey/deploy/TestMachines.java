@@ -1,5 +1,8 @@
 package dev.mosey.deploy;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.machines.MachineNodes;
@@ -30,6 +33,8 @@ final class TestMachines implements AutoCloseable {
       mosd.home.sweep-after = 1m
       """;
 
+  private static final String LIVE = "any program moves here";
+
   private static TestMachines shared;
 
   private final Installation installation = new Installation();
@@ -43,12 +48,18 @@ final class TestMachines implements AutoCloseable {
               installation.folder().resolve("machines"),
               installation.binDirectory().getParent(),
               NODES);
+      String obstacle = machines.unavailableReason();
+      assumeTrue(obstacle == null, "needs user namespaces: " + obstacle);
+      assumeTrue(machines.hasFuse(), "needs FUSE");
       folder = machines.share(installation.folder().resolve("shared"));
       installation.environment().put("MOSD_PROCESSES_LIVE_CRIU", writeCriuWrapper().toString());
       installation
           .environment()
           .put("MOSD_CONFIG", Files.writeString(folder.resolve("mosd.conf"), CONFIG).toString());
       start();
+    } catch (RuntimeException | AssertionError e) {
+      close();
+      throw e;
     } catch (IOException e) {
       close();
       throw new UncheckedIOException(e);
@@ -59,7 +70,13 @@ final class TestMachines implements AutoCloseable {
   }
 
   /** Returns the cluster that several test classes use in turn. It stops when the JVM exits. */
-  static synchronized TestMachines shared() {
+  static TestMachines shared() {
+    sharedForFiles().assumeLiveMigration();
+    return sharedForFiles();
+  }
+
+  /** Like {@link #shared()}, for tests that do not need live migration. */
+  static synchronized TestMachines sharedForFiles() {
     if (shared == null) {
       shared = new TestMachines();
       Runtime.getRuntime().addShutdownHook(new Thread(shared::close));
@@ -93,11 +110,28 @@ final class TestMachines implements AutoCloseable {
     NODES.forEach(this::awaitReady);
   }
 
-  private void awaitReady(String node) {
+  /** Skips the test unless alpha can migrate programs. The other machines must then be able to. */
+  void assumeLiveMigration() {
+    assumeTrue(
+        liveMigrationOn("alpha").equals(LIVE), () -> "needs CRIU: " + liveMigrationOn("alpha"));
+    assertThat(NODES).map(this::liveMigrationOn).containsOnly(LIVE);
+  }
+
+  private String liveMigrationOn(String node) {
+    return json("features", node).at("/items/0/live").asText();
+  }
+
+  /** Sends a signal to a machine's daemon. */
+  void signalDaemon(String machine, String signal) {
+    runOn(machine, "kill -" + signal + " " + installation.daemon(machine).pid()).ok();
+  }
+
+  /** Waits until the node answers and the cluster is complete. */
+  void awaitReady(String node) {
     await(
-        "live migration on " + node,
+        "the features of " + node,
         () -> run("features", node, "-o", "json").out(),
-        features -> features.contains("any program moves here"));
+        features -> features.contains("\"live\":"));
     for (String observer : NODES) {
       await(
           observer + " to see three open nodes",

@@ -16,7 +16,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * these formats: see {@code GoldenTest}, {@code BooksSerializerTest}, {@code
  * HandoverCompatibilityTest}, {@code FramesTest} and {@link ReleasedDataIT}.
  */
-@Tag("long")
+@Order(1) // Starts first because this is one of the slowest classes.
 class UpgradeIT {
   private static final List<String> NODES = List.of("alpha", "beta", "gamma");
 
@@ -108,7 +110,15 @@ class UpgradeIT {
     }
   }
 
+  @Test
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
+  void upgradesFromLatestRelease() throws IOException {
+    rollingUpgradeNeitherLosesNorRestartsJobs(
+        "2f1f9cf2", /* hasLiveMigration= */ true, /* handsOverStreams= */ true);
+  }
+
   @ParameterizedTest
+  @Tag("long")
   @CsvSource({"7d0e033, false, false", "9886756d, true, true"})
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void rollingUpgradeNeitherLosesNorRestartsJobs(

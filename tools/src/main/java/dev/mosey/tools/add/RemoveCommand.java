@@ -82,8 +82,9 @@ public final class RemoveCommand {
     List<String> names = machine.nodeNames().stream().filter(nodes::containsKey).toList();
     if (names.contains(context.client().execute(Request.get("/status")).json().text("node"))) {
       throw Failure.refused(
-          "cannot remove the node that this command is connected to",
-          "run the command on another node; for the last node, see 'Uninstall' in docs/install.md");
+          "cannot remove the machine that this command is connected to",
+          "run the command on another machine; for a trial cluster, run 'mosixd discard'; for the"
+              + " last node, see 'Uninstall' in docs/install.md");
     }
     List<String> upNames =
         names.stream().filter(name -> ManagedCluster.isUp(nodes.get(name))).toList();

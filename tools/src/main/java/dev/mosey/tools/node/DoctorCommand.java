@@ -25,10 +25,10 @@ final class DoctorCommand {
     return CommandContext.command("doctor", "Check the cluster and suggest fixes")
         .details(
             "Checks the ports between all pairs of nodes, clocks, versions, user accounts, network"
-                + " mounts, work directories, FUSE, CRIU, cgroups, GPUs, and whether tasks are"
-                + " saved before a machine sleeps. Apply each fix on the nodes that the problem"
-                + " names. If no node is reachable, checks this machine's configuration and service"
-                + " instead.",
+                + " mounts, work directories, FUSE, CRIU, cgroups, GPUs, system settings, and"
+                + " whether tasks are saved before a machine sleeps. Apply each fix on the nodes"
+                + " that the problem names. If no node is reachable, checks this machine's"
+                + " configuration and service instead.",
             "In a multi-user cluster, up to 200 accounts are compared: yours, those of recent"
                 + " users, and those in /etc/passwd on the node you are connected to.",
             "Errors, including unreachable nodes, give exit status 1; warnings do not. With -o"

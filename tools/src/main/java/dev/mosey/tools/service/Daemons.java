@@ -126,6 +126,7 @@ final class Daemons {
       ProcessBuilder builder = new ProcessBuilder(command);
       builder.environment().clear();
       builder.environment().putAll(context.caller().environment());
+      builder.environment().putAll(nodes.shareVariables(node.name()));
       // The daemon's working directory differs from the caller's.
       builder
           .environment()

@@ -12,8 +12,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -24,6 +26,9 @@ import java.util.stream.Stream;
 public final class LocalNodeSettings {
   private final Path stateDirectory;
   private final Map<String, StartOptions> nodes = new LinkedHashMap<>();
+
+  /** The nodes of {@code --local}, in order. */
+  private final Set<String> trialNames = new LinkedHashSet<>();
 
   /**
    * The start options of one node.
@@ -170,7 +175,9 @@ public final class LocalNodeSettings {
 
   private void read() {
     try {
-      for (JsonValue node : JsonText.parse(Files.readString(file())).get("nodes").items()) {
+      JsonValue saved = JsonText.parse(Files.readString(file()));
+      trialNames.addAll(saved.texts("local"));
+      for (JsonValue node : saved.get("nodes").items()) {
         StartOptions options =
             new StartOptions(
                 node.text("name", ""),
@@ -213,7 +220,12 @@ public final class LocalNodeSettings {
     try {
       Files.createDirectories(stateDirectory);
       Path tempFile = Files.createTempFile(stateDirectory, "nodes", ".new");
-      Files.writeString(tempFile, new JsonValue.Members().put("nodes", entries) + "\n");
+      Files.writeString(
+          tempFile,
+          new JsonValue.Members()
+                  .put("nodes", entries)
+                  .put("local", trialNodes().isEmpty() ? null : trialNodes())
+              + "\n");
       Files.move(
           tempFile, file(), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {
@@ -244,6 +256,27 @@ public final class LocalNodeSettings {
         .filter(host -> !NodeAddress.isLoopback(host))
         .findFirst()
         .orElse("127.0.0.1");
+  }
+
+  /** Returns the names of the nodes that were started with {@code --local}. */
+  List<String> trialNodes() {
+    return trialNames.stream().filter(nodes::containsKey).toList();
+  }
+
+  void addTrialNodes(List<String> names) {
+    trialNames.addAll(names);
+  }
+
+  /**
+   * Returns the variables that tell a node its share of the machine. Unlike unknown flags, they do
+   * not stop an earlier release's daemon.
+   */
+  Map<String, String> shareVariables(String name) {
+    List<String> names = trialNodes();
+    return names.contains(name)
+        ? Map.of(
+            "MOSD_LOCAL_COUNT", "" + names.size(), "MOSD_LOCAL_INDEX", "" + names.indexOf(name))
+        : Map.of();
   }
 
   /** Adds or replaces a node's options, in memory only. */

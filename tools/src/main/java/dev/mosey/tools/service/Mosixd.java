@@ -13,7 +13,8 @@ public final class Mosixd {
       Option.value(
           "--local",
           "N",
-          "Start a cluster of N nodes on this machine, named alpha, beta, gamma, ...");
+          "Start a trial cluster of N nodes on this machine, named alpha, beta, gamma, ... They"
+              + " divide its memory, and alpha gets its GPUs.");
   static final Option FRESH =
       Option.flag("--fresh", "Delete the nodes' data and saved options before starting.");
   static final Option NAME =
@@ -132,7 +133,8 @@ public final class Mosixd {
                     .operands(NODES)
                     .options(TIMEOUT)
                     .examples("mosixd restart beta")
-                    .does(SystemServiceCommands::restart)))
+                    .does(SystemServiceCommands::restart),
+                DiscardCommand.command()))
         .examples("mosixd start --local 3", "mosixd status", "mosixd stop");
   }
 }

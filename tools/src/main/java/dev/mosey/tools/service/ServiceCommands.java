@@ -117,6 +117,9 @@ final class ServiceCommands {
           "this machine belongs to a multi-user cluster; until you run 'mosixd stop', your commands"
               + " use your personal node and do not show your jobs in that cluster");
     }
+    if (context.arguments().has(Mosixd.LOCAL) && nodeOperands().isEmpty()) {
+      addTrialNodes(names);
+    }
     nodes.write();
     try {
       return startAll(names, START_TIMEOUT_SECONDS);
@@ -138,6 +141,16 @@ final class ServiceCommands {
           }
         });
     nodes.write();
+  }
+
+  private void addTrialNodes(List<String> names) {
+    if (!nodes.trialNodes().containsAll(names)
+        && names.stream().anyMatch(name -> findDaemon(name) != null)) {
+      context.printNote(
+          "running nodes keep their share of the machine's memory and GPUs until you stop and start"
+              + " them");
+    }
+    nodes.addTrialNodes(names);
   }
 
   private boolean hasNewOptions(String name) {

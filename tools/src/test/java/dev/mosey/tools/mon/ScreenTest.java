@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -218,6 +219,7 @@ class ScreenTest {
   }
 
   @Test
+  @Tag("long")
   void rendersLargeClusterWithin100Millis() {
     ClusterSnapshot fleet = MonSamples.fleet(500);
     List<JsonValue> tasks = new ArrayList<>();

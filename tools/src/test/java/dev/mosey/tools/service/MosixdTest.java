@@ -628,4 +628,16 @@ class MosixdTest {
             "mosixd: beta is not ready yet\nhint: the node is still starting; see the log at ");
     assertThat(cli.run("mosixd stop").status()).isZero();
   }
+
+  @Test
+  void discardNeedsForceIfClusterHasOtherNodesAndKeepsThose() {
+    cli.run("mosixd start --local 2");
+    cli.run("mosixd start --name real");
+
+    assertThat(cli.run("mosixd discard").status()).isOne();
+    assertThat(cli.run("mosixd status -o quiet").out()).isEqualTo("alpha\nbeta\nreal\n");
+
+    assertThat(cli.run("mosixd discard --force").status()).isZero();
+    assertThat(cli.run("mosixd status -o quiet").out()).isEqualTo("real\n");
+  }
 }

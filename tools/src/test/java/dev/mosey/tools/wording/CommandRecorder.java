@@ -87,7 +87,11 @@ final class CommandRecorder implements AutoCloseable {
           .as("Requests of %s need exactly one answer in wording/answers", invocation.arguments())
           .isEmpty();
       UnaryOperator<String> normalize =
-          text -> clock.restore(text.replace(url, SHOWN_URL).replace(home.toString(), SHOWN_HOME));
+          text ->
+              clock.restore(
+                  withoutLocalAccount(text)
+                      .replace(url, SHOWN_URL)
+                      .replace(home.toString(), SHOWN_HOME));
       return Optional.of(
           render("out|", normalize.apply(result.out()))
               + render("err|", normalize.apply(result.err()))
@@ -127,5 +131,11 @@ final class CommandRecorder implements AutoCloseable {
   @Override
   public void close() throws IOException {
     unreachableSocket.close();
+  }
+
+  /** The sample jobs belong to ann, who may or may not have an account on this machine. */
+  private static String withoutLocalAccount(String text) {
+    return text.replaceAll("UserId=ann\\(\\d+\\) GroupId=\\S+", "UserId=ann GroupId=N/A")
+        .replaceAll("User/Group: ann/\\S+", "User/Group: ann/N/A");
   }
 }

@@ -23,7 +23,8 @@ public record Finding(
     CRIU,
     CGROUPS,
     GPUS,
-    SLEEP;
+    SLEEP,
+    SYSTEM;
 
     /** Returns the name in JSON. */
     @JsonValue

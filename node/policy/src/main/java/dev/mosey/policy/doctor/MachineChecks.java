@@ -65,6 +65,7 @@ final class MachineChecks {
     fuse(node, nodes, findings);
     gpus(node, findings);
     sleep(node, findings);
+    systemDefaults(node, findings);
   }
 
   static boolean migratesLive(NodeSurvey node) {
@@ -130,7 +131,9 @@ final class MachineChecks {
     }
     gpus.fixesByProblem()
         .forEach((problem, fix) -> findings.add(Check.GPUS.warning(node.name(), problem, fix)));
-    if (offered > gpus.detected() || (offered == 0 && gpus.detected() > 0)) {
+    Map<String, Long> limits = node.features().limits();
+    boolean sharesMachine = limits != null && limits.containsKey("local_nodes");
+    if (offered > gpus.detected() || (offered == 0 && !sharesMachine && gpus.detected() > 0)) {
       findings.add(
           Check.GPUS.warning(
               node.name(),
@@ -184,5 +187,40 @@ final class MachineChecks {
                         "run 'mosq why "
                             + id
                             + "'; only jobs with --move live or checkpoint keep their progress")));
+  }
+
+  private static void systemDefaults(NodeSurvey node, List<Finding> findings) {
+    NodeFacts.SystemDefaults system = node.facts().system();
+    if (system == null) {
+      findings.add(
+          Check.SYSTEM.unchecked(
+              node.name(),
+              "this version does not report the system's settings",
+              "upgrade the node"));
+      return;
+    }
+    String fix = "run 'sudo libexec/system-settings install' in Mosey's directory";
+    if (system.restartsAfterUpdates()) {
+      findings.add(
+          Check.SYSTEM.warning(
+              node.name(),
+              "after library updates, needrestart restarts the node and its jobs",
+              fix));
+    }
+    if (system.removesIpcAtLogout()) {
+      findings.add(
+          Check.SYSTEM.warning(
+              node.name(),
+              "a logout deletes the semaphores and shared memory of that user's jobs",
+              fix + ", and remove any RemoveIPC=yes from /etc/systemd/logind.conf.d"));
+    }
+    if (system.stopsAtLogout()) {
+      findings.add(
+          Check.SYSTEM.warning(
+              node.name(),
+              "the node and its jobs stop when its user logs out",
+              "run 'loginctl enable-linger' as that user, and start the node with the user unit"
+                  + " (docs/install.md)"));
+    }
   }
 }

@@ -19,6 +19,7 @@ import java.util.Set;
  *     noexec; otherwise null
  * @param gpus null if the driver did not answer in time
  * @param unsavedTasks some of the tasks that were not saved before the last sleep, with the reasons
+ * @param system null if the node runs a version that does not report it
  */
 public record NodeFacts(
     List<FailedConnection> failedConnections,
@@ -30,7 +31,8 @@ public record NodeFacts(
     ExportRules.MountCapability mounts,
     Gpus gpus,
     Sleep sleep,
-    Map<String, String> unsavedTasks) {
+    Map<String, String> unsavedTasks,
+    SystemDefaults system) {
   /** A failed TCP connection to a node's cluster port or HTTP port. */
   public record FailedConnection(String node, String address, boolean http, String error) {}
 
@@ -66,4 +68,14 @@ public record NodeFacts(
 
   /** The machine's handling of sleep. NetworkManager disconnects too early without Mosey's hook. */
   public record Sleep(InhibitorStatus inhibitor, boolean lacksNetworkHook) {}
+
+  /**
+   * The settings of the operating system that would harm this node's running tasks.
+   *
+   * @param restartsAfterUpdates true if needrestart may restart the node's service
+   * @param removesIpcAtLogout true if logind deletes the semaphores of a user's tasks
+   * @param stopsAtLogout true if the node ends with its user's last login session
+   */
+  public record SystemDefaults(
+      boolean restartsAfterUpdates, boolean removesIpcAtLogout, boolean stopsAtLogout) {}
 }

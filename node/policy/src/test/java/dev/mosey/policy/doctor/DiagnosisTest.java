@@ -46,6 +46,7 @@ class DiagnosisTest {
     String noexec;
     String architecture = "amd64";
     String mountObstacle;
+    NodeFacts.SystemDefaults system = new NodeFacts.SystemDefaults(false, false, false);
     NodeFacts.Gpus gpus = new NodeFacts.Gpus(0, Map.of(), List.of());
     InhibitorStatus inhibitor = new InhibitorStatus(InhibitorStatus.State.HELD, 30_000, null);
 
@@ -73,7 +74,8 @@ class DiagnosisTest {
                   1, new Exports.Platform(architecture, "2.36"), mountObstacle),
               gpus,
               new NodeFacts.Sleep(inhibitor, false),
-              Map.of());
+              Map.of(),
+              system);
       return new NodeSurvey(
           name,
           contact,
@@ -215,5 +217,17 @@ class DiagnosisTest {
     beta.features.put("resources", Map.of("gpu", 1));
     gamma.gpus = new NodeFacts.Gpus(0, Map.of("no driver", "install it"), List.of());
     assertFindings("ERROR GPUS [alpha]", "WARNING GPUS [beta]", "WARNING GPUS [gamma]");
+  }
+
+  @Test
+  void warnsOfSystemDefaultsThatHarmJobs() {
+    alpha.system = new NodeFacts.SystemDefaults(true, true, false);
+    beta.system = new NodeFacts.SystemDefaults(false, false, true);
+    gamma.system = null;
+    assertFindings(
+        "WARNING SYSTEM [alpha]",
+        "WARNING SYSTEM [alpha]",
+        "WARNING SYSTEM [beta]",
+        "UNCHECKED SYSTEM [gamma]");
   }
 }

@@ -18,12 +18,14 @@ import java.lang.management.ThreadMXBean;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Detects accidental full scans. The CPU time limits are ten times the measured values, so that
  * slow machines pass.
  */
+@Tag("extended")
 class BooksPerformanceTest {
   private static final int TASK_COUNT = 100_000;
 

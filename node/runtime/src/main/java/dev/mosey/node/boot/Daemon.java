@@ -21,6 +21,7 @@ import dev.mosey.node.keeper.WorkloadCgroups;
 import dev.mosey.node.store.Backup;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.BackgroundWriter;
 import dev.mosey.node.store.disk.MachineIdentity;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.disk.StoreSettings;
@@ -233,7 +234,11 @@ final class Daemon {
       HostId self,
       HostHandoverState inheritedState) {
     ClusterTransport transport = new ClusterTransport(self, settings.cluster().messageBytes());
-    ClusterLifecycle cluster = createCluster(key, store, transport);
+    AtomicFile members = store.directory().file("members");
+    BackgroundWriter membersWriter = new BackgroundWriter(members);
+    ClusterLifecycle cluster =
+        createCluster(
+            key, store, transport, new MemberFile(members::readText, membersWriter::write));
     AddressMonitor monitor = new AddressMonitor(settings, cluster.peers());
     AddressFollower follower = new AddressFollower(settings, cluster, monitor);
     StandbyHomes deputies = startStandbyHomes(store, transport, cluster);
@@ -280,22 +285,23 @@ final class Daemon {
       deputies.close();
       cluster.close();
       node.stop();
+      membersWriter.awaitWrite();
     }
   }
 
   private ClusterLifecycle createCluster(
-      ClusterKey key, NodeStore store, ClusterTransport transport) {
+      ClusterKey key, NodeStore store, ClusterTransport transport, MemberFile memberFile) {
     Set<String> capabilities = new HashSet<>(ClusterLifecycle.CAPABILITIES);
     if (deputyBy.isPresent()) {
       capabilities.remove(WitnessRequest.CAPABILITY); // A deputy's host never replies.
     }
-    AtomicFile membersFile = store.directory().file("members");
+
     return new ClusterLifecycle(
         new ClusterLifecycle.Dependencies(
             settings,
             key,
             transport,
-            new MemberFile(membersFile::readText, membersFile::writeText),
+            memberFile,
             capabilities,
             view -> events.add(new Event.MembershipChanged(view)),
             reason -> events.add(joinRefusedEvent(store, reason))));

@@ -1,6 +1,8 @@
 package dev.mosey.node.boot;
 
+import ch.qos.logback.classic.AsyncAppender;
 import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.pattern.ThrowableProxyConverter;
 import ch.qos.logback.classic.spi.Configurator;
@@ -21,7 +23,9 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.IntSupplier;
 import java.util.regex.Pattern;
+import org.slf4j.LoggerFactory;
 
 /**
  * Configures the daemon's logging. Logs go to stderr, so that stdout has only the ready line.
@@ -31,6 +35,8 @@ import java.util.regex.Pattern;
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class Logging extends ContextAwareBase implements Configurator {
   private static final String LEVEL_VARIABLE = "MOSD_LOG_LEVEL";
+  private static final String STDERR = "stderr";
+  private static final int QUEUED_LINES_MAX = 8_192;
 
   private static final Map<String, Level> LIBRARY_LEVELS =
       Map.of(
@@ -54,6 +60,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
     encoder.start();
     ConsoleAppender<ILoggingEvent> stderr = new ConsoleAppender<>();
     stderr.setContext(context);
+    stderr.setName(STDERR);
     stderr.setTarget("System.err");
     stderr.setEncoder(encoder);
     stderr.start();
@@ -66,6 +73,31 @@ public final class Logging extends ContextAwareBase implements Configurator {
       context.getLogger("ROOT").addAppender(appender);
     }
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+  }
+
+  /**
+   * Runs the daemon with the log on its own thread, so that a stalled disk or terminal blocks no
+   * actor. Lines are dropped if too many are waiting.
+   */
+  static int withBackgroundWriter(IntSupplier daemon) {
+    Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    Appender<ILoggingEvent> stderr = root.getAppender(STDERR);
+    AsyncAppender background = new AsyncAppender();
+    background.setContext(root.getLoggerContext());
+    background.setQueueSize(QUEUED_LINES_MAX);
+    background.setNeverBlock(true);
+    background.addAppender(stderr);
+    background.start();
+    root.detachAppender(stderr);
+    root.addAppender(background);
+    try {
+      return daemon.getAsInt();
+    } finally {
+      root.detachAppender(background);
+      background.stop(); // This writes the waiting lines, and stops the wrapped appender too.
+      stderr.start();
+      root.addAppender(stderr);
+    }
   }
 
   /**

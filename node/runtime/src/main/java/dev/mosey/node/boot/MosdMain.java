@@ -4,6 +4,7 @@ import dev.mosey.node.cluster.address.HostResolver;
 import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.ConfigProblems.Problem;
 import dev.mosey.node.config.ConfigSection;
+import dev.mosey.node.config.LocalShare;
 import dev.mosey.node.config.MachineSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.config.SettingsLoader;
@@ -85,7 +86,8 @@ public final class MosdMain {
       }
       Daemon daemon =
           new Daemon(
-              withDetectedCapabilities(settings),
+              withDetectedCapabilities(
+                  NodeCapacity.withLocalShare(settings, options.resourceNames())),
               options.restoreFrom(),
               options.deputyBy(),
               host ->
@@ -94,7 +96,7 @@ public final class MosdMain {
               out,
               err);
       onCreated.accept(daemon);
-      return daemon.run();
+      return Logging.withBackgroundWriter(daemon::run);
     } catch (Failure e) {
       String hint = Objects.requireNonNullElse(e.hint(), "see 'mosd --help'");
       printError(err, e.getMessage(), hint);
@@ -228,6 +230,7 @@ public final class MosdMain {
     HostSettings.from(mosd);
     StreamSettings.from(mosd);
     StoreSettings.from(mosd);
+    LocalShare.from(mosd);
     return settings;
   }
 

@@ -7,7 +7,10 @@ import dev.mosey.protocol.option.Values;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The command-line options of {@code mosd}. */
 public final class MosdOptions {
@@ -162,5 +165,13 @@ public final class MosdOptions {
   private Path path(Option option) {
     String text = parsed.text(option);
     return text == null ? null : Path.of(text);
+  }
+
+  /** Returns the names of the resources that are given on the command line. */
+  Set<String> resourceNames() {
+    return parsed.all(RESOURCE).stream()
+        .flatMap(list -> Stream.of(list.split(",")))
+        .map(amount -> amount.replaceFirst("[.=].*", "").strip())
+        .collect(Collectors.toSet());
   }
 }

@@ -84,7 +84,7 @@ import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
@@ -296,8 +296,10 @@ final class Node {
     return new Node(dependencies);
   }
 
+  /** The actors do not share the threads of the HTTP API, whose requests may wait for a disk. */
   private <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
-    return system.systemActorOf(behavior, name, Props.empty());
+    return system.systemActorOf(
+        behavior, name, DispatcherSelector.fromConfig("mosd-urgent-dispatcher"));
   }
 
   /** Returns the actors whose failure shuts the node down, by their user-facing names. */
@@ -684,7 +686,7 @@ final class Node {
                 HostSettings.from(dependencies.settings().effectiveConfig()).checkpointBounds()),
             dependencies.store().output(),
             new JobHistory(dependencies.store().history(), dependencies.self().node()),
-            dependencies.store().directory().space()::admitsNewWork,
+            dependencies.store().directory().space()::hadSpaceForNewWork,
             dependencies.settings().roles().contains(NodeSettings.HOME),
             NodeFeatures.of(
                 dependencies.settings(), dependencies.keeper().cgroups(), System.getenv("PATH")),

@@ -1,11 +1,13 @@
 package dev.mosey.node.boot;
 
+import dev.mosey.node.config.LocalShare;
 import dev.mosey.node.config.MachineSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.load.LinuxMachine;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.protocol.job.Resources;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Computes the capacity that a node offers to tasks. */
@@ -49,6 +51,13 @@ final class NodeCapacity {
                 cores,
                 Resources.PLACEHOLDER_SUPPORT,
                 Resources.PLENTY));
+  }
+
+  /** Leaves the other nodes of {@code mosixd start --local} their share of the machine. */
+  static NodeSettings withLocalShare(NodeSettings settings, Set<String> ownResources) {
+    double memoryMb = from(settings).resources().memoryMb();
+    return settings.withMachine(
+        LocalShare.of(settings).divide(settings.machine(), memoryMb, ownResources));
   }
 
   private static int slots(NodeSettings settings) {

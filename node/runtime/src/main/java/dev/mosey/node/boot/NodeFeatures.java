@@ -1,5 +1,6 @@
 package dev.mosey.node.boot;
 
+import dev.mosey.node.config.LocalShare;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.host.live.LiveProbe;
 import dev.mosey.node.host.workload.HostSettings;
@@ -89,6 +90,10 @@ final class NodeFeatures {
     limits.put("checkpoint_bytes", host.checkpointBytesMax());
     limits.put("checkpoint_files", (long) host.checkpointFilesMax());
     limits.put("output_bytes_of_a_stream", store.output().streamBytesMax());
+    int localNodes = LocalShare.of(settings).count();
+    if (localNodes > 1) {
+      limits.put("local_nodes", (long) localNodes);
+    }
     return limits;
   }
 }

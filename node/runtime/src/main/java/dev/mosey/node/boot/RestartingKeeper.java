@@ -16,8 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Starts a new keeper whenever the current one exits. A keeper exits, with all its workloads, when
- * it is killed or when the daemon misses heartbeats for too long, for example while stopped or
- * starved of CPU.
+ * it is killed or when the daemon misses heartbeats for {@code mosd.keeper.silence-limit}.
  */
 final class RestartingKeeper implements Keeper {
   private static final Logger LOG = LoggerFactory.getLogger(RestartingKeeper.class);

@@ -9,22 +9,21 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Stores the known members in the node's data directory. After a restart, the node uses them to
  * find its cluster regardless of startup order, rather than founding a second one.
  */
 public final class MemberFile {
-  private static final Logger LOG = LoggerFactory.getLogger(MemberFile.class);
 
   private final Supplier<Optional<String>> reader;
-  private final Consumer<String> writer;
+  private final Function<String, CompletableFuture<Void>> writer;
   private volatile List<KnownMember> storedMembers = List.of();
   private boolean firstStart;
+  private volatile CompletableFuture<Void> lastWrite = CompletableFuture.completedFuture(null);
 
   /**
    * A member that this node has met.
@@ -58,9 +57,10 @@ public final class MemberFile {
    * Creates an instance that accesses the file through callbacks.
    *
    * @param reader returns the content, or empty if the file does not exist
-   * @param writer replaces the content atomically and durably
+   * @param writer replaces the content in the background, and completes once it is durable
    */
-  public MemberFile(Supplier<Optional<String>> reader, Consumer<String> writer) {
+  public MemberFile(
+      Supplier<Optional<String>> reader, Function<String, CompletableFuture<Void>> writer) {
     this.reader = reader;
     this.writer = writer;
   }
@@ -71,6 +71,9 @@ public final class MemberFile {
    * @throws IllegalArgumentException if the file cannot be parsed
    */
   List<KnownMember> read() {
+    if (!lastWrite.isDone() || lastWrite.isCompletedExceptionally()) {
+      return storedMembers;
+    }
     Optional<String> text = reader.get();
     firstStart = text.isEmpty();
     if (firstStart) {
@@ -92,28 +95,27 @@ public final class MemberFile {
   }
 
   /**
-   * Writes the members if they have changed. A failure is only logged, because the old list is
-   * still usable.
+   * Writes the members if they have changed. Never blocks.
    *
-   * @return true if the file now has this content
+   * @return completes once the file has this content
    */
-  boolean write(Collection<KnownMember> members) {
+  CompletableFuture<Void> write(Collection<KnownMember> members) {
     List<KnownMember> sortedMembers = new ArrayList<>(members);
     sortedMembers.sort(java.util.Comparator.comparing(KnownMember::name));
-    if (sortedMembers.equals(storedMembers)) {
-      return true;
+    if (sortedMembers.equals(storedMembers) && !lastWrite.isCompletedExceptionally()) {
+      return lastWrite;
     }
     try {
-      writer.accept(
-          Json.MAPPER
-              .writerWithDefaultPrettyPrinter()
-              .writeValueAsString(new Content(sortedMembers)));
+      lastWrite =
+          writer.apply(
+              Json.MAPPER
+                  .writerWithDefaultPrettyPrinter()
+                  .writeValueAsString(new Content(sortedMembers)));
       storedMembers = sortedMembers;
       firstStart = false;
-      return true;
-    } catch (JsonProcessingException | RuntimeException e) {
-      LOG.warn("cannot save the list of known members: {}", e.getMessage());
-      return false;
+      return lastWrite;
+    } catch (JsonProcessingException e) {
+      return CompletableFuture.failedFuture(e);
     }
   }
 }

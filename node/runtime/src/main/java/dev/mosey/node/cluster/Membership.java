@@ -586,7 +586,10 @@ public final class Membership {
         .ifPresent(member -> cluster.manager().tell(new Down(member.address())));
     registry.forget(forget.name());
     applicants.forget(forget.name());
-    forget.replyTo().tell(dependencies.memberFile().write(registry.membersToStore()));
+    dependencies
+        .memberFile()
+        .write(registry.membersToStore())
+        .whenComplete((_, failure) -> forget.replyTo().tell(failure == null));
     publish();
   }
 

@@ -96,6 +96,14 @@ public record MachineSettings(
         slots, speed, Map.copyOf(newResources), labels, Map.copyOf(newDevices), gpuTypes);
   }
 
+  /** Returns a copy that offers no GPUs, even if some are detected later. */
+  MachineSettings withoutGpus() {
+    Map<String, List<String>> otherDevices = new HashMap<>(devices);
+    otherDevices.remove(GPU);
+    return new MachineSettings(slots, speed, resources, labels, Map.copyOf(otherDevices), List.of())
+        .withResources(Map.of(GPU, 0.0));
+  }
+
   /** Returns a copy with additional resources. */
   public MachineSettings withResources(Map<String, Double> extraResources) {
     Map<String, Double> newResources = new HashMap<>(resources);

@@ -1,5 +1,6 @@
 package dev.mosey.node.home;
 
+import dev.mosey.node.cluster.StatusQueries;
 import dev.mosey.node.home.history.HistoryRow;
 import dev.mosey.policy.home.HomeLinks;
 import dev.mosey.policy.home.books.Books;
@@ -147,11 +148,7 @@ final class BooksReplica {
   }
 
   private <T> void runQuery(Home.Read<T> read) {
-    try {
-      read.replyTo().tell(read.query().apply(view()));
-    } catch (RuntimeException e) {
-      context.getLog().error("event=read-failed", e);
-    }
+    StatusQueries.answer(read.replyTo(), () -> read.query().apply(view()));
   }
 
   /** Notifies the watchers of the given jobs, and those whose task has changed state or host. */

@@ -1,6 +1,7 @@
 package dev.mosey.node.home;
 
 import dev.mosey.node.home.history.JobHistory;
+import dev.mosey.node.store.disk.DiskThread;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.HomeEffect;
@@ -24,8 +25,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +52,7 @@ final class EffectRunner {
   private final Set<JobInput> checksInFlight = ConcurrentHashMap.newKeySet();
   private final Set<JobId> unresolvedJobs = ConcurrentHashMap.newKeySet();
   private final Set<JobId> queriesInFlight = ConcurrentHashMap.newKeySet();
+  private final Executor entryReader = DiskThread.named("task-entries");
   private long ordersSent;
 
   EffectRunner(
@@ -60,6 +64,29 @@ final class EffectRunner {
     this.history = new JobHistory(dependencies.storage().history().get(), dependencies.name());
   }
 
+  /** Completes the start orders of tasks that differ within their job, which may read a blob. */
+  CompletableFuture<List<HomeEffect>> prepare(List<HomeEffect> effects) {
+    return effects.stream()
+            .anyMatch(
+                effect ->
+                    effect instanceof HomeEffect.SendOrders send && needsEntries(send.orders()))
+        ? CompletableFuture.supplyAsync(
+            () -> effects.stream().flatMap(this::expand).toList(), entryReader)
+        : CompletableFuture.completedFuture(effects);
+  }
+
+  private Stream<HomeEffect> expand(HomeEffect effect) {
+    return effect instanceof HomeEffect.SendOrders(var host, var orders) && needsEntries(orders)
+        ? withEntries(orders).stream().map(message -> new HomeEffect.SendOrders(host, message))
+        : Stream.of(effect);
+  }
+
+  private static boolean needsEntries(Orders orders) {
+    return orders.specs().values().stream()
+        .anyMatch(spec -> TaskEntries.differsPerTask(spec) || hasMultipleRanges(spec));
+  }
+
+  /** Runs an effect. One that may start tasks must come from {@link #prepare}. */
   void run(HomeEffect effect) {
     dependencies.effectHook().accept(effect);
     switch (effect) {
@@ -222,10 +249,8 @@ final class EffectRunner {
 
   private void sendOrders(HomeEffect.SendOrders send) {
     int bytesMax = dependencies.rules().limits().ordersBytesMax();
-    for (Orders message : withEntries(send.orders())) {
-      for (Orders page : OrderPages.split(message, bytesMax, () -> ++ordersSent)) {
-        dependencies.transport().send(send.host(), page);
-      }
+    for (Orders page : OrderPages.split(send.orders(), bytesMax, () -> ++ordersSent)) {
+      dependencies.transport().send(send.host(), page);
     }
   }
 
@@ -235,10 +260,7 @@ final class EffectRunner {
    * alone.
    */
   private List<Orders> withEntries(Orders orders) {
-    if (orders.specs().values().stream()
-        .allMatch(spec -> !TaskEntries.differsPerTask(spec) && !hasMultipleRanges(spec))) {
-      return List.of(orders);
-    }
+
     List<Order> sharedOrders = new ArrayList<>(orders.orders().size());
     List<Orders> messages = new ArrayList<>();
     Set<Long> unreadableJobs = new HashSet<>();

@@ -4,6 +4,7 @@ import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.home.journal.PersistentHomeState;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.id.BooksId;
@@ -172,6 +173,10 @@ public final class Home {
   /** The events of this batch are durable. */
   record Written(long batch) implements Command {}
 
+  /** The disk access that the effects of this batch need has finished. */
+  record EffectsPrepared(long batch, CompletableFuture<List<HomeEffect>> effects)
+      implements Command {}
+
   /** The entity has stopped, on request or after a failed write. */
   record EntityStopped() implements Command {}
 
@@ -192,4 +197,12 @@ public final class Home {
 
   /** The history now covers all journal records up to this one. */
   record Projected(long sequenceNumber) implements Command {}
+
+  /** Returns the answer to new work on a node whose disk is full. */
+  public static BooksReply.Refused diskFullRefusal(NodeName node) {
+    return new BooksReply.Refused(
+        "full",
+        "node " + node + " cannot accept new jobs: its disk is full",
+        "free disk space on that node, or submit to another node");
+  }
 }

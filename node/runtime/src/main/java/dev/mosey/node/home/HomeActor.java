@@ -16,6 +16,7 @@ import dev.mosey.policy.home.HomeMachine;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.home.message.HomeEffect.QueueChanged;
 import dev.mosey.policy.lease.PeerTable;
 import dev.mosey.protocol.api.EventView;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -196,6 +198,8 @@ final class HomeActor {
       case Home.Projected message -> onProjected(message.sequenceNumber());
       case Home.Recovered recovery -> onRecovered(recovery);
       case Home.Written message -> onWritten(message.batch());
+      case Home.EffectsPrepared(var batch, var prepared) ->
+          completeBatch(batch, prepared.resultNow());
       case Home.SnapshotFinished message -> isSweepRequested = true;
       case Home.EntityStopped message -> onEntityStopped();
       case Home.ReplicaStopped message -> replica.spawn();
@@ -310,11 +314,16 @@ final class HomeActor {
     }
     boolean isNewWork =
         command instanceof BooksCommand.Submit || command instanceof BooksCommand.Retry;
-    if (isNewWork && !dependencies.storage().diskSpace().admitsNewWork()) {
+    if (isNewWork && !dependencies.storage().diskSpace().hadSpaceForNewWork()) {
+      return Home.diskFullRefusal(dependencies.name());
+    }
+    if (isOutOfSpace()) {
       return new BooksReply.Refused(
           "full",
-          "node " + dependencies.name() + " cannot accept new jobs: its disk is full",
-          "free disk space on that node, or submit to another node");
+          "node "
+              + dependencies.name()
+              + " cannot record the change: its disk is full, and its reserved space is used up",
+          "free disk space on that node, then try again");
     }
     return null;
   }
@@ -421,6 +430,9 @@ final class HomeActor {
       isSweepRequested = false;
       sweeper.sweep(LiveReferences.of(state));
     }
+    if (lifecycle.isOpen() && !isStopping() && isOutOfSpace()) {
+      return; // A failed write would close the job records, and with them the renewal of leases.
+    }
     if (!lifecycle.isOpen()) {
       processBatch(List.of(BatchItem.withoutReply(openCommand())));
     } else if (!pending.isEmpty() || isQueueStale) {
@@ -430,6 +442,10 @@ final class HomeActor {
       lifecycle.onEntityStopping();
       entity.tell(new BooksEntity.Close(state.close(lastSequenceNumber + 1)));
     }
+  }
+
+  private boolean isOutOfSpace() {
+    return dependencies.storage().store().books().isOutOfSpace();
   }
 
   private BooksCommand openCommand() {
@@ -467,10 +483,39 @@ final class HomeActor {
   }
 
   /**
-   * Completes a committed batch. The order matters: first update output tracking, then readers and
-   * clients, then run the effects.
+   * Updates output tracking for a committed batch. The batch stays in flight while its effects wait
+   * for a disk, so only lease renewals can overtake them.
    */
   private void onWritten(long batchNumber) {
+    if (inFlight == null || batchNumber != batchCount) {
+      return;
+    }
+    UncommittedBatch committedBatch = currentBatch;
+    if (!committedBatch.hasNothingToWrite()) {
+      commitDuration.observeSince(commitStartNanos);
+    }
+    for (HistoryRow row : committedBatch.rows()) {
+      output.onTaskFinished(row.id());
+    }
+    List<OutputStart> starts = OutputStart.of(state.books(), committedBatch.result().events());
+    starts.forEach(output::onTaskStarted);
+    if (!lifecycle.isOpen() || !committedBatch.result().events().isEmpty()) {
+      placements.update(
+          state.books(), lifecycle.isOpen() ? starts : OutputStart.allWriters(state.books()));
+    }
+    CompletableFuture<List<HomeEffect>> prepared =
+        effects
+            .prepare(committedBatch.result().effects())
+            .thenCombine(output.takeFilePreparations(), (readyEffects, _) -> readyEffects);
+    if (prepared.isDone()) {
+      completeBatch(batchNumber, prepared.resultNow());
+    } else {
+      context.pipeToSelf(prepared, (_, _) -> new Home.EffectsPrepared(batchNumber, prepared));
+    }
+  }
+
+  /** The order matters: first update readers and clients, then run the effects. */
+  private void completeBatch(long batchNumber, List<HomeEffect> readyEffects) {
     if (inFlight == null || batchNumber != batchCount) {
       return;
     }
@@ -482,24 +527,14 @@ final class HomeActor {
     historyLag = state.historyLag();
     if (!committedBatch.hasNothingToWrite()) {
       reopenBackoff = settings.reopenBackoffMin();
-      commitDuration.observeSince(commitStartNanos);
       state.takeQueueWaits().forEach(queueWait::observe);
       taskLog.write(state.takeLogEntries(), dependencies.bootClock().millis());
-    }
-    for (HistoryRow row : committedBatch.rows()) {
-      output.onTaskFinished(row.id());
-    }
-    List<OutputStart> starts = OutputStart.of(state.books(), committedBatch.result().events());
-    starts.forEach(output::onTaskStarted);
-    if (!lifecycle.isOpen() || !committedBatch.result().events().isEmpty()) {
-      placements.update(
-          state.books(), lifecycle.isOpen() ? starts : OutputStart.allWriters(state.books()));
     }
     project(committedBatch.sequenceNumber(), committedBatch.rows());
     replica.onCommitted(committedBatch, state);
     replica.publishHostState(state, shares);
     committedBatch.sendReplies();
-    committedBatch.result().effects().forEach(effects::run);
+    readyEffects.forEach(effects::run);
     publishEvents(committedBatch.jobEvents());
     if (isQueueStale || committedBatch.queueChanged().isPresent()) {
       isQueueStale = false;

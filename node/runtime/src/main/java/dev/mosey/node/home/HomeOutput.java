@@ -23,6 +23,7 @@ import dev.mosey.protocol.wire.Report;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -120,6 +121,11 @@ final class HomeOutput {
         start.id(), start.incarnation(), start.stdoutOffset(), start.stderrOffset());
     slurmFiles.onTaskStarted(start);
     earlyResults.onTaskStarted(start);
+  }
+
+  /** Completes once the output files of the newly started tasks are ready. */
+  CompletableFuture<Void> takeFilePreparations() {
+    return slurmFiles.takeTruncations();
   }
 
   void onTaskFinished(ProcessId id) {

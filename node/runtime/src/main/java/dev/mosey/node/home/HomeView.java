@@ -553,4 +553,14 @@ public final class HomeView {
   public List<SingletonClaim> singletonClaims(String user, String name) {
     return view.singletonClaims(user, name);
   }
+
+  /** Explains that this home's disk holds up its tasks, if it does. */
+  public Optional<String> fullDiskNotice() {
+    return dependencies.storage().diskSpace().hadSpaceForNewWork()
+        ? Optional.empty()
+        : Optional.of(
+            "the disk of "
+                + dependencies.name()
+                + " is full: output, checkpoints and exits may wait until space is freed there");
+  }
 }

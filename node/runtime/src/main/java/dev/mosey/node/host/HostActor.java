@@ -1,5 +1,6 @@
 package dev.mosey.node.host;
 
+import dev.mosey.node.cluster.StatusQueries;
 import dev.mosey.node.host.ProcessHost.Command;
 import dev.mosey.node.host.ProcessHost.Internal;
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
@@ -10,6 +11,7 @@ import dev.mosey.node.host.output.Outbox;
 import dev.mosey.node.host.output.Outboxes;
 import dev.mosey.node.host.output.OutputBufferPool;
 import dev.mosey.node.host.state.DeferredSpool;
+import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.host.Capacity;
@@ -43,10 +45,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -90,6 +91,9 @@ final class HostActor {
 
   /** The latest migration offer per task whose reply waits for this node's preparations. */
   private final Map<ProcessId, HostInput.OfferReceived> pendingOffers = new HashMap<>();
+
+  /** The latest write of each home's job record ID. New guests of that home wait for it. */
+  private final Map<NodeName, CompletableFuture<Void>> booksWrites = new HashMap<>();
 
   private final List<ActorRef<ProcessHost.Guests>> watchers = new ArrayList<>();
   private final Outboxes outboxes = new Outboxes();
@@ -238,9 +242,12 @@ final class HostActor {
             }
             case ProcessHost.BlobsInUse query -> query.replyTo().tell(blobsInUse());
             case ProcessHost.ListGuests(var homes, var replyTo) ->
-                replyTo.tell(GuestViews.list(machine, homes, dependencies.bootClock().millis()));
+                StatusQueries.answer(
+                    replyTo,
+                    () -> GuestViews.list(machine, homes, dependencies.bootClock().millis()));
             case ProcessHost.ReadOutput query ->
-                query.replyTo().tell(GuestViews.readOutput(machine, outboxes, query));
+                StatusQueries.answer(
+                    query.replyTo(), () -> GuestViews.readOutput(machine, outboxes, query));
             case ProcessHost.CancelGuests request -> cancel(request);
             case ProcessHost.Freeze(var id, var frozenBy) ->
                 handle(new HostInput.Freeze(id, frozenBy));
@@ -249,7 +256,7 @@ final class HostActor {
             case ProcessHost.ForgetHome(var home, var replyTo) -> {
               handle(new HostInput.HomeForgotten(home));
               dependencies.attachments().setReachable(home, true);
-              replyTo.tell(Done.getInstance());
+              replyTo.tell(dependencies.stateStore().flush());
             }
             case ProcessHost.SupersedeBooks(var books, var replyTo) ->
                 replyTo.tell(forgetSupersededBooks(books));
@@ -326,40 +333,24 @@ final class HostActor {
    */
   private void onOffer(NodeName source, Offer offer) {
     HostInput.OfferReceived input =
-        new HostInput.OfferReceived(source, offer, workloadFactory.refusalReason(offer.spec()));
-    if (input.unsuitableReason() != null) {
-      handle(input);
-    } else if (pendingOffers.put(offer.id(), input) == null) {
-      CompletableFuture<Optional<String>> directoryCheck =
-          workloadFactory.directoryObstacle(offer.spec());
-      directoryCheck
-          .thenCompose(
-              obstacle ->
-                  obstacle.isEmpty()
-                      ? workloadFactory.prepareForOffer(source, offer)
-                      : CompletableFuture.<Void>completedFuture(null))
-          .orTimeout(
-              dependencies.guestSettings().offerTimeoutMillis() * 3 / 4, TimeUnit.MILLISECONDS)
-          .whenComplete(
-              (ignored, failure) -> {
-                String refusalReason =
-                    directoryCheck
-                        .getNow(
-                            Optional.of("the node is still checking the job's working directory"))
-                        .orElseGet(() -> workloadFactory.missingBlobsReason(offer.spec(), failure));
-                context.getSelf().tell(new OfferPrepared(offer.id(), refusalReason));
-              });
+        new HostInput.OfferReceived(source, offer, /* unsuitableReason= */ null);
+    if (pendingOffers.put(offer.id(), input) == null) {
+      context.pipeToSelf(
+          workloadFactory.examineOffer(source, offer),
+          (refusal, failure) ->
+              new OfferPrepared(
+                  offer.id(), failure == null ? refusal.orElse(null) : ErrorMessages.of(failure)));
     }
   }
 
-  private boolean forgetSupersededBooks(BooksId books) {
+  private Optional<CompletableFuture<Void>> forgetSupersededBooks(BooksId books) {
     boolean hasSuperseded =
         machine.knownBooksIds().stream()
             .anyMatch(knownId -> knownId.home().equals(books.home()) && !books.isKnownAs(knownId));
     if (hasSuperseded) {
       handle(new HostInput.HomeForgotten(books.home()));
     }
-    return hasSuperseded;
+    return hasSuperseded ? Optional.of(dependencies.stateStore().flush()) : Optional.empty();
   }
 
   private void handle(HostInput input) {
@@ -373,10 +364,8 @@ final class HostActor {
 
   /** Flushes the spool and ignores all further messages, which are meant for the next daemon. */
   private Behavior<Command> onHandedOver() {
-    for (Guest guest : deferredSpool.takeDue(Long.MAX_VALUE)) {
-      spool(guest);
-    }
-    dependencies.stateStore().flush();
+    spoolAll();
+    handover.replyAfter(dependencies.stateStore().flush());
     timers.cancelAll();
     return Behaviors.ignore();
   }
@@ -384,8 +373,7 @@ final class HostActor {
   private void execute(HostEffect effect) {
     dependencies.effectObserver().accept(effect);
     switch (effect) {
-      case HostEffect.Send send ->
-          dependencies.transport().send(send.to(), outgoing.prepare(send.message()));
+      case HostEffect.Send send -> outgoing.send(send.to(), send.message());
       case HostEffect.ReportSoon report -> reportSoon(report.home(), report.slackMillis());
       case HostEffect.StartWorkload start -> startGuest(start);
       case HostEffect.PauseWorkload pause ->
@@ -422,7 +410,8 @@ final class HostActor {
         deferredSpool.drop(drop.id(), drop.incarnation());
         sendToGuest(drop.id(), drop.incarnation(), new ProcessCommand.Forget());
       }
-      case HostEffect.RememberBooks books -> dependencies.stateStore().saveBooks(books.books());
+      case HostEffect.RememberBooks(var books) ->
+          booksWrites.put(books.home(), dependencies.stateStore().saveBooks(books));
       case HostEffect.MigrationFinished result -> onMigrationFinished(result);
       case HostEffect.GuestsChanged ignored -> notifyWatchersSoon();
     }
@@ -450,11 +439,14 @@ final class HostActor {
     Key key = new Key(start.id(), start.incarnation());
     ActorRef<ProcessCommand> actor =
         spawnGuestActor(key, GuestProcess.create(guestDependencies, start));
-    workloadFactory.prepare(start, actor::tell);
+    booksWrites
+        .getOrDefault(start.id().home(), CompletableFuture.completedFuture(null))
+        .whenComplete((_, _) -> workloadFactory.prepare(start, actor::tell));
   }
 
   private ActorRef<ProcessCommand> spawnGuestActor(Key key, Behavior<ProcessCommand> behavior) {
-    ActorRef<ProcessCommand> actor = context.spawnAnonymous(behavior);
+    ActorRef<ProcessCommand> actor =
+        context.spawnAnonymous(behavior, DispatcherSelector.sameAsParent());
     context.watchWith(actor, new GuestActorStopped(key, actor));
     guestActors.put(key, actor);
     return actor;
@@ -508,10 +500,17 @@ final class HostActor {
   }
 
   /** Spools a finished guest. This is rare, since a reachable home records the exit first. */
-  private void spool(Guest guest) {
+  private CompletableFuture<Void> spool(Guest guest) {
     List<Output> output =
         outboxes.find(guest.id(), guest.incarnation()).map(Outbox::unackedOutput).orElse(List.of());
-    dependencies.stateStore().spool(guest, output);
+    return dependencies.stateStore().spool(guest, output);
+  }
+
+  private CompletableFuture<Void> spoolAll() {
+    return CompletableFuture.allOf(
+        deferredSpool.takeDue(Long.MAX_VALUE).stream()
+            .map(this::spool)
+            .toArray(CompletableFuture[]::new));
   }
 
   private void cancel(ProcessHost.CancelGuests request) {
@@ -523,13 +522,9 @@ final class HostActor {
             .filter(machine::canCancel)
             .toList();
     ids.forEach(id -> handle(new HostInput.Cancel(id, request.user())));
-    deferredSpool.takeDue(Long.MAX_VALUE).forEach(this::spool);
-    Thread.ofVirtual()
-        .start(
-            () -> {
-              dependencies.stateStore().flush();
-              request.replyTo().tell(ids);
-            });
+    request
+        .replyTo()
+        .tell(new ProcessHost.Cancelled(dependencies.transport().self().node(), ids, spoolAll()));
   }
 
   private void moveOut(ProcessHost.MoveOut move) {
@@ -585,12 +580,11 @@ final class HostActor {
         .anyMatch(guest -> guest.bodyThere() || guest.phase().usesCapacity())) {
       return;
     }
-    for (Guest guest : deferredSpool.takeDue(Long.MAX_VALUE)) {
-      spool(guest);
-    }
+    spoolAll();
+    ActorRef<Integer> replyTo = shutdownReplyTo;
+    int guestCount = machine.allGuests().size();
     workloadFactory.close();
-    dependencies.stateStore().flush();
-    shutdownReplyTo.tell(machine.allGuests().size());
+    dependencies.stateStore().flush().whenComplete((_, _) -> replyTo.tell(guestCount));
     shutdownReplyTo = null;
   }
 }

@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
@@ -34,6 +35,8 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
  * <p>Called only by the host actor.
  */
 final class HostHandover {
+  private static final int WRITE_WAIT_SECONDS = 5;
+
   /** A message that advances the handover. */
   sealed interface Step extends ProcessHost.Internal {}
 
@@ -61,6 +64,7 @@ final class HostHandover {
   private KeeperHandoverState keeperState;
   private List<StreamHandoverState> streams;
   private boolean isKeeperHandoverStarted;
+  private HostHandoverState hostState;
 
   HostHandover(
       ActorContext<Command> context,
@@ -138,8 +142,8 @@ final class HostHandover {
   }
 
   /**
-   * Replies and returns true once all guests' states are collected. Guests that have exited
-   * meanwhile are not awaited; their output reaches the home through the spool.
+   * Returns true once all guests' states are collected. Guests that have exited meanwhile are not
+   * awaited; their output reaches the home through the spool.
    */
   private boolean tryComplete() {
     HostMachine.HandoverState state = machine.handoverState();
@@ -147,7 +151,7 @@ final class HostHandover {
     if (!guestStates.keySet().containsAll(expectedIds)) {
       return false;
     }
-    HostHandoverState hostState =
+    hostState =
         new HostHandoverState(
             keeper.completeHandover(keeperState),
             state.oldestSession(),
@@ -157,7 +161,17 @@ final class HostHandover {
             streams.stream()
                 .filter(entry -> entry.exit() != null || expectedIds.contains(entry.id()))
                 .toList());
-    request.replyTo().tell(new HandoverResult(hostState, /* failure= */ null));
     return true;
+  }
+
+  /** Reports the complete handover once the host's last writes have finished. */
+  void replyAfter(CompletableFuture<Void> writes) {
+    ActorRef<HandoverResult> replyTo = request.replyTo();
+    HandoverResult result = new HandoverResult(hostState, /* failure= */ null);
+    // Without a reply in time, the daemon would terminate the tasks. Closing the store also waits
+    // for the writes.
+    writes
+        .completeOnTimeout(null, WRITE_WAIT_SECONDS, TimeUnit.SECONDS)
+        .whenComplete((_, _) -> replyTo.tell(result));
   }
 }

@@ -1,14 +1,18 @@
 package dev.mosey.node.host;
 
 import dev.mosey.node.host.workload.ErrorMessages;
+import dev.mosey.node.store.disk.DiskThread;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.wire.Offer;
+import dev.mosey.protocol.wire.OfferWithdrawn;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.TakeImage;
 import dev.mosey.protocol.wire.WireMessage;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +27,9 @@ final class OutgoingMessages {
   private final ProcessHost.Dependencies dependencies;
   private final BiPredicate<ProcessId, Integer> hasPendingOutput;
 
+  /** Keeps the messages of a migration in order, although some of them need an image file. */
+  private final Executor migrationSender = DiskThread.named("migration-messages");
+
   /**
    * Creates an instance for one host.
    *
@@ -34,12 +41,25 @@ final class OutgoingMessages {
     this.hasPendingOutput = hasPendingOutput;
   }
 
-  WireMessage prepare(WireMessage message) {
+  void send(NodeName recipient, WireMessage message) {
+    if (message instanceof Report report) {
+      dependencies.transport().send(recipient, prepare(report));
+    } else if (message instanceof Offer
+        || message instanceof TakeImage
+        || message instanceof OfferWithdrawn) {
+      migrationSender.execute(() -> dependencies.transport().send(recipient, withImage(message)));
+    } else {
+      dependencies.transport().send(recipient, message);
+    }
+  }
+
+  WireMessage prepare(Report report) {
+    return withoutOutputGaps(report).from(dependencies.machineId());
+  }
+
+  private WireMessage withImage(WireMessage message) {
     if (message instanceof TakeImage request && request.image() != null) {
       return withInlineImage(request);
-    }
-    if (message instanceof Report report) {
-      return withoutOutputGaps(report).from(dependencies.machineId());
     }
     return message instanceof Offer offer && offer.base() != null ? withFullBase(offer) : message;
   }

@@ -43,7 +43,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
@@ -222,11 +221,10 @@ public final class ProcessHost {
    * @param first the first array index, or {@link ProcessId#SINGLE} for the whole job
    * @param last the last array index, inclusive
    * @param user the user who cancels
-   * @param replyTo receives the cancelled tasks once the cancellation is durable
+   * @param replyTo notified once the cancellation is in effect
    */
   public record CancelGuests(
-      JobId job, int first, int last, String user, ActorRef<List<ProcessId>> replyTo)
-      implements Command {
+      JobId job, int first, int last, String user, ActorRef<Cancelled> replyTo) implements Command {
     boolean selects(ProcessId id) {
       return id.jobId().equals(job)
           && (first == ProcessId.SINGLE || (first <= id.task() && id.task() <= last));
@@ -246,16 +244,25 @@ public final class ProcessHost {
   /**
    * Forgets a permanently removed home, so that new job records are accepted under its name.
    *
-   * @param replyTo notified once the change is durable, or deferred because the disk is full
+   * @param replyTo receives a future that completes once the change is durable
    */
-  public record ForgetHome(NodeName home, ActorRef<Done> replyTo) implements Command {}
+  public record ForgetHome(NodeName home, ActorRef<CompletableFuture<Void>> replyTo)
+      implements Command {}
+
+  /**
+   * The reply to {@link CancelGuests}.
+   *
+   * @param saved completes once the cancellations are durable
+   */
+  public record Cancelled(NodeName host, List<ProcessId> tasks, CompletableFuture<Void> saved) {}
 
   /**
    * Announces a home's current job records, so that this host forgets any others of that home.
    *
-   * @param replyTo receives true if there were others
+   * @param replyTo receives the write of the change, or nothing if there were no others
    */
-  public record SupersedeBooks(BooksId books, ActorRef<Boolean> replyTo) implements Command {}
+  public record SupersedeBooks(BooksId books, ActorRef<Optional<CompletableFuture<Void>>> replyTo)
+      implements Command {}
 
   /** Sets whether the host accepts new guests. */
   public record ModeChanged(Mode mode) implements Command {}

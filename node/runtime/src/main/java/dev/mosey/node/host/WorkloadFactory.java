@@ -59,6 +59,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -234,7 +235,7 @@ public final class WorkloadFactory {
   }
 
   /** Returns why this node cannot run the job, or null. Checked before accepting a migration. */
-  String refusalReason(JobSpec spec) {
+  private String refusalReason(JobSpec spec) {
     if (diskFull) {
       return "the node's disk is full";
     }
@@ -254,7 +255,7 @@ public final class WorkloadFactory {
   }
 
   /**
-   * Fetches the blobs that a workload needs and then calls back, immediately if all are local.
+   * Fetches the blobs that a workload needs and then calls back on another thread.
    *
    * @param onReady receives {@link ProcessCommand.Ready}
    */
@@ -262,7 +263,7 @@ public final class WorkloadFactory {
     dependencies
         .jobFiles()
         .prepare(start.spec())
-        .thenAccept(
+        .thenAcceptAsync(
             access -> {
               if (access.failureReason() == null) {
                 fetchAndCreate(start, access.mount(), onReady);
@@ -270,18 +271,43 @@ public final class WorkloadFactory {
                 onReady.accept(
                     ProcessCommand.Ready.refused(RefusalCode.NO_DIRECTORY, access.failureReason()));
               }
-            });
+            },
+            blockingExecutor);
   }
 
   /**
-   * Mounts the job's files if necessary, and completes with the reason if they are unavailable on
+   * Mounts the job's files if necessary, and completes with the reason if the job cannot run on
    * this node.
    */
-  CompletableFuture<Optional<String>> directoryObstacle(JobSpec spec) {
+  private CompletableFuture<Optional<String>> findObstacle(JobSpec spec) {
+    String refusalReason = refusalReason(spec);
+    if (refusalReason != null) {
+      return CompletableFuture.completedFuture(Optional.of(refusalReason));
+    }
     return dependencies
         .jobFiles()
         .prepare(spec)
         .thenApply(access -> Optional.ofNullable(access.failureReason()));
+  }
+
+  /** Prepares for an offered task in the background, and completes with a reason to refuse it. */
+  CompletableFuture<Optional<String>> examineOffer(NodeName source, Offer offer) {
+    CompletableFuture<Optional<String>> check =
+        CompletableFuture.completedFuture(offer.spec())
+            .thenComposeAsync(this::findObstacle, blockingExecutor);
+    return check
+        .thenComposeAsync(
+            obstacle ->
+                obstacle.isEmpty()
+                    ? prepareForOffer(source, offer)
+                    : CompletableFuture.<Void>completedFuture(null),
+            blockingExecutor)
+        .orTimeout(dependencies.guestSettings().offerTimeoutMillis() * 3 / 4, TimeUnit.MILLISECONDS)
+        .handle(
+            (_, failure) ->
+                check
+                    .getNow(Optional.of("the node is still checking the job's working directory"))
+                    .or(() -> Optional.ofNullable(missingBlobsReason(offer.spec(), failure))));
   }
 
   private void fetchAndCreate(
@@ -508,7 +534,7 @@ public final class WorkloadFactory {
    * its heap, which makes reading the final image ten times faster. Completes when all steps have
    * finished; see {@link #missingBlobsReason} for failures.
    */
-  CompletionStage<Void> prepareForOffer(NodeName source, Offer offer) {
+  private CompletionStage<Void> prepareForOffer(NodeName source, Offer offer) {
     if (offer.forFiles()) {
       returnedAtNanos.put(offer.id(), System.nanoTime());
     }
@@ -538,7 +564,7 @@ public final class WorkloadFactory {
    *
    * @param failure the failure of {@link #prepareForOffer}, or null
    */
-  String missingBlobsReason(JobSpec spec, Throwable failure) {
+  private String missingBlobsReason(JobSpec spec, Throwable failure) {
     boolean mayStillArrive =
         failure == null || ErrorMessages.unwrap(failure) instanceof TimeoutException;
     return mayStillArrive || missingBlobs(spec).isEmpty()
@@ -549,7 +575,9 @@ public final class WorkloadFactory {
 
   /** Discards the base images of tasks that are no longer expected. */
   void retainExpected(Predicate<ProcessId> isExpected) {
-    baseImages.retainOnly(isExpected);
+    for (BaseCopy copy : baseImages.takeUnexpected(isExpected)) {
+      blockingExecutor.execute(copy::close);
+    }
   }
 
   /** Fetches an incoming task's blobs and reserves a worker for it. */
@@ -593,6 +621,11 @@ public final class WorkloadFactory {
    * HostMachine}.
    */
   CompletionStage<HostInput> fetch(HostEffect.FetchImage request) {
+    return CompletableFuture.completedFuture(request)
+        .thenComposeAsync(this::fetchImage, blockingExecutor);
+  }
+
+  private CompletionStage<HostInput> fetchImage(HostEffect.FetchImage request) {
     Image image = request.image();
     String obstacle = restoreObstacle(image);
     if (obstacle != null) {

@@ -16,6 +16,9 @@ public final class Keepers {
   private static final String SESSION_BINARY = "mosd-session";
   private static final String PATH_PROPERTY = "mosey.keeper.path";
 
+  private static final Optional<Path> SESSION_HELPER =
+      Optional.of(nativeDirectory().resolve(SESSION_BINARY)).filter(Files::isExecutable);
+
   private Keepers() {}
 
   /**
@@ -67,7 +70,7 @@ public final class Keepers {
 
   /** Returns the helper that opens PAM sessions, if it is installed. */
   static Optional<Path> sessionHelper() {
-    return Optional.of(nativeDirectory().resolve(SESSION_BINARY)).filter(Files::isExecutable);
+    return SESSION_HELPER;
   }
 
   /**

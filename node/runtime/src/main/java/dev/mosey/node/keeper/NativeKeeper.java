@@ -47,6 +47,11 @@ final class NativeKeeper implements Keeper {
   /** Limits the heartbeat rate, since each heartbeat wakes three threads and the keeper. */
   private static final int HEARTBEATS_PER_TIMEOUT = 10;
 
+  private static final long HEARTBEAT_INTERVAL_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+  /** Long enough for a swapping machine. Meanwhile, the wardens enforce the leases. */
+  private static final long ANSWER_TIMEOUT_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
+
   /**
    * Determines where new requests go. The queue leaves {@code OPEN} once, and then never changes
    * state.
@@ -312,8 +317,10 @@ final class NativeKeeper implements Keeper {
       return; // An inherited keeper cannot answer before the handshake.
     }
     long now = System.nanoTime();
-    long timeoutNanos = settings.heartbeatTimeout().toNanos();
-    if (now - lastHeartbeatNanos < timeoutNanos / HEARTBEATS_PER_TIMEOUT || !process.isAlive()) {
+    long timeoutNanos = Math.min(settings.heartbeatTimeout().toNanos(), ANSWER_TIMEOUT_NANOS_MAX);
+    long intervalNanos =
+        Math.min(timeoutNanos / HEARTBEATS_PER_TIMEOUT, HEARTBEAT_INTERVAL_NANOS_MAX);
+    if (now - lastHeartbeatNanos < intervalNanos || !process.isAlive()) {
       return;
     }
     boolean wasStalled = now - lastHeartbeatNanos > timeoutNanos / 2;

@@ -1,6 +1,7 @@
 package dev.mosey.node.load;
 
 import dev.mosey.node.cluster.ExactScheduler;
+import dev.mosey.node.cluster.StatusQueries;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.LoadSettings;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
@@ -103,8 +105,12 @@ public final class LoadMonitor {
   public record SetTunes(Map<String, String> values, String user, ActorRef<SetTunesResult> replyTo)
       implements Command {}
 
-  /** Sets and persists this node's CPU speed. The reply is sent once the speed is in effect. */
-  public record SetSpeed(double speed, ActorRef<Double> replyTo) implements Command {}
+  /**
+   * Sets and persists this node's CPU speed. The reply is sent once the speed is in effect, and
+   * completes once it is durable.
+   */
+  public record SetSpeed(double speed, ActorRef<CompletableFuture<Void>> replyTo)
+      implements Command {}
 
   /** Queries the monitor's state. The function must be fast and must not retain the view. */
   public record Read<T>(Function<LoadView, T> query, ActorRef<T> replyTo) implements Command {}
@@ -114,8 +120,10 @@ public final class LoadMonitor {
    *
    * @param tunes the tunes now in effect
    * @param errors a one-line error per invalid tune; if not empty, nothing was changed
+   * @param saved completes once the tunes are durable on this node
    */
-  public record SetTunesResult(TuneSet tunes, Map<String, String> errors) {}
+  public record SetTunesResult(
+      TuneSet tunes, Map<String, String> errors, CompletableFuture<Void> saved) {}
 
   private record Sample() implements Command {}
 
@@ -234,13 +242,14 @@ public final class LoadMonitor {
   private Behavior<Command> running() {
     return Behaviors.receive(Command.class)
         .onAnyMessage(this::handle)
-        .onSignal(
-            PostStop.class,
-            signal -> {
-              dependencies.machine().close();
-              return Behaviors.same();
-            })
+        .onSignal(PostStop.class, signal -> release())
         .build();
+  }
+
+  private Behavior<Command> release() {
+    dependencies.machine().close();
+    dependencies.stateFiles().awaitWrites();
+    return Behaviors.same();
   }
 
   private Behavior<Command> handle(Command command) {
@@ -277,11 +286,10 @@ public final class LoadMonitor {
       }
       case SetSpeed message -> {
         isSpeedOverridden = true;
-        dependencies.stateFiles().saveSpeed(message.speed());
         localLoad.setSpeed(message.speed());
         refresh();
         maybeGossipEarly();
-        message.replyTo().tell(message.speed());
+        message.replyTo().tell(dependencies.stateFiles().saveSpeed(message.speed()));
       }
       case Read<?> message -> onRead(message);
     }
@@ -306,7 +314,7 @@ public final class LoadMonitor {
                 "mosey_gossip_received_total", (double) gossipReceived,
                 "mosey_gossip_reports_merged_total", (double) reportsMerged),
             usageTable);
-    read.replyTo().tell(read.query().apply(view));
+    StatusQueries.answer(read.replyTo(), () -> read.query().apply(view));
   }
 
   private void sample() {
@@ -476,11 +484,12 @@ public final class LoadMonitor {
 
   private void onSetTunes(SetTunes request) {
     Map<String, String> errors = tunes.validate(request.values());
+    CompletableFuture<Void> saved = CompletableFuture.completedFuture(null);
     if (errors.isEmpty()) {
-      applyTunes(tunes.with(request.values(), self, request.user()));
+      saved = applyTunes(tunes.with(request.values(), self, request.user()));
       gossipUrgently();
     }
-    request.replyTo().tell(new SetTunesResult(tunes.tuneSet(), errors));
+    request.replyTo().tell(new SetTunesResult(tunes.tuneSet(), errors, saved));
   }
 
   private void gossipUrgently() {
@@ -490,9 +499,8 @@ public final class LoadMonitor {
     livePeers.stream().limit(URGENT_FANOUT).forEach(this::sendGossip);
   }
 
-  private void applyTunes(Tunes newTunes) {
+  private CompletableFuture<Void> applyTunes(Tunes newTunes) {
     tunes = newTunes;
-    dependencies.stateFiles().saveTunes(newTunes.tuneSet());
     dependencies.tunesListener().accept(newTunes.tuneSet());
     context
         .getLog()
@@ -501,6 +509,7 @@ public final class LoadMonitor {
             newTunes.tuneSet().version(),
             newTunes.tuneSet().by(),
             newTunes.tuneSet().values());
+    return dependencies.stateFiles().saveTunes(newTunes.tuneSet());
   }
 
   /** Calibrates on a dedicated thread, because a second of CPU work would block the dispatcher. */

@@ -7,6 +7,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.BackgroundWriter;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.load.TuneSet;
@@ -17,13 +18,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.DoubleSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists the load monitor's tunes and measured CPU speed in the data directory. Read and write
- * failures are logged and are not fatal.
+ * Persists the load monitor's tunes and measured CPU speed in the data directory. An unreadable
+ * file counts as missing, and writes happen in the background.
  *
  * <p>The speed is a property of the machine. The first node to measure it stores it in a shared
  * file, so that all of the user's nodes on this machine use the same value.
@@ -33,6 +35,8 @@ public final class LoadStateFiles {
 
   private final AtomicFile tunesFile;
   private final AtomicFile speedFile;
+  private final BackgroundWriter tunesWriter;
+  private final BackgroundWriter speedWriter;
   private final Path machineSpeedFile;
 
   /**
@@ -45,6 +49,8 @@ public final class LoadStateFiles {
   public LoadStateFiles(Path dataDirectory, Path sharedDirectory, String hostName) {
     this.tunesFile = new AtomicFile(dataDirectory.resolve("tunes"));
     this.speedFile = new AtomicFile(dataDirectory.resolve("speed"));
+    this.tunesWriter = new BackgroundWriter(tunesFile);
+    this.speedWriter = new BackgroundWriter(speedFile);
     this.machineSpeedFile =
         sharedDirectory.resolve("speed-" + hostName.replaceAll("[^A-Za-z0-9.-]", "_"));
   }
@@ -64,8 +70,8 @@ public final class LoadStateFiles {
         .orElse(TuneSet.DEFAULTS);
   }
 
-  void saveTunes(TuneSet tuneSet) {
-    write(tunesFile, new String(Json.bytes(tuneSet), UTF_8));
+  CompletableFuture<Void> saveTunes(TuneSet tuneSet) {
+    return tunesWriter.write(new String(Json.bytes(tuneSet), UTF_8));
   }
 
   /** Returns the speed saved by an earlier run or by another node on this machine. */
@@ -102,8 +108,8 @@ public final class LoadStateFiles {
   }
 
   /** Saves this node's speed, whether measured or set manually. */
-  void saveSpeed(double speed) {
-    write(speedFile, speed + "\n");
+  CompletableFuture<Void> saveSpeed(double speed) {
+    return speedWriter.write(speed + "\n");
   }
 
   private static OptionalDouble parseSpeed(String text) {
@@ -126,11 +132,9 @@ public final class LoadStateFiles {
     }
   }
 
-  private static void write(AtomicFile file, String text) {
-    try {
-      file.writeText(text);
-    } catch (StoreException e) {
-      LOG.warn("event=file-not-kept file={} reason={}", file.path(), e.getMessage());
-    }
+  /** Blocks until the writes in progress have finished. */
+  void awaitWrites() {
+    tunesWriter.awaitWrite();
+    speedWriter.awaitWrite();
   }
 }

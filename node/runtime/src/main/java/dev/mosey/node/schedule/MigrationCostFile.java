@@ -3,6 +3,7 @@ package dev.mosey.node.schedule;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.BackgroundWriter;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.balance.LinkMeasurement;
 import dev.mosey.protocol.api.LinkView;
@@ -29,6 +30,7 @@ public final class MigrationCostFile {
   private static final long WRITE_INTERVAL_MILLIS = 10_000;
 
   private final AtomicFile file;
+  private final BackgroundWriter writer;
   private final Map<NodeName, Cost> costs = new TreeMap<>();
   private boolean dirty;
   private long lastWriteMillis = -WRITE_INTERVAL_MILLIS;
@@ -91,6 +93,7 @@ public final class MigrationCostFile {
    */
   public MigrationCostFile(Path dataDirectory) {
     this.file = new AtomicFile(dataDirectory.resolve("costs.json"));
+    this.writer = new BackgroundWriter(file);
     try {
       String text = file.readText().orElse("{}");
       costs.putAll(Json.MAPPER.readValue(text, new TypeReference<Map<NodeName, Cost>>() {}));
@@ -151,20 +154,20 @@ public final class MigrationCostFile {
   void write(long bootMillis) {
     if (dirty && bootMillis - lastWriteMillis >= WRITE_INTERVAL_MILLIS) {
       lastWriteMillis = bootMillis;
-      write();
+      startWrite();
     }
   }
 
-  /** Writes pending changes immediately. */
+  /** Blocks until pending changes are written. */
   void write() {
-    if (!dirty) {
-      return;
+    if (dirty) {
+      startWrite();
     }
+    writer.awaitWrite();
+  }
+
+  private void startWrite() {
     dirty = false;
-    try {
-      file.writeText(new String(Json.bytes(costs), StandardCharsets.UTF_8) + "\n");
-    } catch (StoreException e) {
-      LOG.warn("event=file-not-kept file={} reason=\"{}\"", file.path(), e.getMessage());
-    }
+    writer.write(new String(Json.bytes(costs), StandardCharsets.UTF_8) + "\n");
   }
 }

@@ -1,6 +1,7 @@
 package dev.mosey.node.schedule;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import dev.mosey.node.store.disk.DiskThread;
 import dev.mosey.node.store.disk.LineFiles;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.id.ProcessId;
@@ -20,6 +21,8 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +43,9 @@ public final class MoveLedger implements AutoCloseable {
   private final int linesMax;
   private final ArrayDeque<MoveView> tail = new ArrayDeque<>();
   private Consumer<MoveView> observer = move -> {};
+  private final Executor writer = DiskThread.named("move-ledger");
+
+  // Only the writer uses the remaining fields.
   private OutputStream out;
   private long fileBytes;
   private boolean lastWriteFailed;
@@ -110,7 +116,10 @@ public final class MoveLedger implements AutoCloseable {
   public void append(MoveView move) {
     observer.accept(move);
     addToTail(move);
-    byte[] line = Json.bytes(move);
+    writer.execute(() -> write(Json.bytes(move)));
+  }
+
+  private void write(byte[] line) {
     try {
       openOrRotate(line.length + 1);
       out.write(line);
@@ -123,7 +132,7 @@ public final class MoveLedger implements AutoCloseable {
         LOG.warn("event=ledger-not-written file={} reason={}", file, e.getMessage());
       }
       lastWriteFailed = true;
-      close();
+      closeFile();
     }
   }
 
@@ -133,7 +142,7 @@ public final class MoveLedger implements AutoCloseable {
       fileBytes = Files.exists(file) ? Files.size(file) : 0;
     }
     if (fileBytes > 0 && fileBytes + bytesToWrite > bytesMax) {
-      close();
+      closeFile();
       Files.move(file, rotatedFile, StandardCopyOption.REPLACE_EXISTING);
       fileBytes = 0;
     }
@@ -155,8 +164,13 @@ public final class MoveLedger implements AutoCloseable {
     return entries;
   }
 
+  /** Blocks until all entries are written. */
   @Override
   public void close() {
+    CompletableFuture.runAsync(this::closeFile, writer).join();
+  }
+
+  private void closeFile() {
     if (out != null) {
       try {
         out.close();

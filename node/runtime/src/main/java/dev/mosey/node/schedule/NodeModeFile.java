@@ -1,11 +1,13 @@
 package dev.mosey.node.schedule;
 
 import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.BackgroundWriter;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.host.HostInput.Mode;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,10 +19,12 @@ public final class NodeModeFile {
   private static final String LOCAL_STAY = "lstay";
 
   private final AtomicFile file;
+  private final BackgroundWriter writer;
 
   /** Uses the given data directory, which must exist. */
   public NodeModeFile(Path dataDirectory) {
     this.file = new AtomicFile(dataDirectory.resolve("mode"));
+    this.writer = new BackgroundWriter(file);
   }
 
   /**
@@ -75,16 +79,18 @@ public final class NodeModeFile {
     }
   }
 
-  void write(Switches switches) {
-    try {
-      String staySuffix = switches.migrationDisabled() ? " " + STAY : "";
-      file.writeText(
-          switches.mode().externalName()
-              + staySuffix
-              + (switches.localMigrationDisabled() ? " " + LOCAL_STAY : "")
-              + "\n");
-    } catch (StoreException e) {
-      LOG.warn("event=file-not-kept file={} reason={}", file.path(), e.getMessage());
-    }
+  /** Completes once the switches are durable. */
+  CompletableFuture<Void> write(Switches switches) {
+    String staySuffix = switches.migrationDisabled() ? " " + STAY : "";
+    return writer.write(
+        switches.mode().externalName()
+            + staySuffix
+            + (switches.localMigrationDisabled() ? " " + LOCAL_STAY : "")
+            + "\n");
+  }
+
+  /** Blocks until the write in progress has finished. */
+  void awaitWrite() {
+    writer.awaitWrite();
   }
 }

@@ -1,5 +1,6 @@
 package dev.mosey.node.schedule;
 
+import dev.mosey.node.cluster.StatusQueries;
 import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
@@ -116,14 +117,22 @@ public final class Scheduler {
    * @param migrationDisabled true to stop the balancer from migrating any task away
    * @param localMigrationDisabled true to stop the balancer from migrating the local home's tasks
    *     away
-   * @param replyTo receives a one-line description of the new state
+   * @param replyTo notified once the change is in effect
    */
   public record SetMode(
       Mode mode,
       Boolean migrationDisabled,
       Boolean localMigrationDisabled,
-      ActorRef<String> replyTo)
+      ActorRef<ModeSet> replyTo)
       implements Command {}
+
+  /**
+   * The reply to {@link SetMode}.
+   *
+   * @param description the new state in one line
+   * @param saved completes once the new state is durable
+   */
+  public record ModeSet(String description, CompletableFuture<Void> saved) {}
 
   /**
    * Migrates all selected tasks that can migrate to other nodes, for {@code expel} and {@code
@@ -284,14 +293,15 @@ public final class Scheduler {
   private Behavior<Command> running() {
     return Behaviors.receive(Command.class)
         .onAnyMessage(this::handle)
-        .onSignal(
-            PostStop.class,
-            signal -> {
-              dependencies.ledger().close();
-              dependencies.costs().write();
-              return Behaviors.same();
-            })
+        .onSignal(PostStop.class, signal -> release())
         .build();
+  }
+
+  private Behavior<Command> release() {
+    dependencies.ledger().close();
+    dependencies.costs().write();
+    dependencies.modeFile().awaitWrite();
+    return Behaviors.same();
   }
 
   private Behavior<Command> handle(Command command) {
@@ -410,7 +420,7 @@ public final class Scheduler {
             now(),
             inhibitorStatus,
             powerEvacuation == null ? Map.of() : powerEvacuation.unsavedTasks());
-    read.replyTo().tell(read.query().apply(view));
+    StatusQueries.answer(read.replyTo(), () -> read.query().apply(view));
   }
 
   private void onReceived(Envelope envelope) {
@@ -651,11 +661,11 @@ public final class Scheduler {
 
   private void onSetMode(SetMode request) {
     switches = switches.with(request);
-    dependencies.modeFile().write(switches);
+    CompletableFuture<Void> saved = dependencies.modeFile().write(switches);
     publishMode();
     resendOffers();
     schedulePlacement();
-    request.replyTo().tell(self + " is " + switches);
+    request.replyTo().tell(new ModeSet(self + " is " + switches, saved));
   }
 
   /** Advances all evacuations and replies to those that have finished. */

@@ -79,7 +79,8 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   @Override
   public CompletionStage<Blob> fetch(List<NodeName> sources, Blob blob) {
     return fetchOnce(blob, () -> fetchFromAny(sources, blob))
-        .thenCompose(storedBlob -> fetchBaseIfNeeded(sources, storedBlob));
+        .thenComposeAsync(
+            storedBlob -> fetchBaseIfNeeded(sources, storedBlob), Thread::startVirtualThread);
   }
 
   @Override
@@ -94,7 +95,8 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
             });
     return fetched
         .whenComplete((ignored, failure) -> base.close())
-        .thenCompose(storedBlob -> fetchBaseIfNeeded(sources, storedBlob));
+        .thenComposeAsync(
+            storedBlob -> fetchBaseIfNeeded(sources, storedBlob), Thread::startVirtualThread);
   }
 
   /** Also fetches the base of an incremental image, which cannot be restored without it. */

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,7 +25,9 @@ final class ClusterLifecycleTest {
     NodeSettings settings = SettingsLoader.load(flags, null, Map.of(), new ConfigProblems());
     String membersJson =
         "{\"members\":[{\"name\":\"beta\",\"address\":\"10.0.0.2:7520\",\"store_id\":\"b\"}]}";
-    MemberFile file = new MemberFile(() -> Optional.of(membersJson), text -> {});
+    MemberFile file =
+        new MemberFile(
+            () -> Optional.of(membersJson), text -> CompletableFuture.completedFuture(null));
     ClusterLifecycle lifecycle =
         new ClusterLifecycle(
             new ClusterLifecycle.Dependencies(

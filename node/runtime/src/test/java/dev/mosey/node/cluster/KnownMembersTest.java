@@ -11,6 +11,7 @@ import dev.mosey.protocol.wire.Hello;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Tests what a node concludes from the members that it remembers. */
@@ -24,7 +25,13 @@ class KnownMembersTest {
       {"members": [{"name": "beta", "address": "198.51.100.2:1", "store_id": "old"}]}
       """;
 
-  private final MemberFile file = new MemberFile(() -> Optional.of(json), text -> json = text);
+  private final MemberFile file =
+      new MemberFile(
+          () -> Optional.of(json),
+          text -> {
+            json = text;
+            return CompletableFuture.completedFuture(null);
+          });
 
   private MemberRegistry restart() {
     return new MemberRegistry(NodeName.of("alpha"), file.read());

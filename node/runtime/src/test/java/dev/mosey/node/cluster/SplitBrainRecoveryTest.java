@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Member;
@@ -49,7 +50,12 @@ final class SplitBrainRecoveryTest {
                 settings,
                 ClusterKey.open(new KeyDirectory(directory.resolve("key"))),
                 new ClusterTransport(new HostId(name, 1), settings.cluster().messageBytes()),
-                new MemberFile(() -> Optional.ofNullable(membersJson.get()), membersJson::set),
+                new MemberFile(
+                    () -> Optional.ofNullable(membersJson.get()),
+                    text -> {
+                      membersJson.set(text);
+                      return CompletableFuture.completedFuture(null);
+                    }),
                 ClusterLifecycle.CAPABILITIES,
                 view -> {},
                 rejection -> {}));

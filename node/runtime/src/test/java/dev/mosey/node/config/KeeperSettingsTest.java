@@ -24,7 +24,7 @@ class KeeperSettingsTest {
         .isEqualTo(
             new KeeperSettings(
                 Optional.empty(),
-                Duration.ofSeconds(10),
+                Duration.ofDays(24),
                 256,
                 16,
                 3 << 20,

@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks the declaration of every setting against the values that a node accepts. */
@@ -83,6 +84,7 @@ final class SettingDeclarationsTest {
   }
 
   @Test
+  @Tag("extended")
   void everyNumericSettingAcceptsExactlyItsRange() {
     SETTINGS.forEach(
         (key, value) -> {
@@ -159,6 +161,7 @@ final class SettingDeclarationsTest {
     HostSettings.from(mosd);
     StreamSettings.from(mosd);
     StoreSettings.from(mosd);
+    LocalShare.from(mosd);
     return settings;
   }
 

@@ -101,7 +101,7 @@ final class GatewayIT {
         .allMatch(line -> line.matches("(mosey|jvm|process)_.*"));
 
     boolean isInstalled = isOnPath("promtool");
-    assumeTrue(isInstalled || System.getenv("MOSEY_NO_SKIP") != null, "promtool is not installed");
+    assumeTrue(isInstalled, "promtool is not installed");
     assertThat(isInstalled).as("promtool is installed").isTrue();
     Path metricsFile = Files.write(cluster.directory().resolve("metrics"), metrics.body());
     Path promtoolOutput = cluster.directory().resolve("promtool");

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -64,7 +65,8 @@ public final class TestRoutes {
   private static Gateway.Dependencies dependencies(
       ActorSystem<?> system, NodeSettings settings, FileService files) {
     HostId self = new HostId(settings.name(), 1);
-    MemberFile members = new MemberFile(Optional::empty, text -> {});
+    MemberFile members =
+        new MemberFile(Optional::empty, text -> CompletableFuture.completedFuture(null));
     return new Gateway.Dependencies(
         new NodeActors(
             system.ignoreRef(), system.ignoreRef(), system.ignoreRef(), system.ignoreRef()),

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,11 @@ class UserFilesTest {
   private TestHome home;
   private FakeHost beta;
   private Path rootOwnedFile;
+
+  @BeforeAll
+  static void checkPrerequisites() {
+    TestUsers.assumeAvailable();
+  }
 
   @BeforeEach
   void setUp() throws IOException {

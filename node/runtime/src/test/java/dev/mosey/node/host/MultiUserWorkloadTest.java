@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +43,11 @@ class MultiUserWorkloadTest {
   @TempDir Path directory;
   private TestUsers testUsers;
   private ProcessFixture fixture;
+
+  @BeforeAll
+  static void checkPrerequisites() {
+    TestUsers.assumeAvailable();
+  }
 
   @BeforeEach
   void setUp() {

@@ -33,6 +33,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -138,6 +139,7 @@ class ProcessHostTest {
 
   @ParameterizedTest(name = "seed={0}")
   @ValueSource(longs = {4, 5})
+  @Tag("extended")
   void repeatedMigrationDeliversEachLineOnce(long seed) throws IOException {
     Path exitTrigger = directory.resolve("enough");
     List<String> failures = new ArrayList<>();

@@ -221,7 +221,9 @@ final class TwoHostCluster implements AutoCloseable {
     }
 
     @Override
-    public void saveBooks(BooksId books) {}
+    public CompletableFuture<Void> saveBooks(BooksId books) {
+      return CompletableFuture.completedFuture(null);
+    }
 
     @Override
     public List<Guest> spooledGuests() {
@@ -234,7 +236,9 @@ final class TwoHostCluster implements AutoCloseable {
     }
 
     @Override
-    public void spool(Guest guest, List<Output> output) {}
+    public CompletableFuture<Void> spool(Guest guest, List<Output> output) {
+      return CompletableFuture.completedFuture(null);
+    }
 
     @Override
     public void drop(ProcessId id, int incarnation) {}
@@ -245,6 +249,8 @@ final class TwoHostCluster implements AutoCloseable {
     }
 
     @Override
-    public void flush() {}
+    public CompletableFuture<Void> flush() {
+      return CompletableFuture.completedFuture(null);
+    }
   }
 }

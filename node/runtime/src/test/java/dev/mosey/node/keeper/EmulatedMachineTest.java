@@ -42,9 +42,7 @@ class EmulatedMachineTest {
   @BeforeAll
   static void createMachine() throws IOException {
     assumeTrue(
-        Files.exists(Path.of("/usr/bin/qemu-system-x86_64"))
-            || System.getenv("MOSEY_NO_SKIP") != null,
-        "requires Debian's qemu-system-x86");
+        Files.exists(Path.of("/usr/bin/qemu-system-x86_64")), "requires Debian's qemu-system-x86");
     VirtualMachine.create(
         CgroupScenarios.class,
         Keeper.class,

@@ -5,12 +5,14 @@ import static dev.mosey.node.keeper.KeeperTestSupport.awaitResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +30,11 @@ class ExitedMainThreadTest {
   private Keeper keeper;
   private KeeperWorkload workload;
   private ProcessHandle process;
+
+  @BeforeAll
+  static void checkPrerequisites() {
+    Prerequisites.assumeInstalled("python3");
+  }
 
   @BeforeEach
   void startWorkload() {

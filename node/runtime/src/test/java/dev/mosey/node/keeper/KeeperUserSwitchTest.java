@@ -1,10 +1,10 @@
 package dev.mosey.node.keeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import dev.mosey.node.user.Account;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,8 +27,7 @@ class KeeperUserSwitchTest {
 
   @BeforeEach
   void setUp() {
-    boolean isRoot = "root".equals(System.getProperty("user.name"));
-    assumeTrue(isRoot || System.getenv("MOSEY_NO_SKIP") != null, "requires root to switch users");
+    Prerequisites.assumeRoot();
     keeper =
         KeeperTestSupport.startNativeKeeper(
             KeeperTestSupport.settings(Duration.ofMinutes(2)), KeeperTestSupport.newMarker());
@@ -137,6 +136,7 @@ class KeeperUserSwitchTest {
    */
   @Test
   void pamSessionSpansAllWorkloadProcesses() throws IOException {
+    Prerequisites.assumeCanMount();
     Path pamDirectory = Files.createDirectory(directory.resolve("pam"));
     Path log = directory.resolve("log");
     Files.writeString(
@@ -206,6 +206,7 @@ class KeeperUserSwitchTest {
   /** A workload can make its warden the terminal's foreground process group. */
   @Test
   void terminalSignalsDoNotKillWarden() {
+    Prerequisites.assumeInstalled("python3");
     String script =
         "import os,fcntl,termios,time; import signal; signal.signal(signal.SIGTTOU,signal.SIG_IGN);"
             + " os.tcsetpgrp(0,os.getpgid(os.getppid())); os.killpg; os.write(1,b'now');"

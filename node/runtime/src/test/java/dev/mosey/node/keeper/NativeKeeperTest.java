@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests sessions, terminals, wardens and failures of the keeper process. */
@@ -362,6 +363,7 @@ class NativeKeeperTest extends KeeperFixture {
   }
 
   @Test
+  @Tag("extended")
   void leaksNoDescriptorsOrProcessesUnderLoad() throws InterruptedException {
     for (int i = 0; i < 20; i++) {
       run("true").awaitExit();

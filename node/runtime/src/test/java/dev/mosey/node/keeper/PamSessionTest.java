@@ -1,7 +1,6 @@
 package dev.mosey.node.keeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.KeeperSettings;
@@ -9,6 +8,7 @@ import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.wire.Report.RefusalCode;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -34,8 +34,7 @@ class PamSessionTest {
 
   @BeforeEach
   void configurePam() throws IOException {
-    boolean isRoot = "root".equals(System.getProperty("user.name"));
-    assumeTrue(isRoot || System.getenv("MOSEY_NO_SKIP") != null, "requires root to switch users");
+    Prerequisites.assumeCanMount();
     Files.writeString(
         directory.resolve("mosey"),
         """

@@ -8,6 +8,7 @@ import java.lang.management.ThreadMXBean;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -210,6 +211,7 @@ class LinuxMachineTest {
 
   /** At one sample per second, a budget of 0.5% of a core allows 5 ms per sample. */
   @Test
+  @Tag("extended")
   void samplingRealMachineStaysWithinCpuBudget() {
     try (LinuxMachine machine = new LinuxMachine()) {
       for (int i = 0; i < 200; i++) {

@@ -391,7 +391,10 @@ class LoadMonitorTest {
     TestProbe<SetTunesResult> replyProbe = kit.createTestProbe();
     monitor.tell(new LoadMonitor.SetTunes(Map.of("differential", "0.5"), "ann", replyProbe.ref()));
     TuneSet tuneSet = new TuneSet(1, ALPHA, "ann", Map.of("differential", "0.5"));
-    replyProbe.expectMessage(new SetTunesResult(tuneSet, Map.of()));
+    SetTunesResult result = replyProbe.receiveMessage();
+    assertThat(result.tunes()).isEqualTo(tuneSet);
+    assertThat(result.errors()).isEmpty();
+    result.saved().join();
     tunes.expectMessage(tuneSet);
     assertThat(((Gossip) sentMessages.receiveMessage().message()).tunes()).isEqualTo(tuneSet);
     assertThat(stateFiles().loadTunes()).isEqualTo(tuneSet);
@@ -498,5 +501,17 @@ class LoadMonitorTest {
     advanceTime(20_000, 10);
     assertThat(sampleMillis).hasSize(20);
     assertThat(sampleMillis).filteredOn(millis -> millis % 250 == 0).hasSizeLessThan(2);
+  }
+
+  @Test
+  void survivesFailingQuery() {
+    ActorRef<Command> monitor = start();
+    monitor.tell(
+        new LoadMonitor.Read<>(
+            view -> {
+              throw new IllegalStateException("a bug");
+            },
+            kit.system().ignoreRef()));
+    assertThat(read(monitor, LoadView::tuneSet)).isEqualTo(TuneSet.DEFAULTS);
   }
 }

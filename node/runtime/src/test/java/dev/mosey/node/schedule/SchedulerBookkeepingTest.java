@@ -99,7 +99,7 @@ class SchedulerBookkeepingTest {
   @Test
   void persistsNodeModeAndUsesDefaultWhenFileIsCorrupt() throws IOException {
     assertThat(new NodeModeFile(directory).read()).isEqualTo(new Switches(Mode.OPEN, false, false));
-    new NodeModeFile(directory).write(new Switches(Mode.DRAINING, true, true));
+    new NodeModeFile(directory).write(new Switches(Mode.DRAINING, true, true)).join();
     assertThat(new NodeModeFile(directory).read())
         .isEqualTo(new Switches(Mode.DRAINING, true, true));
     Files.writeString(directory.resolve("mode"), "damaged");

@@ -60,9 +60,9 @@ class SchedulerModesTest {
   void blockedNodeAcceptsNoTasksAndStaysBlockedAfterRestart() {
     fixture.withMembers(0, 0, 0);
     assertThat(fixture.drainModes()).containsExactly(Mode.OPEN);
-    TestProbe<String> replyProbe = fixture.testKit.createTestProbe();
+    TestProbe<Scheduler.ModeSet> replyProbe = fixture.testKit.createTestProbe();
     fixture.scheduler.tell(new Scheduler.SetMode(Mode.BLOCKED, null, null, replyProbe.ref()));
-    assertThat(replyProbe.receiveMessage()).isEqualTo("alpha is blocked");
+    assertThat(replyProbe.receiveMessage().description()).isEqualTo("alpha is blocked");
     assertThat(fixture.drainModes()).containsExactly(Mode.BLOCKED);
     assertThat(fixture.drainHostCommands()).endsWith(new ProcessHost.ModeChanged(Mode.BLOCKED));
     fixture.publishGuests(GuestSamples.running(0, 4, LONG_AGO));
@@ -111,8 +111,20 @@ class SchedulerModesTest {
   }
 
   private void setMode(Mode mode, Boolean pinLocalTasks) {
-    TestProbe<String> replyProbe = fixture.testKit.createTestProbe();
+    TestProbe<Scheduler.ModeSet> replyProbe = fixture.testKit.createTestProbe();
     fixture.scheduler.tell(new Scheduler.SetMode(mode, null, pinLocalTasks, replyProbe.ref()));
     replyProbe.receiveMessage();
+  }
+
+  @Test
+  void survivesFailingQuery() {
+    fixture.scheduler.tell(
+        new Scheduler.Read<>(
+            view -> {
+              throw new IllegalStateException("a bug");
+            },
+            fixture.testKit.system().ignoreRef()));
+    setMode(Mode.BLOCKED, null);
+    assertThat(fixture.drainModes()).endsWith(Mode.BLOCKED);
   }
 }

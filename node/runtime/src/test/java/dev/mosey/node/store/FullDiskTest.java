@@ -127,12 +127,18 @@ class FullDiskTest {
         commit(store);
       }
       assertThat(store.directory().space().level()).isEqualTo(DiskSpaceMonitor.Level.CRITICAL);
-      assertThat(mountPoint.resolve("data/ballast")).doesNotExist();
+      assertThat(mountPoint.resolve("data/ballast")).hasSize(8 * MEBIBYTE);
       assertThatThrownBy(() -> store.blobs().put(new byte[10]))
           .isInstanceOf(StoreException.class)
           .hasMessageStartingWith("disk full: cannot write to " + mountPoint.resolve("data/blobs"));
 
-      fillDiskLeaving(MEBIBYTE);
+      // Another program takes all the space that the ballast frees, several times.
+      for (int i = 0; i < 3; i++) {
+        fillDiskLeaving(0);
+        commit(store);
+      }
+
+      fillDiskLeaving(0);
       assertThatThrownBy(() -> commit(store))
           .isInstanceOf(CompletionException.class)
           .hasMessageContaining("disk full: suspended writes to");
@@ -146,7 +152,7 @@ class FullDiskTest {
       assertThat(mountPoint.resolve("data/ballast")).hasSize(8 * MEBIBYTE);
     }
     try (NodeStore store = open(spaceConfig)) {
-      assertThat(readEventNumbers(store)).hasSize(300);
+      assertThat(readEventNumbers(store)).hasSize(303);
     }
   }
 

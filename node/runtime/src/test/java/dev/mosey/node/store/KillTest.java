@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that SIGKILL right after an acknowledgement loses no job records, spool entries, output or
  * blobs. {@code -Dmosey.seed=N} determines the timing of the kills.
  */
+@Tag("extended")
 class KillTest {
   private static final long SEED = Long.getLong("mosey.seed", 11);
 

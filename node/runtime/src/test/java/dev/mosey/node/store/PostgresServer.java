@@ -37,9 +37,7 @@ public final class PostgresServer implements AutoCloseable {
   /** Starts a server, or skips the test if PostgreSQL is not installed. */
   public static PostgresServer start() throws IOException {
     Optional<Path> binDirectory = findBinDirectory();
-    assumeTrue(
-        binDirectory.isPresent() || System.getenv("MOSEY_NO_SKIP") != null,
-        "PostgreSQL is not installed (Debian: postgresql)");
+    assumeTrue(binDirectory.isPresent(), "PostgreSQL is not installed (Debian: postgresql)");
     PostgresServer server =
         new PostgresServer(binDirectory.orElseThrow(), Files.createTempDirectory("mosey-postgres"));
     if (isRoot()) {

@@ -1,7 +1,6 @@
 package dev.mosey.node.testcluster;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -41,8 +40,7 @@ public final class TestUsers implements AutoCloseable {
    * @param homes the parent of the home directories; the users must be able to traverse its path
    */
   public TestUsers(Path homes) {
-    boolean isRoot = "root".equals(System.getProperty("user.name"));
-    assumeTrue(isRoot || System.getenv("MOSEY_NO_SKIP") != null, "requires root to create users");
+    assumeAvailable();
     this.homes = homes;
     JVM_LOCK.acquireUninterruptibly();
     try {
@@ -55,6 +53,12 @@ public final class TestUsers implements AutoCloseable {
     run("groupadd", GROUP);
     createUser(ANN, "--groups", GROUP);
     createUser(BOB);
+  }
+
+  /** Skips the test unless accounts can be created. After a plain su, the PATH lacks useradd. */
+  public static void assumeAvailable() {
+    Prerequisites.assumeRoot();
+    Prerequisites.assumeInstalled("useradd");
   }
 
   private void createUser(String name, String... options) {

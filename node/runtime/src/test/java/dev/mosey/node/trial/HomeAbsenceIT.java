@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests that tasks with default leases survive a home that is absent for longer than the lease. */
 @ExtendWith(ClusterExtension.class)
 @Timeout(value = 6, unit = TimeUnit.MINUTES)
+@Order(1) // This class is slow, so it starts first.
 final class HomeAbsenceIT {
   private static final int COUNT = 20;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -45,9 +46,7 @@ final class HomeAbsenceIT {
   private TestJobs jobs;
 
   private void start(String... names) {
-    assumeTrue(
-        TestNetwork.isSupported() || System.getenv("MOSEY_NO_SKIP") != null,
-        "network namespaces require root and the ip command");
+    assumeTrue(TestNetwork.isSupported(), "network namespaces require root and the ip command");
     network = new TestNetwork();
     cluster = TestCluster.inNetwork(network, names).slots(6).start();
     cluster.awaitUp(names.length);
@@ -76,7 +75,6 @@ final class HomeAbsenceIT {
   }
 
   @Test
-  @Tag("long")
   void tasksSurviveCrashedAndPartitionedHomeOnTwoMachines() {
     start("alpha", "beta");
     assertTasksSurvive(Absence.KILLED);
@@ -84,7 +82,6 @@ final class HomeAbsenceIT {
   }
 
   @Test
-  @Tag("long")
   void tasksSurviveEveryAbsenceOnThreeMachines() {
     start("alpha", "beta", "gamma");
     for (Absence absence : Absence.values()) {
@@ -94,7 +91,6 @@ final class HomeAbsenceIT {
   }
 
   @Test
-  @Tag("long")
   void resultSurvivesRestartOfHostWhileHomeIsAbsent() {
     start("alpha", "beta");
     String id = submit("never", "extend", "finish");
@@ -113,7 +109,6 @@ final class HomeAbsenceIT {
   }
 
   @Test
-  @Tag("long")
   void suspendedTaskSurvivesReplacementOfHostDaemon() {
     start("alpha", "beta");
     String id = submit("restart", "suspend", "back");
@@ -132,7 +127,6 @@ final class HomeAbsenceIT {
   }
 
   @Test
-  @Tag("long")
   void tasksThatEndWithoutHomeKeepTheirTimes() {
     start("alpha", "beta");
     String finishing = submit("never", "extend", "away");

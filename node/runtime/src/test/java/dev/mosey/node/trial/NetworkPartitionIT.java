@@ -48,9 +48,7 @@ final class NetworkPartitionIT {
 
   @BeforeAll
   static void start() {
-    assumeTrue(
-        TestNetwork.isSupported() || System.getenv("MOSEY_NO_SKIP") != null,
-        "network namespaces require root and the ip command");
+    assumeTrue(TestNetwork.isSupported(), "network namespaces require root and the ip command");
     network = new TestNetwork();
     cluster =
         TestCluster.inNetwork(network, "alpha", "beta", "gamma")

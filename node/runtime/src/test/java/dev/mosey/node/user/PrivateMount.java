@@ -3,6 +3,7 @@ package dev.mosey.node.user;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,9 +14,9 @@ public record PrivateMount(Path path, Path backing) implements AutoCloseable {
   private static final String CAPABILITIES = "+sys_admin,+dac_override";
 
   public static PrivateMount create(String user, Path parent) throws IOException {
-    assumeTrue(
-        Files.exists(Path.of("/usr/bin/bindfs")) || System.getenv("MOSEY_NO_SKIP") != null,
-        "requires bindfs");
+    Prerequisites.assumeCanMount();
+    Prerequisites.assumeInstalled("bindfs");
+    assumeTrue(Files.exists(Path.of("/dev/fuse")), "needs FUSE");
     run(
         parent,
         "setpriv",

@@ -16,6 +16,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,11 @@ class SystemUsersTest {
   private final SystemUsers users = new SystemUsers(false, Duration.ofSeconds(1));
   private TestUsers testUsers;
   private Path secret;
+
+  @BeforeAll
+  static void checkPrerequisites() {
+    TestUsers.assumeAvailable();
+  }
 
   @BeforeEach
   void setUp() throws IOException {

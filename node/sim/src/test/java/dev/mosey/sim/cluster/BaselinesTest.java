@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks that the default policy is no worse than the baselines, which do not balance. {@code mosim
  * compare} runs more seeds.
  */
+@Tag("extended")
 class BaselinesTest {
   private static final String DEFAULT_POLICY = "opportunity-cost";
 

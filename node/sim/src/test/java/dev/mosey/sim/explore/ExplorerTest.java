@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * one attempt runs, nothing acknowledged is lost, a task has exactly one owner, attempt numbers
  * only increase, cancellation takes precedence, and every migration terminates.
  */
+@Tag("extended")
 class ExplorerTest {
   /**
    * Profiles with too many states to explore in a normal build, which uses random walks instead.

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Timeout;
  * Checks the invariants of {@link ExplorerTest} in long runs with many nodes, clock skew, and a
  * network that delays, duplicates, reorders and drops messages.
  */
+@Tag("extended")
 class FleetTest {
   private static void assertInvariantsHold(FleetConfig config, long firstSeed, long endSeed) {
     long startNanos = System.nanoTime();

@@ -164,7 +164,7 @@ public final class HomeExports implements Home.PlacementListener {
   private void sendToServer(String user, Supplier<Frame> frame) {
     CompletableFuture<HelperConnection> server = servers.get(user);
     if (server != null && server.isDone()) {
-      server.join().send(frame.get());
+      server.resultNow().send(frame.get());
     }
   }
 

@@ -114,7 +114,8 @@ public final class FactCollector {
         new NodeFacts.Sleep(
             queries.queryScheduler(SchedulerView::inhibitorStatus).join(),
             machine.lacksNetworkHook()),
-        unsavedTasks);
+        unsavedTasks,
+        new SystemSettings(Path.of("/")).examine(System.getProperty("user.name"), isMultiUser()));
   }
 
   private NodeFacts.Gpus probeGpus(List<Account> accounts) {

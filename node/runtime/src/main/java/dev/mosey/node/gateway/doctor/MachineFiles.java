@@ -163,7 +163,8 @@ final class MachineFiles {
     }
   }
 
-  private static String read(Path file) {
+  /** Returns an empty text if the file is missing or unreadable. */
+  static String read(Path file) {
     try {
       return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     } catch (IOException e) {

@@ -138,12 +138,16 @@ public final class LocalGuestsApi {
   }
 
   private CompletableFuture<ApiResponse> cancel(ApiRequest request, ProcessId id) {
-    CompletableFuture<List<ProcessId>> cancelled =
+    CompletableFuture<ProcessHost.Cancelled> cancelled =
         queries.ask(
             queries.actors().host(),
             replyTo ->
                 new ProcessHost.CancelGuests(
                     id.jobId(), id.task(), id.task(), request.user(), replyTo));
-    return cancelled.thenApply(ids -> ApiResponse.ok(!ids.isEmpty()));
+    return cancelled.thenCompose(
+        reply ->
+            queries
+                .awaitSaved(reply.host(), reply.saved())
+                .thenApply(_ -> ApiResponse.ok(!reply.tasks().isEmpty())));
   }
 }

@@ -439,7 +439,8 @@ public final class HttpServer {
 
   private static HttpResponse errorResponse(Throwable failure) {
     Throwable cause = unwrap(failure);
-    if (cause instanceof ApiException apiError) {
+    ApiException apiError = ApiException.expected(cause);
+    if (apiError != null) {
       return jsonResponse(ApiResponse.of(apiError));
     }
     if (cause instanceof IllegalUriException) {

@@ -14,6 +14,7 @@ import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.host.ProcessHost;
+import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
@@ -24,8 +25,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.apache.pekko.Done;
 
 /**
  * Broadcasts an operator's decision to all reachable nodes: that a node is permanently gone, or
@@ -33,7 +34,7 @@ import org.apache.pekko.Done;
  */
 public final class ForgetNodeApi {
   private static final ApiResponse NO_CHANGE = new ApiResponse(409, new byte[0]);
-  private static final ApiResponse NOT_DURABLE = new ApiResponse(503, new byte[0]);
+  private static final ApiResponse NOT_DURABLE = new ApiResponse(507, new byte[0]);
 
   private final ActorQueries queries;
   private final NodeName self;
@@ -158,18 +159,42 @@ public final class ForgetNodeApi {
         results.add(
             responseFuture.handle(
                 (response, failure) ->
-                    failure == null && response.status() == 200 ? null : member.name().value()));
+                    isAcknowledged(member.name(), response, failure)
+                        ? null
+                        : member.name().value()));
       }
     }
     return ClusterQueries.allOf(results)
         .thenApply(names -> names.stream().filter(Objects::nonNull).toList());
   }
 
+  /** Fails the whole request if the node could not save the change. */
+  private static boolean isAcknowledged(NodeName node, ApiResponse response, Throwable failure) {
+    int status =
+        failure == null
+            ? response.status()
+            : ErrorMessages.unwrap(failure) instanceof ApiException e ? e.problem().status() : 500;
+    if (status == NOT_DURABLE.status()) {
+      throw new ApiException(
+          status,
+          "not_saved",
+          "node " + node + " has not saved the change",
+          "check the disk of " + node + ", then repeat the command");
+    }
+    return status == 200;
+  }
+
   private CompletableFuture<ApiResponse> acceptReplacement(BooksId books) {
     return queries
-        .<ProcessHost.Command, Boolean>ask(
+        .<ProcessHost.Command, Optional<CompletableFuture<Void>>>ask(
             queries.actors().host(), replyTo -> new ProcessHost.SupersedeBooks(books, replyTo))
-        .thenApply(wasReplaced -> wasReplaced ? ApiResponse.ok(Map.of()) : NO_CHANGE);
+        .thenCompose(
+            write ->
+                write.isEmpty()
+                    ? CompletableFuture.completedFuture(NO_CHANGE)
+                    : queries
+                        .awaitSaved(self, write.get())
+                        .thenApply(_ -> ApiResponse.ok(Map.of())));
   }
 
   /**
@@ -189,11 +214,14 @@ public final class ForgetNodeApi {
     if (action == Action.TRUST) {
       return jobs.askHome(new BooksCommand.TrustHost(node)).thenApply(reply -> success);
     }
-    CompletableFuture<Done> hostAck =
-        queries.<ProcessHost.Command, Done>ask(
-            queries.actors().host(), replyTo -> new ProcessHost.ForgetHome(node, replyTo));
-    return jobs.askHome(new BooksCommand.ForgetNode(node))
-        .thenCombine(hostAck, (homeReply, hostReply) -> success)
+    CompletableFuture<Void> hostAck =
+        queries
+            .<ProcessHost.Command, CompletableFuture<Void>>ask(
+                queries.actors().host(), replyTo -> new ProcessHost.ForgetHome(node, replyTo))
+            .thenCompose(saved -> queries.awaitSaved(self, saved));
+    return hostAck
+        .thenCombine(
+            jobs.askHome(new BooksCommand.ForgetNode(node)), (hostReply, homeReply) -> success)
         .thenCombine(
             cluster.forget(node, queries.timeout()),
             (response, isDurable) -> isDurable ? response : NOT_DURABLE);

@@ -48,6 +48,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -339,13 +340,7 @@ public final class NodesApi {
     }
     return switch (action) {
       case "block" -> respondAfter(setMode(Mode.BLOCKED), "is blocked and accepts no new tasks");
-      case "noblock", "undrain", "rejoin" ->
-          setMode(Mode.OPEN)
-              .thenCompose(newMode -> forgetNodeApi.trust(request))
-              .thenApply(
-                  unnotifiedNodes ->
-                      actionResponse(
-                          "accepts new tasks" + describeUnnotified(unnotifiedNodes), List.of()));
+      case "noblock", "undrain", "rejoin" -> respondAfter(setMode(Mode.OPEN), () -> trust(request));
       case "stay" ->
           respondAfter(
               setMigrationDisabled(true),
@@ -379,6 +374,15 @@ public final class NodesApi {
               "valid actions: stay nostay lstay nolstay block noblock isolate rejoin expel drain"
                   + " undrain shutdown restart forget backup setspeed adopt");
     };
+  }
+
+  private CompletableFuture<ApiResponse> trust(ApiRequest request) {
+    return forgetNodeApi
+        .trust(request)
+        .thenApply(
+            unnotifiedNodes ->
+                actionResponse(
+                    "accepts new tasks" + describeUnnotified(unnotifiedNodes), List.of()));
   }
 
   /** Returns how long tasks may take to leave this node, or null if the request does not say. */
@@ -486,17 +490,32 @@ public final class NodesApi {
           "send a JSON object such as {\"speed\": 1.5}");
     }
     return queries
-        .<LoadMonitor.Command, Double>ask(
+        .<LoadMonitor.Command, CompletableFuture<Void>>ask(
             queries.actors().loadMonitor(), replyTo -> new LoadMonitor.SetSpeed(speed, replyTo))
-        .thenApply(newSpeed -> actionResponse("now has speed " + newSpeed, List.of()));
+        .thenCompose(saved -> queries.awaitSaved(dependencies.self(), saved))
+        .thenApply(_ -> actionResponse("now has speed " + speed, List.of()));
   }
 
   private CompletableFuture<ApiResponse> respondAfter(
-      CompletableFuture<String> change, String message) {
-    return change.thenApply(newMode -> actionResponse(message, List.of()));
+      CompletableFuture<Scheduler.ModeSet> change, String message) {
+    return respondAfter(
+        change, () -> CompletableFuture.completedFuture(actionResponse(message, List.of())));
   }
 
-  private CompletableFuture<String> setMode(Mode mode) {
+  /** Runs the rest of an action even if the mode cannot be saved, but then reports that failure. */
+  private CompletableFuture<ApiResponse> respondAfter(
+      CompletableFuture<Scheduler.ModeSet> change, Supplier<CompletableFuture<ApiResponse>> rest) {
+    return change.thenCompose(
+        mode ->
+            rest.get()
+                .thenCompose(
+                    response ->
+                        queries
+                            .awaitSaved(dependencies.self(), mode.saved())
+                            .thenApply(_ -> response)));
+  }
+
+  private CompletableFuture<Scheduler.ModeSet> setMode(Mode mode) {
     return queries.ask(
         queries.actors().scheduler(),
         replyTo ->
@@ -504,7 +523,7 @@ public final class NodesApi {
                 mode, /* migrationDisabled= */ null, /* localMigrationDisabled= */ null, replyTo));
   }
 
-  private CompletableFuture<String> setMigrationDisabled(boolean disabled) {
+  private CompletableFuture<Scheduler.ModeSet> setMigrationDisabled(boolean disabled) {
     return queries.ask(
         queries.actors().scheduler(),
         replyTo ->
@@ -512,7 +531,7 @@ public final class NodesApi {
                 /* mode= */ null, disabled, /* localMigrationDisabled= */ null, replyTo));
   }
 
-  private CompletableFuture<String> setLocalMigrationDisabled(boolean disabled) {
+  private CompletableFuture<Scheduler.ModeSet> setLocalMigrationDisabled(boolean disabled) {
     return queries.ask(
         queries.actors().scheduler(),
         replyTo ->
@@ -522,9 +541,9 @@ public final class NodesApi {
 
   /** Keeps this home's tasks on this node from now on, and expels the tasks of other homes. */
   private CompletableFuture<ApiResponse> isolate() {
-    return setMode(Mode.ISOLATED)
-        .thenCompose(
-            newMode -> evacuate("isolate", id -> !id.home().equals(dependencies.self()), null));
+    return respondAfter(
+        setMode(Mode.ISOLATED),
+        () -> evacuate("isolate", id -> !id.home().equals(dependencies.self()), null));
   }
 
   private ApiResponse actionResponse(String message, List<ProcessId> remainingTasks) {
@@ -592,8 +611,11 @@ public final class NodesApi {
 
   private CompletableFuture<ApiResponse> drain(ActionOptions options, Duration timeout) {
     long deadline = System.nanoTime() + (long) (options.deadlineSeconds() * 1e9);
-    return setMode(Mode.DRAINING)
-        .thenCompose(mode -> requestEvacuation("drain", id -> true, timeout))
+    return respondAfter(setMode(Mode.DRAINING), () -> evacuateAndWait(timeout, deadline));
+  }
+
+  private CompletableFuture<ApiResponse> evacuateAndWait(Duration timeout, long deadline) {
+    return requestEvacuation("drain", id -> true, timeout)
         .thenCompose(
             evacuation -> {
               long countDeadline = System.nanoTime() + RUNNING_COUNT_LAG.toNanos();

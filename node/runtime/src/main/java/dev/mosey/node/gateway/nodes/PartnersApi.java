@@ -217,7 +217,9 @@ public final class PartnersApi {
                     reply.errors().values().stream().distinct().collect(Collectors.joining("; ")),
                     "run 'setcl --help' for the syntax of node lists and rules");
               }
-              return show(request);
+              return queries
+                  .awaitSaved(reply.tunes().by(), reply.saved())
+                  .thenCompose(_ -> show(request));
             });
   }
 }

@@ -81,7 +81,9 @@ public final class TunesApi {
                         .collect(Collectors.joining("; ")),
                     hint(reply.errors().keySet()));
               }
-              return show(request);
+              return queries
+                  .awaitSaved(reply.tunes().by(), reply.saved())
+                  .thenCompose(_ -> show(request));
             });
   }
 

@@ -325,14 +325,16 @@ public final class HomeReader implements JobReader {
     record TaskDetails(
         Optional<PendingReason> pendingReason,
         Optional<HomeView.HostLossImpact> loss,
-        Optional<JobSpec> spec) {}
+        Optional<JobSpec> spec,
+        Optional<String> diskNotice) {}
     return queries
         .queryHome(
             home ->
                 new TaskDetails(
                     home.pendingReason(job.number(), taskIndex),
                     home.hostLossImpact(job.number(), taskIndex),
-                    home.spec(job.number())))
+                    home.spec(job.number()),
+                    home.fullDiskNotice().filter(_ -> view.ended() == null)))
         .thenCompose(
             details ->
                 candidates(view, job, details.pendingReason(), details.spec(), node)
@@ -343,7 +345,7 @@ public final class HomeReader implements JobReader {
                     .thenApply(
                         explanation ->
                             TaskExplainer.withRemark(
-                                explanation,
+                                TaskExplainer.withRemark(explanation, details.diskNotice()),
                                 details.spec().flatMap(DirectoryRules::singleNodeNotice))));
   }
 

@@ -141,7 +141,8 @@ public final class Api {
         failure instanceof CompletionException && failure.getCause() != null
             ? failure.getCause()
             : failure;
-    if (cause instanceof ApiException apiError) {
+    ApiException apiError = ApiException.expected(cause);
+    if (apiError != null) {
       return ApiResponse.of(apiError);
     }
     if (cause instanceof IllegalArgumentException invalidArgument) {

@@ -1,6 +1,8 @@
 package dev.mosey.node.gateway.route;
 
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.api.Problem;
+import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.Set;
 import java.util.TreeSet;
@@ -86,5 +88,21 @@ public class ApiException extends RuntimeException {
 
   public static ApiException busy(String title, String hint) {
     return new ApiException(503, "busy", title, hint);
+  }
+
+  /** Returns the error for the client if the failure is expected, or null if it is a bug. */
+  public static ApiException expected(Throwable failure) {
+    if (failure instanceof ApiException apiError) {
+      return apiError;
+    }
+    boolean isStorageError =
+        failure instanceof StoreException || failure instanceof UncheckedIOException;
+    return isStorageError && StoreException.isDiskFull(failure)
+        ? new ApiException(
+            507,
+            "no_space",
+            "the node's disk is full",
+            "free disk space on that node, then try again")
+        : null;
   }
 }

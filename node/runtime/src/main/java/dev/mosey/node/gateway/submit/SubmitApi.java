@@ -18,6 +18,8 @@ import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.gateway.route.Transfer;
 import dev.mosey.node.gateway.submit.PlaceholderRules.TaskList;
+import dev.mosey.node.home.Home;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
@@ -211,11 +213,11 @@ public final class SubmitApi {
     Blob env =
         isDryRun || submission.env() == null
             ? null
-            : blobs.store().put(Json.bytes(validateEnvironment(submission.env())));
+            : storeBlob(Json.bytes(validateEnvironment(submission.env())));
     Blob entries =
         isDryRun || submission.listed() < 0
             ? storedTaskList(request)
-            : blobs.store().put(Json.bytes(taskList(submission)));
+            : storeBlob(Json.bytes(taskList(submission)));
     TaskList list =
         request
             .text(TASK_LIST_PARAMETER)
@@ -253,7 +255,7 @@ public final class SubmitApi {
     if (script.isEmpty()) {
       return submission;
     }
-    Blob scriptBlob = blobs.store().put(script.get().getBytes(StandardCharsets.UTF_8));
+    Blob scriptBlob = storeBlob(script.get().getBytes(StandardCharsets.UTF_8));
     ObjectNode json = Json.MAPPER.valueToTree(submission);
     json.set(
         "command", Json.MAPPER.valueToTree(CommandArguments.wrapperCommand(submission.command())));
@@ -487,5 +489,18 @@ public final class SubmitApi {
       jobBlobs.add(spec.entries());
     }
     return jobBlobs;
+  }
+
+  private Blob storeBlob(byte[] content) {
+    try {
+      return blobs.store().put(content);
+    } catch (StoreException e) {
+      if (e.kind() == StoreException.Kind.FULL) {
+        throw JobsApi.toApiException(Home.diskFullRefusal(self));
+      }
+      throw e.kind() == StoreException.Kind.REFUSED
+          ? ApiException.refused(e.getMessage(), e.hint())
+          : e;
+    }
   }
 }

@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,8 +55,10 @@ public final class SlurmOutputFiles {
   private final ExecutorService executor;
 
   // Only the home's thread uses these two fields.
+  private final List<CompletableFuture<Void>> truncations = new ArrayList<>();
   private long periodStartNanos = System.nanoTime();
-  private long waitedNanos;
+
+  private final AtomicLong waitedNanos = new AtomicLong();
 
   public SlurmOutputFiles(OutputStore output, OutputCopies copies, Users users) {
     this.output = output;
@@ -79,28 +82,31 @@ public final class SlurmOutputFiles {
       onOutputSynced(Set.of(start.id()));
     } else {
       task.targets.forEach(target -> target.newIncarnation.set(start.incarnation()));
-      awaitTruncation(CompletableFuture.runAsync(task::writeNewOutput, executor));
+      truncations.add(CompletableFuture.runAsync(task::writeNewOutput, executor));
     }
   }
 
   /**
-   * Delays the order that starts the task, because a late truncation would remove the lines that
-   * the task has appended by name. The limit keeps a slow file system from stalling the home.
+   * Completes once the files of the tasks that were started since the last call are truncated.
+   * Their start orders wait for this, because a late truncation would remove the lines that a task
+   * has appended by name. The limit keeps a slow file system from stalling the home.
    */
-  private void awaitTruncation(CompletableFuture<Void> truncation) {
+  public CompletableFuture<Void> takeTruncations() {
+    CompletableFuture<Void> all =
+        CompletableFuture.allOf(truncations.toArray(CompletableFuture[]::new));
+    truncations.clear();
     long startNanos = System.nanoTime();
     if (startNanos - periodStartNanos > WAIT_PERIOD.toNanos()) {
       periodStartNanos = startNanos;
-      waitedNanos = 0;
+      waitedNanos.set(0);
     }
-    long remainingNanos = WAIT_MAX.toNanos() - waitedNanos;
-    if (remainingNanos > 0) {
-      truncation
-          .exceptionally(failure -> null)
-          .completeOnTimeout(null, remainingNanos, TimeUnit.NANOSECONDS)
-          .join();
-      waitedNanos += System.nanoTime() - startNanos;
+    long remainingNanos = WAIT_MAX.toNanos() - waitedNanos.get();
+    if (all.isDone() || remainingNanos <= 0) {
+      return CompletableFuture.completedFuture(null);
     }
+    return all.exceptionally(failure -> null)
+        .completeOnTimeout(null, remainingNanos, TimeUnit.NANOSECONDS)
+        .thenRun(() -> waitedNanos.addAndGet(System.nanoTime() - startNanos));
   }
 
   /** Schedules a write for tasks that have new output. */

@@ -9,10 +9,12 @@ import dev.mosey.protocol.wire.Offer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +28,7 @@ public final class BaseImages {
 
   private final BlobSource source;
   private final Path directory;
-  private final Map<ProcessId, BaseCopy> copies = new HashMap<>();
+  private final Map<ProcessId, BaseCopy> copies = new ConcurrentHashMap<>();
   private long copyCount;
 
   /**
@@ -50,8 +52,8 @@ public final class BaseImages {
     if (offer.base() == null || existing != null && existing.base().equals(offer.base())) {
       return existing == null ? CompletableFuture.completedFuture(null) : existing.completion();
     }
-    if (existing != null) {
-      copies.remove(offer.id()).close();
+    if (existing != null && copies.remove(offer.id(), existing)) {
+      existing.close();
     }
     try {
       Files.createDirectories(directory);
@@ -73,17 +75,12 @@ public final class BaseImages {
     return copies.remove(id);
   }
 
-  /** Deletes the copies of tasks that are no longer expected. */
-  public synchronized void retainOnly(Predicate<ProcessId> isExpected) {
-    copies
-        .entrySet()
-        .removeIf(
-            entry -> {
-              boolean isObsolete = !isExpected.test(entry.getKey());
-              if (isObsolete) {
-                entry.getValue().close();
-              }
-              return isObsolete;
-            });
+  /** Removes and returns the copies of tasks that are no longer expected. Never blocks. */
+  public List<BaseCopy> takeUnexpected(Predicate<ProcessId> isExpected) {
+    return copies.keySet().stream()
+        .filter(isExpected.negate())
+        .map(copies::remove)
+        .filter(Objects::nonNull)
+        .toList();
   }
 }

@@ -274,4 +274,7 @@ public class Checkpointer {
           "event=checkpoint-not-given-back id={} reason=\"{}\"", request.id(), ErrorMessages.of(e));
     }
   }
+
+  /** Does the disk access that {@link #requestSave} needs. Blocks, and needs no lock. */
+  public void prepareSave() {}
 }

@@ -36,6 +36,17 @@ final class CommandLauncher {
   /** The workload's cgroup directory, or null. */
   private Path cgroup;
 
+  /**
+   * The results of the disk access that precedes a spawn.
+   *
+   * @param scriptCommand the command that runs the job's script, or null
+   * @param input the file for stdin, or null
+   */
+  private record ProgramFiles(List<String> scriptCommand, Path input, boolean hasWorkDirectory) {}
+
+  private volatile ProgramFiles programFiles =
+      new ProgramFiles(/* scriptCommand= */ null, /* input= */ null, /* hasWorkDirectory= */ false);
+
   /** Each of the last three arguments is null if the job does not use that feature. */
   CommandLauncher(
       WorkloadRequest request,
@@ -92,6 +103,21 @@ final class CommandLauncher {
     }
   }
 
+  boolean hasInputFile() {
+    return request.spec().attached() == null && request.spec().stdin() != null;
+  }
+
+  /** Prepares the script and the input file. Blocks on disk I/O and needs no lock. */
+  void prepareProgramFiles() throws IOException {
+    JobSpec spec = request.spec();
+    programFiles =
+        new ProgramFiles(
+            spec.script() == null ? null : scriptCommand(spec.script()),
+            hasInputFile() ? services.files().exposeBlob(spec.user(), spec.stdin().sha256()) : null,
+            // The working directory may not exist until the image is restored.
+            workDirectory != null && Files.isDirectory(workDirectory.path()));
+  }
+
   /** Creates the cgroup and returns the request for the keeper. */
   WorkloadSpec prepareSpawn(long leaseBootMillis) throws IOException {
     JobSpec spec = request.spec();
@@ -103,9 +129,8 @@ final class CommandLauncher {
     if (checkpointer != null) {
       checkpointer.addEnvironmentDefaults(environment);
     }
-    // The working directory may not exist until the image is restored.
-    boolean hasWorkDirectory = workDirectory != null && Files.isDirectory(workDirectory.path());
-    Path taskDirectory = hasWorkDirectory ? workDirectory.path() : request.directory();
+    Path taskDirectory =
+        programFiles.hasWorkDirectory() ? workDirectory.path() : request.directory();
     Path directory = workDirectory == null ? request.cwd() : request.visiblePath(taskDirectory);
     cgroup = services.keeper().cgroups().create(cgroupName(), spec.resources());
     if (cgroup != null) {
@@ -113,9 +138,7 @@ final class CommandLauncher {
     }
     // The submitted PWD still names the submitter's directory.
     environment.replace("PWD", directory.toString());
-    boolean hasInputFile = spec.attached() == null && spec.stdin() != null;
-    Path input =
-        hasInputFile ? services.files().exposeBlob(spec.user(), spec.stdin().sha256()) : null;
+    Path input = programFiles.input();
     WorkloadSpec.Builder builder =
         WorkloadSpec.of(command(directory, input))
             .environment(environment)
@@ -136,18 +159,15 @@ final class CommandLauncher {
   }
 
   private List<String> command(Path directory, Path input) throws IOException {
-    List<String> program =
-        checkpointer == null ? commandLine() : checkpointer.command(commandLine());
+    List<String> commandLine =
+        request.spec().script() == null ? CommandLine.of(request) : programFiles.scriptCommand();
+    List<String> program = checkpointer == null ? commandLine : checkpointer.command(commandLine);
     return mountedFiles == null
         ? program
         : mountedFiles.command(directory, input, checkpointer instanceof CriuCheckpointer, program);
   }
 
-  private List<String> commandLine() throws IOException {
-    Blob script = request.spec().script();
-    if (script == null) {
-      return CommandLine.of(request);
-    }
+  private List<String> scriptCommand(Blob script) throws IOException {
     String user = request.spec().user();
     Path storedScript = services.files().exposeBlob(user, script.sha256());
     return services.files().users().callAs(user, () -> CommandLine.ofScript(request, storedScript));

@@ -145,6 +145,8 @@ public final class CommandWorkload implements Workload {
     Blob image = request.image() == null ? null : request.image().blob();
     if (launcher.needsDirectory()) {
       services.blockingExecutor().execute(() -> prepareAndSpawn(image, /* isFirstSpawn= */ true));
+    } else if (launcher.hasInputFile()) {
+      spawnInBackground();
     } else {
       spawn();
     }
@@ -178,7 +180,7 @@ public final class CommandWorkload implements Workload {
       return null;
     }
     if (state.body() == 0) {
-      spawn();
+      spawnInBackground();
       return null;
     }
     pid = state.pid();
@@ -194,9 +196,28 @@ public final class CommandWorkload implements Workload {
   private void prepareAndSpawn(Blob image, boolean isFirstSpawn) {
     WorkloadEvent.Refused refusal = launcher.prepareDirectories(image, isFirstSpawn);
     if (refusal == null) {
-      spawn();
+      prepareProgramAndSpawn();
     } else {
       events.accept(refusal);
+    }
+  }
+
+  private void spawnInBackground() {
+    services.blockingExecutor().execute(this::prepareProgramAndSpawn);
+  }
+
+  /** Runs without the lock, so that the guest's actor never waits for a disk. */
+  private void prepareProgramAndSpawn() {
+    try {
+      launcher.prepareProgramFiles();
+      spawn();
+    } catch (IllegalArgumentException e) {
+      events.accept(new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, ErrorMessages.of(e)));
+    } catch (IOException | RuntimeException e) {
+      String prefix = request.spec().script() == null ? "" : "cannot prepare the job's script: ";
+      events.accept(
+          new WorkloadEvent.Refused(
+              WorkloadEvent.Refused.ofPreparation(e).code(), prefix + ErrorMessages.of(e)));
     }
   }
 
@@ -223,10 +244,7 @@ public final class CommandWorkload implements Workload {
     } catch (IllegalArgumentException e) {
       events.accept(new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, ErrorMessages.of(e)));
     } catch (IOException e) {
-      String prefix = request.spec().script() == null ? "" : "cannot prepare the job's script: ";
-      events.accept(
-          new WorkloadEvent.Refused(
-              WorkloadEvent.Refused.ofPreparation(e).code(), prefix + ErrorMessages.of(e)));
+      events.accept(WorkloadEvent.Refused.ofPreparation(e));
     }
   }
 
@@ -392,9 +410,11 @@ public final class CommandWorkload implements Workload {
   /** Retries until the request is sent, the program exits or the pause is cancelled. */
   private void requestSaveWhenReady(int pauseId) {
     SigtermMaskDetector detector = SigtermMaskDetector.NONE;
+    checkpointer.prepareSave();
     while (!tryRequestSave(pauseId, detector.isPermanent())) {
       LockSupport.parkNanos(SAVE_RETRY_NANOS);
       detector = detector.sample(pid());
+      checkpointer.prepareSave();
     }
   }
 
@@ -506,11 +526,11 @@ public final class CommandWorkload implements Workload {
     if (pause.isPending()) {
       int pauseId = pause.answer();
       runAfterFlush(
-          () -> checkpointer.archiveAfterExit(pauseId, streams.detachedState(), this::spawn));
-    } else if (mountedFiles == null) {
-      spawn();
+          () ->
+              checkpointer.archiveAfterExit(
+                  pauseId, streams.detachedState(), this::prepareProgramAndSpawn));
     } else {
-      runAfterFlush(this::spawn);
+      runAfterFlush(this::prepareProgramAndSpawn);
     }
   }
 

@@ -26,6 +26,7 @@ import dev.mosey.program.worker.Stepper;
 import dev.mosey.program.worker.Task;
 import dev.mosey.program.worker.ToWorker;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -52,6 +53,7 @@ public final class WorkerWorkload implements Workload {
   private static final int CHECKPOINT_REQUEST_ID = -1;
 
   private static final int SIGTERM = 15;
+  private static final int SIGKILL = 9;
 
   private static final long PRESTART_DELAY_SECONDS = 1;
 
@@ -63,6 +65,12 @@ public final class WorkerWorkload implements Workload {
   private final Deque<byte[]> sendQueue = new ArrayDeque<>();
   private final FromWorker.Assembler assembler = new FromWorker.Assembler();
   private KeeperWorkload keeperWorkload;
+
+  private long leaseBootMillis;
+
+  /** True from the start until a worker is acquired, or the task is killed before that. */
+  private boolean isPreparing;
+
   private ExitDisposition disposition = ExitDisposition.REPORT_EXIT;
 
   /**
@@ -102,23 +110,39 @@ public final class WorkerWorkload implements Workload {
 
   @Override
   public synchronized void start(long leaseBootMillis) {
+    this.leaseBootMillis = leaseBootMillis;
+    isPreparing = true;
+    services.blockingExecutor().execute(this::prepareAndRun);
+  }
+
+  /** Runs without the lock, so that the guest's actor never waits for a disk. */
+  private void prepareAndRun() {
     try {
       services.files().createGuestDirectory(request);
       users().callAs(user(), () -> Files.createDirectories(imageDirectory));
       WorkerPool.Profile profile =
           profileOf(request.spec(), request.environment(), services.files());
-      Task task = buildTask(profile.jar());
-      keeperWorkload = pool.acquire(request.id(), profile, leaseBootMillis, new Listener());
-      if (leaseBootMillis != 0) {
-        request.applyLease(keeperWorkload, leaseBootMillis);
-      }
-      send(new ToWorker.Run(task));
-      prestartExecutor().execute(() -> pool.prestart(profile));
+      run(profile, buildTask(profile.jar()));
     } catch (KeeperException e) {
       events.accept(new WorkloadEvent.Refused(RefusalCode.FULL, e.getMessage()));
-    } catch (IOException | IllegalArgumentException e) {
+    } catch (IOException | RuntimeException e) {
       events.accept(new WorkloadEvent.Refused(RefusalCode.NOT_ABLE, ErrorMessages.of(e)));
     }
+  }
+
+  private synchronized void run(WorkerPool.Profile profile, Task task) {
+    if (!isPreparing) {
+      discard(); // The directory may have been created after the first clean-up.
+      return;
+    }
+    isPreparing = false;
+    keeperWorkload = pool.acquire(request.id(), profile, leaseBootMillis, new Listener());
+    if (leaseBootMillis != 0) {
+      request.applyLease(keeperWorkload, leaseBootMillis);
+    }
+    sendQueue.addFirst(new ToWorker.Run(task).bytes());
+    flushSendQueue();
+    prestartExecutor().execute(() -> pool.prestart(profile));
   }
 
   /**
@@ -188,6 +212,7 @@ public final class WorkerWorkload implements Workload {
 
   @Override
   public synchronized void setLease(long leaseBootMillis) {
+    this.leaseBootMillis = leaseBootMillis;
     if (keeperWorkload != null) {
       request.applyLease(keeperWorkload, leaseBootMillis);
     }
@@ -202,6 +227,9 @@ public final class WorkerWorkload implements Workload {
 
   @Override
   public synchronized void terminate() {
+    if (isPreparing) {
+      kill();
+    }
     isSuspended = false;
     isPaused = false;
     if (keeperWorkload != null) {
@@ -214,6 +242,9 @@ public final class WorkerWorkload implements Workload {
   public synchronized void kill() {
     if (keeperWorkload != null) {
       keeperWorkload.kill();
+    } else if (isPreparing) {
+      isPreparing = false;
+      events.accept(WorkloadEvent.Exited.byHost(Exit.signal(SIGKILL), 0));
     }
   }
 
@@ -282,6 +313,7 @@ public final class WorkerWorkload implements Workload {
 
   @Override
   public synchronized void discard() {
+    isPreparing = false;
     disposition = ExitDisposition.IGNORE;
     if (keeperWorkload != null) {
       keeperWorkload.kill();

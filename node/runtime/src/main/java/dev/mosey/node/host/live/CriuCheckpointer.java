@@ -10,6 +10,7 @@ import dev.mosey.node.host.workload.WorkloadServices;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.node.keeper.WorkloadStream;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.files.ExportRules;
@@ -113,6 +114,12 @@ public final class CriuCheckpointer extends Checkpointer {
   private boolean migratesLocks;
 
   private volatile long saveStartNanos;
+
+  /** A base image, and the argument with which {@code save} finds it. */
+  private record ExposedBase(Blob image, String argument) {}
+
+  /** Set by {@link #prepareSave} for the next save, or null. */
+  private volatile ExposedBase exposedBase;
 
   public CriuCheckpointer(
       WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
@@ -282,6 +289,14 @@ public final class CriuCheckpointer extends Checkpointer {
   }
 
   @Override
+  public void prepareSave() {
+    Blob base = baseImage;
+    if (base != null && base.bytes() >= BASE_BYTES_MIN) {
+      exposedBase = new ExposedBase(base, baseArgument(base));
+    }
+  }
+
+  @Override
   public boolean requestSave(KeeperWorkload workload, long pid, boolean blocksSigterm) {
     // The program keeps running until the previous checkpoint has been archived.
     if (!canDump()) {
@@ -290,10 +305,15 @@ public final class CriuCheckpointer extends Checkpointer {
     saveStartNanos = System.nanoTime();
     Blob base = baseImage;
     boolean useBase = supportsIncremental && base != null && base.bytes() >= BASE_BYTES_MIN;
+    ExposedBase exposed = exposedBase;
+    if (useBase && (exposed == null || !exposed.image().equals(base))) {
+      return false;
+    }
+    exposedBase = null;
     if (migratesLocks) {
       sendCommand(workload, "locks");
     }
-    requestDump(workload, useBase ? "save" + baseArgument(base) : "save", isForStorage);
+    requestDump(workload, useBase ? "save" + exposed.argument() : "save", isForStorage);
     isForStorage = false;
     return true;
   }
@@ -304,7 +324,7 @@ public final class CriuCheckpointer extends Checkpointer {
   private String baseArgument(Blob base) {
     try {
       return " " + readablePath(base);
-    } catch (IOException e) {
+    } catch (IOException | StoreException e) {
       return "";
     }
   }

@@ -9,12 +9,14 @@ import dev.mosey.policy.balance.MachineCompatibility;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The result of the test migration with which {@code mosd-live} checks whether live migration works
@@ -26,7 +28,15 @@ import java.util.function.UnaryOperator;
  * @param xsaveBytes the size of the CPU's register save area, or 0 if the test failed
  */
 public record LiveProbe(String failure, String fix, String criuVersion, int xsaveBytes) {
-  private static final int TIMEOUT_SECONDS = 30;
+  private static final Logger LOG = LoggerFactory.getLogger(LiveProbe.class);
+  private static final Duration FIRST_TIMEOUT = Duration.ofSeconds(10);
+  private static final int ATTEMPTS_MAX = 3;
+
+  /** The test starts, saves and restores a program, and then asks for CRIU's version. */
+  private static final int STEPS = 4;
+
+  private static final LiveProbe TIMED_OUT =
+      failed("the test migration timed out repeatedly", "wait until the machine is less busy");
 
   /** The unprivileged account that exists on every Linux system. */
   private static final Account NOBODY =
@@ -54,10 +64,24 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
 
   /** Runs the test on first use and caches the result. */
   public static LiveProbe of(LiveTools tools) {
-    return CACHE.computeIfAbsent(tools, LiveProbe::runTest);
+    return CACHE.computeIfAbsent(tools, _ -> runUntilAnswered(tools, FIRST_TIMEOUT));
   }
 
-  private static LiveProbe runTest(LiveTools tools) {
+  /**
+   * A timeout says nothing about the machine's abilities, so the test gets twice the time again.
+   */
+  static LiveProbe runUntilAnswered(LiveTools tools, Duration firstTimeout) {
+    for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      LiveProbe result = runTest(tools, firstTimeout.multipliedBy(1L << attempt));
+      if (!result.equals(TIMED_OUT)) {
+        return result;
+      }
+      LOG.warn("event=live-probe-timeout attempt={} of={}", attempt + 1, ATTEMPTS_MAX);
+    }
+    return TIMED_OUT;
+  }
+
+  private static LiveProbe runTest(LiveTools tools, Duration stepTimeout) {
     if (tools.isDisabled()) {
       return failed("live migration is disabled by mosd.processes.live.criu");
     }
@@ -65,7 +89,7 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
       return failed("this installation was built without mosd-live");
     }
     List<String> command = new ArrayList<>(tools.command(UnaryOperator.identity()));
-    command.add("-p");
+    command.addAll(List.of("-p", "-w", Long.toString(stepTimeout.toMillis())));
     try {
       ProcessBuilder builder =
           new ProcessBuilder(
@@ -76,9 +100,9 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
       }
       Process process = builder.redirectError(ProcessBuilder.Redirect.DISCARD).start();
       process.getOutputStream().close();
-      if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+      if (!process.waitFor(stepTimeout.multipliedBy(STEPS))) {
         process.destroyForcibly();
-        return failed("the test migration timed out");
+        return TIMED_OUT;
       }
       return parse(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
     } catch (IOException e) {
@@ -91,6 +115,9 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
 
   static LiveProbe parse(String output) {
     String[] parts = output.strip().split("\t", 3);
+    if (parts[0].equals("timeout")) {
+      return TIMED_OUT;
+    }
     if (parts[0].equals("able")) {
       int xsaveBytes = parts.length < 3 ? 0 : Integer.parseInt(parts[2]);
       return new LiveProbe(

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.store.disk.AtomicFile;
-import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.store.disk.BackgroundWriter;
 import dev.mosey.node.store.table.Spool;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.lease.Lease;
@@ -47,12 +47,11 @@ public final class DurableHostStateStore implements HostStateStore {
   private static final int PAGE_SIZE = 256;
 
   private final Spool spool;
-  private final AtomicFile file;
+  private final BackgroundWriter booksWriter;
   private final JsonMapper json;
   private final Map<NodeName, BooksId> books = new TreeMap<>();
   private final Map<Long, CompletableFuture<?>> pendingWrites = new ConcurrentHashMap<>();
   private final AtomicLong writeCounter = new AtomicLong();
-  private boolean hasUnwrittenBooks;
 
   /**
    * The stored form of a guest.
@@ -93,7 +92,7 @@ public final class DurableHostStateStore implements HostStateStore {
    */
   public DurableHostStateStore(Spool spool, AtomicFile file, JsonMapper json) {
     this.spool = spool;
-    this.file = file;
+    this.booksWriter = new BackgroundWriter(file, "books-not-written");
     this.json = json;
     file.readText()
         .ifPresent(
@@ -119,27 +118,12 @@ public final class DurableHostStateStore implements HostStateStore {
   }
 
   @Override
-  public synchronized void saveBooks(BooksId booksId) {
+  public synchronized CompletableFuture<Void> saveBooks(BooksId booksId) {
     books.put(booksId.home(), booksId);
-    writeBooks();
-  }
-
-  /** If the disk is full, the IDs stay in memory and the write is retried later. */
-  private synchronized void writeBooks() {
     try {
-      file.writeText(json.writeValueAsString(List.copyOf(books.values())));
-      hasUnwrittenBooks = false;
+      return booksWriter.write(json.writeValueAsString(List.copyOf(books.values())));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    } catch (StoreException e) {
-      hasUnwrittenBooks = true;
-      LOG.warn("event=books-not-written reason=\"{}\"", e.getMessage());
-    }
-  }
-
-  private synchronized void writeBooksIfNeeded() {
-    if (hasUnwrittenBooks) {
-      writeBooks();
     }
   }
 
@@ -212,8 +196,7 @@ public final class DurableHostStateStore implements HostStateStore {
   }
 
   @Override
-  public void spool(Guest guest, List<Output> output) {
-    writeBooksIfNeeded();
+  public CompletableFuture<Void> spool(Guest guest, List<Output> output) {
     ProcessId id = guest.id();
     int incarnation = guest.incarnation();
     for (Output chunk : output) {
@@ -227,7 +210,10 @@ public final class DurableHostStateStore implements HostStateStore {
     }
     Blob blob = guest.image() == null ? null : guest.image().blob();
     Spool.Kind kind = guest.exit() != null ? Spool.Kind.EXIT : Spool.Kind.CHECKPOINT;
-    trackWrite(spool.add(id.home(), id, incarnation, kind, encode(guest), blob), id);
+    CompletableFuture<Long> write =
+        spool.add(id.home(), id, incarnation, kind, encode(guest), blob);
+    trackWrite(write, id);
+    return write.thenApply(_ -> null);
   }
 
   /** Serializes a guest. Later versions must be able to read this format. */
@@ -329,10 +315,9 @@ public final class DurableHostStateStore implements HostStateStore {
   }
 
   @Override
-  public void flush() {
-    writeBooksIfNeeded();
-    for (CompletableFuture<?> write : List.copyOf(pendingWrites.values())) {
-      write.exceptionally(failure -> null).join();
-    }
+  public CompletableFuture<Void> flush() {
+    List<CompletableFuture<?>> writes = new ArrayList<>(pendingWrites.values());
+    writes.add(booksWriter.flush());
+    return CompletableFuture.allOf(writes.toArray(CompletableFuture[]::new));
   }
 }

@@ -7,6 +7,7 @@ import dev.mosey.protocol.wire.Output;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Stores the host state that must survive a daemon restart: the current job record ID of each home,
@@ -18,10 +19,10 @@ public interface HostStateStore {
   Collection<BooksId> books();
 
   /**
-   * Replaces the stored job record ID of a home. The ID is durable on return or, on a full disk,
-   * once space is available.
+   * Replaces the stored job record ID of a home. The result completes once the ID is durable. A
+   * failed write is repeated in the background.
    */
-  void saveBooks(BooksId books);
+  CompletableFuture<Void> saveBooks(BooksId books);
 
   /**
    * Returns the guests that have exited or left with an image, and await their home's
@@ -37,8 +38,9 @@ public interface HostStateStore {
    *
    * @param output the chunks in order; they are added to any output already spooled for this
    *     attempt
+   * @return completes once the guest is durable
    */
-  void spool(Guest guest, List<Output> output);
+  CompletableFuture<Void> spool(Guest guest, List<Output> output);
 
   /** Deletes an attempt that its home has recorded. */
   void drop(ProcessId id, int incarnation);
@@ -46,6 +48,6 @@ public interface HostStateStore {
   /** Returns the hashes of the blobs that spooled guests refer to. */
   Set<String> blobs();
 
-  /** Blocks until all earlier writes are durable. */
-  void flush();
+  /** Completes once the writes in progress have finished, and fails if one of them does. */
+  CompletableFuture<Void> flush();
 }

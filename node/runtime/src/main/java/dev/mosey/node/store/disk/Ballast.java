@@ -2,14 +2,16 @@ package dev.mosey.node.store.disk;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.random.RandomGenerator;
 
 /**
- * A file that reserves disk space. It is deleted when the disk fills up, so that the exits of
- * running tasks can still be recorded. The content is random, because zeros would take no space on
- * a compressing or sparse file system.
+ * A file that reserves disk space. On a full disk it shrinks as the job records need space, so that
+ * exits and cancellations can still be recorded. The content is random, because zeros would take no
+ * space on a compressing or sparse file system.
  */
 public final class Ballast {
   private static final int CHUNK_BYTES = 1 << 20;
@@ -17,30 +19,34 @@ public final class Ballast {
   private final Path file;
   private final long bytes;
   private final RandomGenerator random;
-  private boolean isAllocated;
+  private volatile long heldBytes;
 
   public Ballast(Path file, long bytes, RandomGenerator random) {
     this.file = file;
     this.bytes = bytes;
     this.random = random;
-    this.isAllocated = sizeOnDisk() >= bytes;
+    this.heldBytes = sizeOnDisk();
   }
 
   private long sizeOnDisk() {
     try {
       return Files.size(file);
     } catch (IOException e) {
-      return -1;
+      return 0;
     }
   }
 
-  synchronized boolean isAllocated() {
-    return isAllocated;
+  boolean isAllocated() {
+    return heldBytes >= bytes;
+  }
+
+  long heldBytes() {
+    return heldBytes;
   }
 
   /** Creates the file if it is missing. Gives up without an error if the disk is full. */
   synchronized void allocate() {
-    if (isAllocated || bytes == 0) {
+    if (isAllocated()) {
       return;
     }
     Disk disk = Disk.real();
@@ -55,7 +61,7 @@ public final class Ballast {
         }
         out.sync();
       }
-      isAllocated = true;
+      heldBytes = bytes;
     } catch (IOException e) {
       release();
       if (!StoreException.isDiskFullMessage(e.getMessage())) {
@@ -64,10 +70,23 @@ public final class Ballast {
     }
   }
 
-  synchronized void release() {
+  /** Frees the given number of bytes, or all that remain. */
+  synchronized void shrinkBy(long count) {
+    if (count >= heldBytes) {
+      release();
+      return;
+    }
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      heldBytes = channel.truncate(heldBytes - count).size();
+    } catch (IOException e) {
+      release(); // A copy-on-write file system may need space to truncate a file.
+    }
+  }
+
+  private void release() {
     try {
       Files.deleteIfExists(file);
-      isAllocated = false;
+      heldBytes = 0;
     } catch (IOException e) {
       throw StoreException.io("delete", file, e);
     }

@@ -6,8 +6,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Monitors the free space of the data directory, so that the node refuses work before writes start
- * to fail. It releases the ballast when space becomes critical and allocates it again when space
- * recovers.
+ * to fail. It shrinks the ballast only for a write of the job records, because whatever filled the
+ * disk would use up space that is freed earlier.
  */
 public final class DiskSpaceMonitor {
   /** How full the disk is. */
@@ -16,14 +16,17 @@ public final class DiskSpaceMonitor {
     NORMAL,
     /** New jobs, images and input files are refused. */
     LOW,
-    /** The ballast is released. The remaining space is for recording the exits of running tasks. */
+    /** Task output waits. The remaining space is for recording exits and cancellations. */
     CRITICAL,
-    /** All writes are refused. */
+    /** Writes are refused, unless the ballast makes space for them. */
     FULL
   }
 
   private static final long CHECK_INTERVAL_NANOS = 50_000_000L;
   private static final long CHECK_INTERVAL_BYTES = 1 << 20;
+
+  /** Enough for an ordinary write of the job records, in whole disk blocks. */
+  private static final long RECORD_BYTES = 64 << 10;
 
   private final LongSupplier usableBytes;
   private final LongSupplier nanoClock;
@@ -67,6 +70,14 @@ public final class DiskSpaceMonitor {
     return Math.max(0, lastUsableBytes - settings.reserveBytes());
   }
 
+  /**
+   * Like {@link #admitsNewWork}, at the last check. Never blocks. The host checks four times a
+   * second.
+   */
+  public boolean hadSpaceForNewWork() {
+    return level == Level.NORMAL;
+  }
+
   /** True if new work may be accepted. Checks the disk if the last reading is stale. */
   public boolean admitsNewWork() {
     return beforeWrite(0) == Level.NORMAL;
@@ -83,16 +94,39 @@ public final class DiskSpaceMonitor {
     return levelOf(lastUsableBytes - bytesSinceCheck);
   }
 
+  /** Accounts for a write of task output, and returns false if it has to wait. */
+  public synchronized boolean admitsOutput(long bytes) {
+    return beforeWrite(bytes) != Level.FULL && lastUsableBytes >= settings.criticalBytes();
+  }
+
+  /**
+   * Accounts for a write of the job records, and returns false if even the ballast has no space.
+   */
+  public synchronized boolean admitsRecords(long bytes) {
+    Level result = beforeWrite(bytes);
+    long missingBytes = settings.floorBytes() + bytesSinceCheck - lastUsableBytes;
+    if (missingBytes > 0 && missingBytes <= ballast.heldBytes()) {
+      ballast.shrinkBy(missingBytes + RECORD_BYTES);
+      checkDisk();
+      result = beforeWrite(bytes);
+    }
+    return result != Level.FULL;
+  }
+
+  /** True if the last check found no space for job records, even in the ballast. Never blocks. */
+  public boolean isExhausted() {
+    return settings.floorBytes() > 0
+        && lastUsableBytes + ballast.heldBytes() < settings.floorBytes() + RECORD_BYTES;
+  }
+
   private void checkDisk() {
     lastCheckNanos = nanoClock.getAsLong();
     bytesSinceCheck = 0;
     lastUsableBytes = usableBytes.getAsLong();
-    if (lastUsableBytes < settings.criticalBytes() && ballast.isAllocated()) {
-      ballast.release();
-      lastUsableBytes = usableBytes.getAsLong();
-    }
+
     if (!ballast.isAllocated()
-        && lastUsableBytes >= settings.reserveBytes() + settings.ballastBytes()) {
+        && lastUsableBytes + ballast.heldBytes()
+            >= settings.reserveBytes() + settings.ballastBytes()) {
       ballast.allocate();
       lastUsableBytes = usableBytes.getAsLong();
     }

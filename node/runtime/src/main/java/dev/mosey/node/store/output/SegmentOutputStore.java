@@ -262,7 +262,7 @@ public final class SegmentOutputStore implements OutputStore {
     OutputRecord record =
         new OutputRecord(
             kind, processId, stream, incarnation, ordinal, offset, length, /* position= */ 0);
-    if (space.beforeWrite(record.recordBytes()) == DiskSpaceMonitor.Level.FULL) {
+    if (!space.admitsOutput(record.recordBytes())) {
       throw StoreException.full(directory.toString());
     }
     long position = appendRaw(record.encode(data, from));

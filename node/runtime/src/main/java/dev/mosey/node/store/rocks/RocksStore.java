@@ -209,6 +209,11 @@ public final class RocksStore implements BooksStore {
 
   /** Always true, because the directory lock excludes other writers. */
   @Override
+  public boolean isOutOfSpace() {
+    return space.isExhausted();
+  }
+
+  @Override
   public boolean holdsWriterLease() {
     return true;
   }
@@ -262,7 +267,7 @@ public final class RocksStore implements BooksStore {
   private final class Sink implements GroupCommitWriter.Sink {
     @Override
     public void admit(long bytes) {
-      if (space.beforeWrite(bytes) == DiskSpaceMonitor.Level.FULL) {
+      if (!space.admitsRecords(bytes)) {
         throw new StoreException(
             StoreException.Kind.FULL,
             "disk full: suspended writes to " + directory,

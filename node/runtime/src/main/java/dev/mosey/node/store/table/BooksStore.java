@@ -87,6 +87,11 @@ public interface BooksStore extends AutoCloseable {
    */
   boolean holdsWriterLease();
 
+  /** True if commits are known to fail until disk space is freed. Never blocks. */
+  default boolean isOutOfSpace() {
+    return false;
+  }
+
   /**
    * True if another node is known to have taken over the job records. This node can then ask that
    * node to release them.

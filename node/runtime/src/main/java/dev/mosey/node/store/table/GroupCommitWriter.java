@@ -95,7 +95,7 @@ public final class GroupCommitWriter implements AutoCloseable {
   }
 
   private StoreException brokenException() {
-    StoreException cause = fatalError.join();
+    StoreException cause = fatalError.resultNow();
     return new StoreException(
         StoreException.Kind.BROKEN,
         "the store in " + name + " stopped accepting writes after an error: " + cause.getMessage(),

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +47,7 @@ class MountFailuresTest {
   }
 
   @Test
+  @Tag("extended")
   void everyOperationIsExecutedOnceAcrossBrokenConnections() throws IOException {
     TestMount.Task task =
         mount.start(
@@ -157,6 +159,7 @@ class MountFailuresTest {
   }
 
   @Test
+  @Tag("extended")
   void everyOperationIsExecutedOnceAcrossShutdownsOfHome() throws IOException {
     TestMount.Task task =
         mount.start(

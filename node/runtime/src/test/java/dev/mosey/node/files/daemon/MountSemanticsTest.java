@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.wire.Outcome;
 import dev.mosey.node.keeper.ClassLocation;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +60,7 @@ class MountSemanticsTest {
   }
 
   @Test
+  @Tag("extended")
   void randomOperationsMatchLocalDirectory(@TempDir Path local) throws IOException {
     compareRandomOperations(
         mount, local, Long.getLong("mosey.seed", 1), Integer.getInteger("mosey.operations", 5_000));
@@ -111,6 +114,7 @@ class MountSemanticsTest {
 
   @Test
   void sqliteKeepsUpdatesFromTwoHostsAndNeverSharesWal() throws IOException {
+    Prerequisites.assumeInstalled("python3");
     String update =
         """
         python3 - <<'E'
@@ -148,6 +152,7 @@ class MountSemanticsTest {
 
   @Test
   void executableAndMmapWritesReachHome() throws Exception {
+    Prerequisites.assumeInstalled("python3");
     mount.run(
         "beta",
         """

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** After its home has lost unsynced data, a task continues with correct files or is restarted. */
+@Tag("extended")
 class PowerCutTest {
   /**
    * The scripts call {@code step} to wait for the test. They {@code enter} separate directories,

@@ -3,6 +3,7 @@ package dev.mosey.node.files.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,7 +17,9 @@ final class VolatileDisk implements AutoCloseable {
 
   /** Mounts the disk at {@code home} below the directory. */
   VolatileDisk(Path root) throws IOException {
-    assumeTrue(Files.isWritable(Path.of("/dev/loop-control")), "loop devices require root");
+    Prerequisites.assumeCanMount();
+    Prerequisites.assumeInstalled("mkfs.ext4");
+    assumeTrue(Files.isWritable(Path.of("/dev/loop-control")), "needs loop devices");
     this.root = root;
     // Remounts must not propagate into the namespaces of the hosts.
     run("mount --bind --make-private \"$PWD\" \"$PWD\"");

@@ -3,8 +3,12 @@ package dev.mosey.node.host.live;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.host.workload.LiveTools;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class LiveProbeTest {
   @Test
@@ -26,5 +30,17 @@ class LiveProbeTest {
         .isEqualTo("this installation was built without mosd-live");
     assertThat(LiveProbe.of(new LiveTools(missingPath, missingPath, "off", false)).isSupported())
         .isFalse();
+  }
+
+  @Test
+  void repeatsTestWithMoreTimeAfterTimeout(@TempDir Path directory) throws IOException {
+    Path launcher = directory.resolve("mosd-live");
+    Files.writeString(
+        launcher, "#!/bin/sh\ncase $* in *'-w 40000') echo able;; *) echo timeout;; esac\n");
+    Files.setAttribute(launcher, "unix:mode", 0755);
+    LiveTools tools = new LiveTools(launcher, launcher, "criu", false);
+    assertThat(LiveProbe.of(tools).failure()).isNull();
+    assertThat(LiveProbe.runUntilAnswered(tools, Duration.ofSeconds(9)).failure())
+        .contains("timed out");
   }
 }

@@ -1,9 +1,11 @@
 package dev.mosey.node.host.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
@@ -23,11 +25,11 @@ final class DurableHostStateStoreTest {
     AtomicFile file = new AtomicFile(directory.resolve("books"));
     BooksId books = new BooksId(NodeName.of("alpha"), "a", 1, 1);
     DurableHostStateStore store = openStore(file);
-    store.saveBooks(books);
+    assertThatThrownBy(store.saveBooks(books)::join).hasCauseInstanceOf(StoreException.class);
     assertThat(store.books()).containsExactly(books);
 
     Files.createDirectory(directory);
-    store.flush();
+    store.flush().join();
     assertThat(openStore(file).books()).containsExactly(books);
   }
 

@@ -32,19 +32,25 @@ class DiskSpaceMonitorTest {
   }
 
   @Test
-  void rejectsWorkThenReleasesBallastThenReportsFull() {
+  void rejectsWorkThenOutputAndKeepsBallastForJobRecords() {
     assertThat(levelWithFreeBytes(1_000_000)).isEqualTo(DiskSpaceMonitor.Level.NORMAL);
     assertThat(levelWithFreeBytes(999_999)).isEqualTo(DiskSpaceMonitor.Level.LOW);
     assertThat(monitor.admitsNewWork()).isFalse();
     assertThat(directory.resolve("ballast")).hasSize(BALLAST_BYTES);
+    assertThat(monitor.admitsOutput(10)).isTrue();
     assertThat(levelWithFreeBytes(299_999)).isEqualTo(DiskSpaceMonitor.Level.CRITICAL);
-    assertThat(directory.resolve("ballast")).doesNotExist();
+    assertThat(monitor.admitsOutput(10)).isFalse();
+    assertThat(monitor.admitsRecords(10)).isTrue();
     assertThat(levelWithFreeBytes(49_999)).isEqualTo(DiskSpaceMonitor.Level.FULL);
+    assertThat(directory.resolve("ballast")).hasSize(BALLAST_BYTES);
+    assertThat(monitor.isExhausted()).isFalse();
   }
 
   @Test
   void recreatesBallastOnlyWhenBallastAndReserveFit() {
-    levelWithFreeBytes(200_000);
+    levelWithFreeBytes(0);
+    monitor.admitsRecords(10);
+    assertThat(monitor.isExhausted()).isTrue();
     assertThat(levelWithFreeBytes(1_050_000)).isEqualTo(DiskSpaceMonitor.Level.CRITICAL);
     assertThat(directory.resolve("ballast")).doesNotExist();
     assertThat(levelWithFreeBytes(1_100_000)).isEqualTo(DiskSpaceMonitor.Level.NORMAL);

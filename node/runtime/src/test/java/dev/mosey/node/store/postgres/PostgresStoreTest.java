@@ -38,10 +38,12 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the shared store against a real PostgreSQL server. */
+@Tag("extended")
 class PostgresStoreTest {
   private static final Duration LONG_TIMEOUT = Duration.ofSeconds(60);
   private static final byte[] PREFIX = RowKeys.prefix("home-alpha");

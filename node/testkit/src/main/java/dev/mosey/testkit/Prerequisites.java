@@ -1,0 +1,39 @@
+package dev.mosey.testkit;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+
+/** Skips a test that needs more than the README's packages and an ordinary account. */
+public final class Prerequisites {
+  private Prerequisites() {}
+
+  public static void assumeRoot() {
+    assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
+  }
+
+  /** Also skips the test for root in a container that forbids mounts. */
+  public static void assumeCanMount() {
+    assumeRoot();
+    assumeTrue(succeeds("unshare", "--mount", "true"), "needs permission to mount");
+  }
+
+  public static void assumeInstalled(String program) {
+    assumeTrue(succeeds("sh", "-c", "command -v \"$0\"", program), "needs " + program);
+  }
+
+  private static boolean succeeds(String... command) {
+    try {
+      return new ProcessBuilder(command)
+              .redirectErrorStream(true)
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .start()
+              .onExit()
+              .join()
+              .exitValue()
+          == 0;
+    } catch (IOException notInstalled) {
+      return false;
+    }
+  }
+}

@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
@@ -60,7 +59,6 @@ final class BooksReplica {
     }
   }
 
-  private final ActorContext<Command> context;
   private final HomeDependencies dependencies;
   private final List<Command> deferredRequests = new ArrayList<>();
   private List<Watcher> watchers = new ArrayList<>();
@@ -69,8 +67,8 @@ final class BooksReplica {
   private TreeMap<Long, List<HistoryRow>> unprojectedRows = new TreeMap<>();
   private Map<String, Double> shares = Map.of();
 
-  private BooksReplica(ActorContext<Command> context, HomeDependencies dependencies) {
-    this.context = context;
+  private BooksReplica(HomeDependencies dependencies) {
+
     this.dependencies = dependencies;
   }
 
@@ -78,7 +76,7 @@ final class BooksReplica {
   static Behavior<Command> create(HomeDependencies dependencies) {
     return Behaviors.setup(
         context -> {
-          BooksReplica replica = new BooksReplica(context, dependencies);
+          BooksReplica replica = new BooksReplica(dependencies);
           return Behaviors.receive(Command.class).onAnyMessage(replica::receive).build();
         });
   }

@@ -68,7 +68,8 @@ class ArchitectureTest {
           String.join(
               "|",
               // These run when the daemon starts or stops.
-              "(HostActor|HomeActor|Scheduler|LoadMonitor|Membership)\\.(<init>|initialize|release)",
+              "(HostActor|HomeActor)\\.(<init>|initialize|release)",
+              "(Scheduler|LoadMonitor|Membership)\\.(<init>|initialize|release)",
               "OutputReceiver.start|NativeKeeper.resumeAfterHandover|CriuCheckpointer.onAdopted",
               // These use only /proc and /sys.
               "(LinuxMachine|RunQueue|OomKillDetector|SigtermHandling|JobProcesses)\\..*",

@@ -161,7 +161,7 @@ class HandoverCompatibilityTest {
       Guest guest = guest(HostSpecs.shell(MoveMode.NEVER, "x"), Guest.Phase.LEFT, Lease.NONE, null);
       store.spool(guest, List.of(new Output(ID, 3, 1, 60, new byte[] {1, 2})));
       store.spool(guest, List.of(new Output(ID, 3, 1, 60, new byte[] {1, 2, 3})));
-      store.flush();
+      store.flush().join();
       assertThat(store.output(ID, 3))
           .extracting(Output::bytes)
           .containsExactly(new byte[] {1, 2}, new byte[] {3});

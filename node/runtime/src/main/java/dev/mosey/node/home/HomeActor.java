@@ -208,7 +208,7 @@ final class HomeActor {
         return stop();
       }
     }
-    if (isStopping() && lifecycle.isClosed()) {
+    if (isStopping() && (lifecycle.isClosed() || isOutOfSpace())) {
       return stop();
     }
     startNextBatch();
@@ -430,8 +430,8 @@ final class HomeActor {
       isSweepRequested = false;
       sweeper.sweep(LiveReferences.of(state));
     }
-    if (lifecycle.isOpen() && !isStopping() && isOutOfSpace()) {
-      return; // A failed write would close the job records, and with them the renewal of leases.
+    if (lifecycle.isOpen() && isOutOfSpace()) {
+      return; // The write would wait, and the tasks that it changes would get no leases meanwhile.
     }
     if (!lifecycle.isOpen()) {
       processBatch(List.of(BatchItem.withoutReply(openCommand())));

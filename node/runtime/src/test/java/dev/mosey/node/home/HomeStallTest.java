@@ -116,4 +116,25 @@ class HomeStallTest {
       assertThat(home.fatalErrors).isEmpty();
     }
   }
+
+  @Test
+  void renewsLeasesWhileWriteWaitsForSpace() {
+    try (TestHome home = new TestHome(directory)) {
+      home.awaitOpen();
+      FakeHost beta = home.addHost("beta", 1, false);
+      ProcessId task = startJob(home, beta);
+
+      home.isDiskFull = true;
+      CompletionStage<BooksReply> reply =
+          home.executeAsync(new BooksCommand.Submit("late", spec("true"), false));
+      ConditionWait.until(() -> home.refusedCommits.get() > 2);
+      long renewalsBefore = countRenewals(beta, task);
+      beta.report();
+      ConditionWait.until(() -> countRenewals(beta, task) > renewalsBefore);
+      assertThat(reply.toCompletableFuture()).isNotDone();
+
+      home.isDiskFull = false;
+      assertThat(TestHome.join(reply)).isInstanceOf(BooksReply.Accepted.class);
+    }
+  }
 }

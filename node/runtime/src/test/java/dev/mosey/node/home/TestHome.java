@@ -7,6 +7,7 @@ import dev.mosey.node.config.HomeSettings;
 import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.StoreFixtures;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.journal.StoreSetup;
 import dev.mosey.node.store.table.BooksStore;
 import dev.mosey.node.user.Users;
@@ -116,6 +117,11 @@ public final class TestHome implements AutoCloseable {
   /** If set, fails the reader pool's tasks for Pekko's plugins, which include saving snapshots. */
   volatile boolean failsBackgroundReads;
 
+  /** If set, the store refuses commits, although its last check of the disk found space. */
+  volatile boolean isDiskFull;
+
+  final AtomicLong refusedCommits = new AtomicLong();
+
   private final HostId self;
   private final Map<NodeName, FakeHost> hosts = new ConcurrentHashMap<>();
   private volatile HostId placementTarget;
@@ -153,6 +159,10 @@ public final class TestHome implements AutoCloseable {
   private BooksStore booksWithInjectedFailures() {
     InvocationHandler handler =
         (_, method, arguments) -> {
+          if (isDiskFull && method.getName().equals("commit")) {
+            refusedCommits.incrementAndGet();
+            return CompletableFuture.failedFuture(StoreException.full("the test store"));
+          }
           if (failsBackgroundReads && method.getName().equals("readAfterWrites")) {
             return CompletableFuture.failedFuture(new IOException("injected read failure"));
           }

@@ -1,5 +1,6 @@
 package dev.mosey.node.store.journal;
 
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.table.BooksStore;
 import dev.mosey.node.store.table.Commit;
 import dev.mosey.node.store.table.Commit.Family;
@@ -9,6 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -23,12 +27,16 @@ import scala.jdk.javaapi.CollectionConverters;
  * The Pekko journal plugin for a {@link BooksStore}. Writes are serialized and queued, and complete
  * after the store's writer has synced them. Tags are dropped, because nothing queries by tag.
  *
- * <p>Reads wait for earlier writes. Otherwise an entity that restarts after a timeout could miss
- * one of its own writes that is still in progress.
+ * <p>Reads wait for earlier writes. Otherwise an entity that restarts could miss one of its own
+ * writes that is still in progress.
  */
 public class StoreJournal extends AsyncWriteJournal {
+  private static final Executor RETRY_DELAY =
+      CompletableFuture.delayedExecutor(250, TimeUnit.MILLISECONDS);
+
   private final BooksStore store = StoreSetup.storeOf(context().system());
   private final Serialization serialization = SerializationExtension.get(context().system());
+  private boolean isStopped;
 
   @Override
   public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> writes) {
@@ -46,7 +54,33 @@ public class StoreJournal extends AsyncWriteJournal {
         rejections.add(Optional.of(e));
       }
     }
-    return Futures.toScala(store.commit(commit).thenApply(unused -> rejections));
+    return Futures.toScala(commitWhenSpaceAllows(commit).thenApply(unused -> rejections));
+  }
+
+  /** Waits out a full disk, because a home whose write has failed renews no leases. */
+  private synchronized CompletableFuture<Void> commitWhenSpaceAllows(Commit commit) {
+    if (isStopped) {
+      return CompletableFuture.failedFuture(StoreException.closed("the journal is closed"));
+    }
+    return store
+        .commit(commit)
+        .exceptionallyCompose(
+            failure ->
+                isRefusedForSpace(failure)
+                    ? CompletableFuture.completedFuture(commit)
+                        .thenComposeAsync(this::commitWhenSpaceAllows, RETRY_DELAY)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static boolean isRefusedForSpace(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    return cause instanceof StoreException e && e.kind() == StoreException.Kind.FULL;
+  }
+
+  /** Abandons waiting writes, which must not overwrite those of the store's next journal. */
+  @Override
+  public synchronized void postStop() {
+    isStopped = true;
   }
 
   private void put(Commit commit, PersistentRepr event) {

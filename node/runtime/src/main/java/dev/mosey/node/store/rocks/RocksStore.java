@@ -207,12 +207,12 @@ public final class RocksStore implements BooksStore {
     return barrier().thenApplyAsync(unused -> read.get(), readers);
   }
 
-  /** Always true, because the directory lock excludes other writers. */
   @Override
   public boolean isOutOfSpace() {
     return space.isExhausted();
   }
 
+  /** Always true, because the directory lock excludes other writers. */
   @Override
   public boolean holdsWriterLease() {
     return true;

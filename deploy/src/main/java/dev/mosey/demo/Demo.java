@@ -146,7 +146,7 @@ public final class Demo {
                 killMarker().getFileName().toString())
             .strip();
     await("the pipeline to run", () -> state(id).equals("running"), this::describeRunning);
-    log(id + ": running seq | xz | xz -d | sha256sum in a loop on " + host(id));
+    log(id + ": running seq | gzip | gunzip | sha256sum in a loop on " + host(id));
     for (String target : host(id).equals("beta") ? ROUTE_FROM_BETA : ROUTE) {
       log("  " + shell.runJson("migrate", id, target).path("message").asText());
     }

@@ -33,7 +33,7 @@ final class DemoWork {
 
   /** An ordinary shell loop whose iterations each take about a second and spawn new processes. */
   static final String PIPELINE =
-      ("for part in $(seq %d); do seq -f \"$part %%.0f\" %d | xz -1 | xz -d | sha256sum;"
+      ("for part in $(seq %d); do seq -f \"$part %%.0f\" %d | gzip | gunzip | sha256sum;"
               + " sleep 1; done")
           .formatted(PARTS, NUMBERS_PER_PART);
 

@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
+import java.net.URI;
+import java.net.URLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -142,11 +144,12 @@ class OneNodeIT {
   }
 
   private static JsonNode getJson(String node, String path) {
-    String authorization =
-        "Authorization: Bearer " + mosey.run("moskey", "show", "--token").ok().line();
+    String token = mosey.run("moskey", "show", "--token").ok().line();
     try {
-      return Json.MAPPER.readTree(
-          mosey.run("curl", "-sfH", authorization, mosey.url(node) + path).ok().out());
+      URLConnection connection = URI.create(mosey.url(node) + path).toURL().openConnection();
+      connection.setRequestProperty("Authorization", "Bearer " + token);
+      connection.setRequestProperty("Accept", "*/*");
+      return Json.MAPPER.readTree(connection.getInputStream());
     } catch (IOException e) {
       throw new AssertionError(path + " did not return JSON", e);
     }

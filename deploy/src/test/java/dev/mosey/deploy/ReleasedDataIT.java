@@ -3,6 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.tools.service.LocalNodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +21,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("core")
 class ReleasedDataIT {
   private static final Path ARCHIVES = Path.of("deploy/src/test/resources/released");
+  private static final String ADAPT_OPTIONS =
+      """
+      mv state/mosey/nodes*.json options
+      sed "s/:17355,/:$MOSD_PORT,/; s/:7626,/:$MOSD_HTTP_PORT,/" options >"$0"
+      """;
 
   static List<String> releases() throws IOException {
     Path root = Path.of(System.getProperty("mosey.root"));
@@ -40,6 +46,10 @@ class ReleasedDataIT {
       // The archive has the cluster key in the default location.
       mosey.environment().put("MOSEY_KEY_DIR", mosey.folder().resolve("config/mosey") + "");
       mosey.environment().put("XDG_STATE_HOME", mosey.folder().resolve("state") + "");
+      // The saved options are named after the ID of the machine that made the archive, and their
+      // default ports may be in use here.
+      Path options = LocalNodeSettings.file(mosey.folder().resolve("state/mosey"));
+      mosey.run("sh", "-ec", ADAPT_OPTIONS, options.toString()).ok();
       mosey.run("mosixd", "start").ok();
 
       assertThat(mosey.json("tune").path("items"))

@@ -32,6 +32,8 @@
     <tidy.skip>true</tidy.skip>
     <!-- A compiler warning fails the build. These Error Prone checks are disabled because they flag intentional code. -->
     <errorprone.off>-XepDisableWarningsInGeneratedCode -Xep:OperatorPrecedence:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:StringSplitter:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:AssignmentExpression:OFF -Xep:LabelledBreakTarget:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:UnnecessaryParentheses:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF -Xep:ThreadPriorityCheck:OFF -Xep:AnnotateFormatMethod:OFF</errorprone.off>
+    <!-- NullAway checks only the packages that are annotated with @NullMarked. -->
+    <nullaway.options>-XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:RequireExplicitNullMarking:OFF</nullaway.options>
     <!-- Most tests finish too soon to benefit from the C2 compiler. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <!-- C2 settings for CPU-bound tests. With the default inlining and thresholds, compilation takes half of their time. -->
@@ -90,6 +92,8 @@
     <!-- Checkstyle runs in Maven's JVM. Version 13 does not support Java 17. -->
     <checkstyle.version>12.3.1</checkstyle.version>
     <errorprone.version>2.45.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <google-java-format.version>1.33.0</google-java-format.version>
   </properties>
 
@@ -151,6 +155,7 @@
   </dependencyManagement>
 
   <dependencies>
+    <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><scope>test</scope></dependency>
@@ -403,12 +408,16 @@
                   <artifactId>error_prone_core</artifactId>
                   <version>${errorprone.version}</version>
                 </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
               </annotationProcessorPaths>
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne ${errorprone.off}</arg>
                 <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
@@ -422,6 +431,20 @@
                 <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
               </compilerArgs>
             </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append"><arg>-Xplugin:ErrorProne ${errorprone.off} ${nullaway.options}</arg></compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.children="append"><arg>-Xplugin:ErrorProne ${errorprone.off} ${nullaway.options} -Xep:NullAway:OFF</arg></compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

@@ -47,6 +47,7 @@
                     <include>com.fasterxml.jackson.core</include>
                     <include>com.fasterxml.jackson.datatype</include>
                     <include>com.fasterxml.jackson.dataformat</include>
+                    <include>org.jspecify</include>
                   </includes>
                 </bannedDependencies>
               </rules>

@@ -13,6 +13,8 @@ import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobSpec;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -32,6 +34,7 @@ class ArchitectureTest {
   private static final String SIMULATOR = "dev.mosey.sim..";
   private static final String TOOLS = "dev.mosey.tools..";
   private static final String PEKKO = "org.apache.pekko..";
+  private static final String JSPECIFY = "org.jspecify..";
 
   /** The packages of the daemon, from the bottom up. Each may use only those before it. */
   private static final List<String> NODE_LAYERS =
@@ -109,6 +112,14 @@ class ArchitectureTest {
         .noneMatch(reference -> reference.getName().startsWith("write"));
   }
 
+  /** The released {@code JobSpec.mayRunOn} covers only three of the checks. */
+  @Test
+  void nodesAreChosenThroughEligibility() {
+    assertThat(CLASSES.get(JobSpec.class).getMethod("mayRunOn", NodeName.class).getAccessesToSelf())
+        .extracting(access -> access.getOriginOwner().getSimpleName())
+        .containsOnly("DirectoryRules");
+  }
+
   @Test
   void packagesHaveNoCycles() {
     slices().matching("dev.mosey.(**)").should().beFreeOfCycles().check(CLASSES);
@@ -133,7 +144,7 @@ class ArchitectureTest {
         .resideInAnyPackage(PROTOCOL, PROGRAM)
         .should()
         .onlyDependOnClassesThat()
-        .resideInAnyPackage(JDK, PROTOCOL, PROGRAM, "com.fasterxml.jackson..")
+        .resideInAnyPackage(JDK, PROTOCOL, PROGRAM, JSPECIFY, "com.fasterxml.jackson..")
         .check(CLASSES);
   }
 
@@ -144,7 +155,8 @@ class ArchitectureTest {
         .resideInAPackage(POLICY)
         .should()
         .onlyDependOnClassesThat()
-        .resideInAnyPackage(JDK, POLICY, PROTOCOL, PROGRAM, "com.fasterxml.jackson.annotation")
+        .resideInAnyPackage(
+            JDK, POLICY, PROTOCOL, PROGRAM, JSPECIFY, "com.fasterxml.jackson.annotation")
         .check(CLASSES);
   }
 

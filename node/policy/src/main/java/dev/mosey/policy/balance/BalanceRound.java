@@ -287,7 +287,7 @@ final class BalanceRound {
   }
 
   private boolean canAccept(NodeState target, Candidate candidate) {
-    return candidate.canMigrateTo(target)
+    return candidate.eligibility().allows(target)
         && target.fits(candidate.request())
         && memoryThresholds.canFit(target, candidate.rssMb());
   }

@@ -1,7 +1,8 @@
 package dev.mosey.policy.balance;
 
 import dev.mosey.policy.balance.BalanceDecision.Stay;
-import dev.mosey.protocol.id.NodeName;
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.Eligibility.Check;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
@@ -21,12 +22,10 @@ import java.util.stream.Collectors;
  * @param locked true if the owner has locked the task to this node
  * @param settled true if the task is running, rather than starting or migrating
  * @param backingOff true if the task's last migration failed recently
- * @param allowedNodes the allowed nodes; empty allows all
- * @param excludedNodes the excluded nodes
+ * @param eligibility the checks that a target must pass
  * @param busyCores the average CPU usage on this node in cores, or {@link #UNKNOWN}
  * @param dirtyBytes the bytes that differ from the previous image, which can be pre-copied; the
  *     full image size if unknown
- * @param requirements the requirements for a machine to restore the task, or null if there are none
  */
 public record Candidate(
     ProcessId id,
@@ -39,24 +38,21 @@ public record Candidate(
     boolean locked,
     boolean settled,
     boolean backingOff,
-    List<NodeName> allowedNodes,
-    List<NodeName> excludedNodes,
+    Eligibility eligibility,
     double busyCores,
-    long dirtyBytes,
-    MachineCompatibility requirements) {
+    long dirtyBytes) {
   /** The CPU usage of a task that does not report any. */
   public static final double UNKNOWN = -1;
 
   static final int LISTED_NODES_MAX = 4;
 
-  /** Copies the lists and caps the dirty size at the image size. */
+  /** Caps the dirty size at the image size. */
   public Candidate {
-    allowedNodes = List.copyOf(allowedNodes);
-    excludedNodes = List.copyOf(excludedNodes);
+
     dirtyBytes = Math.min(dirtyBytes, imageBytes);
   }
 
-  /** Creates a candidate whose CPU usage and dirty size are unknown. */
+  /** Creates an unrestricted candidate whose CPU usage and dirty size are unknown. */
   public Candidate(
       ProcessId id,
       Resources request,
@@ -67,9 +63,7 @@ public record Candidate(
       MoveMode moveMode,
       boolean locked,
       boolean settled,
-      boolean backingOff,
-      List<NodeName> allowedNodes,
-      List<NodeName> excludedNodes) {
+      boolean backingOff) {
     this(
         id,
         request,
@@ -81,35 +75,22 @@ public record Candidate(
         locked,
         settled,
         backingOff,
-        allowedNodes,
-        excludedNodes,
+        Eligibility.ANY_NODE,
         UNKNOWN,
-        imageBytes,
-        null);
-  }
-
-  /** True if the job allows the node and the node can restore the task. */
-  boolean canMigrateTo(NodeState node) {
-    return allows(node.name())
-        && (requirements == null || requirements.findIncompatibility(node) == null);
-  }
-
-  private boolean allows(NodeName node) {
-    return (allowedNodes.isEmpty() || allowedNodes.contains(node)) && !excludedNodes.contains(node);
+        imageBytes);
   }
 
   /** Explains why none of the nodes can accept the task. */
   Stay explainNoTarget(List<NodeState> nodes) {
-    List<NodeState> eligibleNodes = nodes.stream().filter(node -> allows(node.name())).toList();
-    if (requirements == null
-        || eligibleNodes.isEmpty()
-        || eligibleNodes.stream().anyMatch(this::canMigrateTo)) {
+    List<NodeState> eligibleNodes =
+        nodes.stream().filter(eligibility.without(Check.CHECKPOINT)::allows).toList();
+    if (eligibleNodes.isEmpty() || eligibleNodes.stream().anyMatch(eligibility::allows)) {
       return Stay.because(StayReason.NO_ROOM);
     }
     String obstacles =
         eligibleNodes.stream()
             .limit(LISTED_NODES_MAX)
-            .map(requirements::findIncompatibility)
+            .map(node -> eligibility.findObstacle(node).orElseThrow().describe(node.name()))
             .collect(Collectors.joining(", "));
     String suffix = eligibleNodes.size() > LISTED_NODES_MAX ? ", and more" : "";
     StayReason reason = StayReason.OTHER_MACHINES;

@@ -89,7 +89,8 @@ public final class Evacuation {
   private static NodeState bestTarget(
       BalancePolicy policy, PricingContext pricing, List<NodeState> targets, Candidate candidate) {
     return targets.stream()
-        .filter(target -> candidate.canMigrateTo(target) && target.fits(candidate.request()))
+        .filter(
+            target -> candidate.eligibility().allows(target) && target.fits(candidate.request()))
         .min(
             Comparator.<NodeState>comparingDouble(
                     target -> policy.price(target, candidate.request(), pricing))

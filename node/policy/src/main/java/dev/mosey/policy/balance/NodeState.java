@@ -1,5 +1,6 @@
 package dev.mosey.policy.balance;
 
+import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -46,8 +47,8 @@ public record NodeState(
     long knownMillis,
     double externalLoad,
     double memoryPressure,
-    Resources totalResources) {
-
+    Resources totalResources)
+    implements NodeProfile {
   /** Replaces invalid values with safe defaults, because reports come from other machines. */
   public NodeState {
     cores = Math.max(1, cores);
@@ -133,7 +134,7 @@ public record NodeState(
     return states;
   }
 
-  /** Returns the node's name. */
+  @Override
   public NodeName name() {
     return host.node();
   }
@@ -146,8 +147,25 @@ public record NodeState(
   /**
    * True if the node never runs guests. A closed node also reports no slots, but only temporarily.
    */
+  @Override
   public boolean isSubmitOnly() {
     return slots == 0 && open;
+  }
+
+  @Override
+  public double totalAmount(String resource) {
+    double unreserved = free.get(resource);
+    if (running > 0 && resource.equals(Resources.MEMORY_MB)) {
+      return memoryTotalMb > 0
+          ? Math.max(unreserved, (double) memoryTotalMb)
+          : Double.POSITIVE_INFINITY;
+    }
+    return switch (resource) {
+      case Resources.CORES ->
+          running == 0 ? unreserved : Math.max(unreserved, Math.max(cores, slots));
+      case Resources.MEMORY_MB -> unreserved;
+      default -> Math.max(unreserved, totalResources.supplyOf(resource));
+    };
   }
 
   /** Returns the number of additional tasks that the node can accept. */

@@ -1,5 +1,6 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.QueueOrder;
@@ -74,7 +75,7 @@ final class PlacementCheck {
 
   private boolean isHostEligible(Job job, Assignment assignment) {
     return !links.isSuperseded(books, assignment.host())
-        && job.spec().mayRunOn(assignment.host().node());
+        && Eligibility.of(job.spec()).allowsName(assignment.host().node());
   }
 
   private List<Run> claimStartableTasks(Job job, Assignment assignment) {

@@ -95,7 +95,6 @@ public record OfferedCapacity(
   int prefetchCount(Resources request) {
     return ReservationRequests.fitsAnySlot(request)
             && request.labels().isEmpty()
-            && request.lackedBy(state.totalResources()) == null
             && !state.runsExclusiveTask()
         ? prefetchSlots
         : 0;

@@ -3,6 +3,8 @@ package dev.mosey.policy.place;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.balance.PricingContext;
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.Eligibility.Check;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
@@ -159,19 +161,15 @@ public final class Placement {
     int listedCount = head.tasks().stream().mapToInt(Run::size).sum();
     int taskCount = Math.min(head.count(), listedCount);
     if (ignoresLoad(head)) {
-      // Immediate tasks ignore load, but still need a host that can run them. They join an
-      // exclusive task
-      // only as a last resort: waiting would deadlock a job that calls mosrun on its only node.
-      ToIntFunction<OfferedCapacity> limit =
-          capacity ->
-              lacksResources(capacity, request) || capacity.state().isSubmitOnly() ? 0 : taskCount;
+      // Immediate tasks join an exclusive task only as a last resort: waiting would deadlock a job
+      // that calls mosrun on its only node.
       return spread(
                   head,
                   0,
                   taskCount,
-                  capacity -> capacity.state().runsExclusiveTask() ? 0 : limit.applyAsInt(capacity))
+                  capacity -> capacity.state().runsExclusiveTask() ? 0 : taskCount)
               == taskCount
-          || spread(head, 0, taskCount, limit) == taskCount;
+          || spread(head, 0, taskCount, capacity -> taskCount) == taskCount;
     }
     int placedCount =
         spread(head, 0, taskCount, capacity -> capacity.fitCount(head.id(), head.spec()));
@@ -191,10 +189,6 @@ public final class Placement {
     return head.runsNow() && !head.spec().resources().exclusive();
   }
 
-  private static boolean lacksResources(OfferedCapacity capacity, Resources request) {
-    return request.lackedBy(capacity.state().totalResources()) != null;
-  }
-
   /**
    * Places up to {@code taskCount} tasks, skipping the first {@code offset}, and returns the number
    * placed.
@@ -203,15 +197,13 @@ public final class Placement {
       QueueHead head, int offset, int taskCount, ToIntFunction<OfferedCapacity> hostLimit) {
     Map<NodeName, Integer> fitCounts = new LinkedHashMap<>();
     Set<NodeName> avoidedHosts = hostsToAvoid(head);
+    // The offers decide whether cores and memory suffice, and immediate tasks oversubscribe them.
+    Eligibility eligibility = head.eligibility().without(Check.SIZE);
     int totalFitCount = 0;
     for (OfferedCapacity capacity : capacities.values()) {
       NodeName name = capacity.state().name();
-      boolean isAllowed =
-          head.spec().mayRunOn(name)
-              && !head.excludes(capacity.state())
-              && !avoidedHosts.contains(name);
-      int fitCount = isAllowed ? hostLimit.applyAsInt(capacity) : 0;
-      if (fitCount > 0) {
+      int fitCount = avoidedHosts.contains(name) ? 0 : hostLimit.applyAsInt(capacity);
+      if (fitCount > 0 && eligibility.allows(capacity.state())) {
         fitCounts.put(name, fitCount);
         totalFitCount = (int) Math.min(Integer.MAX_VALUE, (long) totalFitCount + fitCount);
       }
@@ -243,13 +235,7 @@ public final class Placement {
       return Set.of();
     }
     boolean hasAlternative =
-        capacities.keySet().stream()
-            .anyMatch(
-                name ->
-                    head.spec().mayRunOn(name)
-                        && !lacksResources(capacities.get(name), head.spec().resources())
-                        && !head.excludes(capacities.get(name).state())
-                        && !head.failedNodes().contains(name));
+        capacities.values().stream().map(OfferedCapacity::state).anyMatch(head::prefers);
     return hasAlternative ? head.failedNodes() : Set.of();
   }
 

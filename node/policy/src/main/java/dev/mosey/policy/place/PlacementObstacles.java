@@ -1,29 +1,24 @@
 package dev.mosey.policy.place;
 
 import dev.mosey.policy.balance.NodeState;
-import dev.mosey.policy.files.DirectoryRules;
+import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.JobId;
-import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
-import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Explains why a job cannot be placed, by finding the first obstacle on each host. */
 public final class PlacementObstacles {
 
   private static final int LISTED_MAX = 4;
-  private static final Set<String> NEWER_FEATURES =
-      Set.of(Resources.EXCLUSIVE, Resources.PLACEHOLDER_SUPPORT);
 
   private PlacementObstacles() {}
 
@@ -31,15 +26,14 @@ public final class PlacementObstacles {
    * Returns a one-line explanation per host of whether the job can run there now.
    *
    * @param job the job's id, or null if it has not been submitted
-   * @param refusals the reasons given by hosts that refused the job for a missing requirement
+   * @param eligibility the task's checks, whose obstacles waiting cannot resolve
    */
   public static List<Candidate> explain(
-      JobId job, JobSpec spec, Map<NodeName, Reason> refusals, List<OfferedCapacity> capacities) {
+      JobId job, JobSpec spec, Eligibility eligibility, List<OfferedCapacity> capacities) {
     List<Candidate> candidates = new ArrayList<>();
     for (OfferedCapacity capacity : capacities) {
       String name = capacity.state().name().value();
-      Reason mismatch = permanentObstacle(spec, capacity.state());
-      Reason permanentReason = mismatch == null ? refusals.get(capacity.state().name()) : mismatch;
+      Reason permanentReason = permanentObstacle(eligibility, capacity);
       Reason obstacle =
           permanentReason == null ? temporaryObstacle(job, spec, capacity) : permanentReason;
       candidates.add(
@@ -64,7 +58,7 @@ public final class PlacementObstacles {
       JobSpec spec, List<OfferedCapacity> capacities) {
     Map<Reason, List<String>> hostsByReason = new LinkedHashMap<>();
     for (OfferedCapacity capacity : capacities) {
-      Reason obstacle = permanentObstacle(spec, capacity.state());
+      Reason obstacle = permanentObstacle(Eligibility.of(spec), capacity);
       if (obstacle == null) {
         return Optional.empty();
       }
@@ -154,50 +148,10 @@ public final class PlacementObstacles {
     return NodeReasons.NOT_OFFERED;
   }
 
-  /** Returns an obstacle that waiting cannot resolve, or null. */
-  static Reason permanentObstacle(JobSpec spec, NodeState state) {
-    String exclusion = DirectoryRules.exclusion(spec.origin(), state.name());
-    if (exclusion != null) {
-      return NodeReasons.noDirectory(exclusion);
-    }
-    if (!spec.mayRunOn(state.name())) {
-      return spec.on().isEmpty() || spec.on().contains(state.name())
-          ? NodeReasons.EXCLUDED
-          : NodeReasons.restrictedTo(spec.on());
-    }
-    if (state.isSubmitOnly()) {
-      return NodeReasons.NOT_A_HOST;
-    }
-    for (Map.Entry<String, Double> amount : state.sized(spec.resources()).amounts().entrySet()) {
-      double total = totalAmount(amount.getKey(), state);
-      String label = Resources.labelIn(amount.getKey());
-      if (label != null && total == 0) {
-        return NodeReasons.missingLabel(label);
-      }
-      if (total == 0 && NEWER_FEATURES.contains(amount.getKey())) {
-        return NodeReasons.TOO_OLD;
-      }
-      if (amount.getValue() > total) {
-        return NodeReasons.tooSmall(amount.getKey(), amount.getValue(), total);
-      }
-    }
-    return null;
-  }
-
-  /** Returns an upper bound on the host's total amount of a resource, derived from its report. */
-  private static double totalAmount(String resource, NodeState state) {
-    double free = state.free().get(resource);
-    boolean isIdle = state.running() == 0;
-    return switch (resource) {
-      case Resources.CORES ->
-          isIdle ? free : Math.max(free, Math.max(state.cores(), state.slots()));
-      case Resources.MEMORY_MB ->
-          isIdle
-              ? free
-              : state.memoryTotalMb() > 0
-                  ? Math.max(free, (double) state.memoryTotalMb())
-                  : Double.POSITIVE_INFINITY;
-      default -> Math.max(free, state.totalResources().supplyOf(resource));
-    };
+  private static Reason permanentObstacle(Eligibility eligibility, OfferedCapacity capacity) {
+    return eligibility
+        .findObstacle(capacity.state())
+        .map(Eligibility.Obstacle::reason)
+        .orElse(null);
   }
 }

@@ -105,10 +105,7 @@ public final class ReservationRequests {
   }
 
   private static boolean isEligible(QueueHead head, NodeState state) {
-    return state.open()
-        && !head.excludes(state)
-        && !head.failedNodes().contains(state.name())
-        && PlacementObstacles.permanentObstacle(head.spec(), state) == null;
+    return state.open() && head.prefers(state);
   }
 
   /** Sums the missing fraction of each requested resource, plus 1 if no slot is free. */

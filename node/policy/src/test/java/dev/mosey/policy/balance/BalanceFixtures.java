@@ -1,8 +1,12 @@
 package dev.mosey.policy.balance;
 
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
@@ -107,9 +111,7 @@ final class BalanceFixtures {
         moveMode,
         false,
         true,
-        false,
-        List.of(),
-        List.of());
+        false);
   }
 
   static Candidate onFirstHost(Candidate candidate) {
@@ -118,12 +120,12 @@ final class BalanceFixtures {
 
   static Candidate withNodeConstraints(
       Candidate candidate, List<NodeName> allowedNodes, List<NodeName> excludedNodes) {
-    return copyWith(
-        candidate,
-        fields -> {
-          fields.allowedNodes = allowedNodes;
-          fields.excludedNodes = excludedNodes;
-        });
+    JobSpec spec =
+        JobFixtures.job().resources(candidate.request()).spec().toBuilder()
+            .on(allowedNodes)
+            .not(excludedNodes)
+            .build();
+    return copyWith(candidate, fields -> fields.eligibility = Eligibility.of(spec));
   }
 
   static Candidate withRequest(Candidate candidate, Resources request) {
@@ -151,7 +153,8 @@ final class BalanceFixtures {
 
   /** Returns a copy of the candidate that can be restored only on compatible machines. */
   static Candidate withCompatibility(Candidate candidate, MachineCompatibility compatibility) {
-    return copyWith(candidate, fields -> fields.compatibility = compatibility);
+    return copyWith(
+        candidate, fields -> fields.eligibility = fields.eligibility.withCheckpoint(compatibility));
   }
 
   private static Candidate copyWith(Candidate candidate, Consumer<CandidateFields> change) {
@@ -168,11 +171,9 @@ final class BalanceFixtures {
         fields.locked,
         fields.settled,
         fields.backingOff,
-        fields.allowedNodes,
-        fields.excludedNodes,
+        fields.eligibility,
         fields.busyCores,
-        fields.dirtyBytes,
-        fields.compatibility);
+        fields.dirtyBytes);
   }
 
   /** A mutable copy of the candidate fields that tests override. */
@@ -182,11 +183,9 @@ final class BalanceFixtures {
     private boolean locked;
     private boolean settled;
     private boolean backingOff;
-    private List<NodeName> allowedNodes;
-    private List<NodeName> excludedNodes;
+    private Eligibility eligibility;
     private double busyCores;
     private long dirtyBytes;
-    private MachineCompatibility compatibility;
 
     CandidateFields(Candidate candidate) {
       request = candidate.request();
@@ -194,11 +193,9 @@ final class BalanceFixtures {
       locked = candidate.locked();
       settled = candidate.settled();
       backingOff = candidate.backingOff();
-      allowedNodes = candidate.allowedNodes();
-      excludedNodes = candidate.excludedNodes();
+      eligibility = candidate.eligibility();
       busyCores = candidate.busyCores();
       dirtyBytes = candidate.dirtyBytes();
-      compatibility = candidate.requirements();
     }
   }
 

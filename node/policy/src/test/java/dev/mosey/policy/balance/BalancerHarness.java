@@ -218,9 +218,7 @@ final class BalancerHarness {
         MoveMode.CHECKPOINT,
         false,
         task.movingTo == null,
-        false,
-        List.of(),
-        List.of());
+        false);
   }
 
   /** Returns true if the current policy should still migrate at least one task. */

@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.mosey.policy.balance.BalanceDecision.Departure;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.load.LoadReportBuilder;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.HostId;

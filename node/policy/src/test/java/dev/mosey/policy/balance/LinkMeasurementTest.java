@@ -34,9 +34,7 @@ class LinkMeasurementTest {
         MoveMode.LIVE,
         false,
         true,
-        false,
-        List.of(),
-        List.of());
+        false);
   }
 
   private static double costSeconds(MoveCosts costs, long imageBytes, NodeName target) {

@@ -7,6 +7,7 @@ import static dev.mosey.policy.place.PlacementFixtures.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.api.WhyView;
 import dev.mosey.protocol.id.HostId;
@@ -30,7 +31,11 @@ class PlacementObstaclesTest {
   }
 
   private static List<String> explain(JobSpec spec, OfferedCapacity... capacities) {
-    return PlacementObstacles.explain(null, spec, Map.of(BETA, NO_GZIP), List.of(capacities))
+    return PlacementObstacles.explain(
+            null,
+            spec,
+            Eligibility.of(spec).withRefusals(Map.of(BETA, NO_GZIP)::get),
+            List.of(capacities))
         .stream()
         .map(
             candidate ->
@@ -64,7 +69,9 @@ class PlacementObstaclesTest {
             "delta: NODE_BUSY",
             "epsilon: NODE_BUSY",
             "zeta could");
-    assertThat(PlacementObstacles.explain(null, spec, Map.of(), List.of(full, small, notOffering)))
+    assertThat(
+            PlacementObstacles.explain(
+                null, spec, Eligibility.of(spec), List.of(full, small, notOffering)))
         .extracting(WhyView.Candidate::why)
         .containsExactly(
             NodeReasons.noFreeSlot(8).text(),

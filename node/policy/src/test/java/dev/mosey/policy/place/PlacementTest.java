@@ -9,9 +9,9 @@ import static dev.mosey.policy.place.PlacementFixtures.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.BalancePolicy;
-import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.balance.ThresholdPolicy;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.place.Placement.Matches;
@@ -202,6 +202,14 @@ class PlacementTest {
             tasksPerNode(
                 match(List.of(headThatFailedOn(BETA, gamma)), idleNode, capacity("gamma", 5, 1))))
         .as("the task failed on every node")
+        .isEqualTo(Map.of("beta", 1));
+  }
+
+  @Test
+  void failedTaskDoesNotWaitForNodeThatIsTooSmall() {
+    OfferedCapacity smallNode = capacity("gamma", 0, 1, 8, Resources.of(8, 50));
+    assertThat(
+            tasksPerNode(match(List.of(headThatFailedOn(BETA)), capacity("beta", 0, 8), smallNode)))
         .isEqualTo(Map.of("beta", 1));
   }
 

@@ -92,7 +92,8 @@ class WholeNodePlacementTest {
   void olderNodeGetsNoExclusiveTask() {
     QueueHead head = head(1, 1, EXCLUSIVE);
     assertThat(place(List.of(head), capacity("alpha", 0, 8))).isEmpty();
-    assertThat(PlacementObstacles.permanentObstacle(head.spec(), capacity("alpha", 0, 8).state()))
+    assertThat(
+            head.eligibility().findObstacle(capacity("alpha", 0, 8).state()).orElseThrow().reason())
         .isEqualTo(NodeReasons.TOO_OLD);
   }
 

@@ -6,7 +6,7 @@ import dev.mosey.node.cluster.address.ListenAddress;
 import dev.mosey.node.cluster.address.PeerLocator;
 import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeAddress;

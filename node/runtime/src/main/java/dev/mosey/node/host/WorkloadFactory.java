@@ -25,7 +25,7 @@ import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.stream.BaseCopy;
 import dev.mosey.node.user.UnknownUserException;
 import dev.mosey.node.user.Users;
-import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostEffect;
 import dev.mosey.policy.host.HostEffect.StartWorkload;

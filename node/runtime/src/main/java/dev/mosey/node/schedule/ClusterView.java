@@ -4,13 +4,16 @@ import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.ProcessHost.Guests;
 import dev.mosey.node.load.LoadSnapshot;
 import dev.mosey.policy.balance.InFlightLoad;
-import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.policy.gossip.ClusterUsage;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
 import java.util.ArrayList;
@@ -21,7 +24,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /** The scheduler's view of the cluster: members, their loads, and in-flight tasks. */
 final class ClusterView {
@@ -127,12 +129,14 @@ final class ClusterView {
             .orElse(null);
   }
 
-  /** Returns the nodes on which the home's jobs must not run. */
-  Set<NodeName> forbiddenHosts(NodeName home) {
-    if (partners.isEmpty() && !isolated) {
-      return Set.of();
-    }
-    return hosts().stream().filter(host -> !isAllowed(home, host)).collect(Collectors.toSet());
+  /** Returns the facts about a node that need no load report. */
+  NodeProfile profileOf(NodeName node) {
+    return new NodeProfile.Member(node, resourcesOf(node));
+  }
+
+  /** Returns the checks for a job of the given home. */
+  Eligibility eligibility(NodeName home, JobSpec spec) {
+    return Eligibility.of(spec).withPartnerRules(host -> denialReason(home, host));
   }
 
   /** True if the home's jobs may run on the host. */
@@ -141,7 +145,7 @@ final class ClusterView {
   }
 
   /** Returns why the home's jobs must not run on the host, or null if they may. */
-  String denialReason(NodeName home, NodeName host) {
+  private String denialReason(NodeName home, NodeName host) {
     return isolated && home.equals(self) != host.equals(self)
         ? self
             + " is isolated and exchanges no tasks with other nodes; undo this with 'mosctl rejoin'"

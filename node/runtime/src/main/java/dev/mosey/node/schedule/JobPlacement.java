@@ -4,8 +4,9 @@ import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.ProcessHost.Guests;
 import dev.mosey.policy.balance.BalancePolicy;
-import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
@@ -113,11 +114,13 @@ final class JobPlacement {
 
   /** Uses the same criteria as {@code mosq why}. */
   private boolean hasCapacity(QueueHead head, ClusterView cluster, long nowMillis) {
-    List<OfferedCapacity> capacities = new ArrayList<>(capacities(cluster, nowMillis));
-    capacities.removeIf(capacity -> !cluster.isAllowed(self, capacity.state().name()));
-    capacities.removeIf(capacity -> head.excludes(capacity.state()));
-    capacities.removeIf(capacity -> head.failedNodes().contains(capacity.state().name()));
-    return PlacementObstacles.explain(head.id(), head.spec(), Map.of(), capacities).stream()
+    List<OfferedCapacity> capacities =
+        capacities(cluster, nowMillis).stream()
+            .filter(capacity -> head.prefers(capacity.state()))
+            .toList();
+    return PlacementObstacles.explain(
+            head.id(), head.spec(), cluster.eligibility(self, head.spec()), capacities)
+        .stream()
         .anyMatch(Candidate::could);
   }
 
@@ -195,7 +198,7 @@ final class JobPlacement {
       return false;
     }
     Set<NodeName> hostsWithOffer = new HashSet<>(offers.credits(nowMillis).keySet());
-    hostsWithOffer.removeAll(cluster.forbiddenHosts(self));
+    hostsWithOffer.removeIf(host -> !cluster.isAllowed(self, host));
     List<NodeName> hosts =
         probes.startRound(
             unplacedHeads,
@@ -283,10 +286,8 @@ final class JobPlacement {
       if (!head.spec().on().isEmpty()) {
         candidates = new TreeSet<>(head.spec().on());
       }
-      candidates.removeAll(head.spec().excludedNodes());
-      candidates.removeIf(
-          host -> head.spec().resources().lackedBy(cluster.resourcesOf(host)) != null);
-      candidates.removeAll(cluster.forbiddenHosts(self));
+      Eligibility eligibility = cluster.eligibility(self, head.spec());
+      candidates.removeIf(host -> !eligibility.allows(cluster.profileOf(host)));
       if (!candidates.isEmpty() && head.excludedNodes().containsAll(candidates)) {
         commands.add(new BooksCommand.NoHostLeft(head.id().number(), candidates));
       }
@@ -307,7 +308,7 @@ final class JobPlacement {
       for (NodeName host : cluster.hosts()) {
         MachineCompatibility compatibility =
             MachineCompatibility.fromResources(cluster.resourcesOf(host));
-        if (compatibility != null && head.spec().mayRunOn(host)) {
+        if (compatibility != null && Eligibility.of(head.spec()).allowsName(host)) {
           obstacles.add(head.requiredMachine().findIncompatibility(host.value(), compatibility));
         }
       }

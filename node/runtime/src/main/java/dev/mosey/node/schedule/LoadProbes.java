@@ -3,6 +3,7 @@ package dev.mosey.node.schedule;
 import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.eligibility.Eligibility.Check;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.place.ProbeSelector;
 import dev.mosey.protocol.id.NodeName;
@@ -64,8 +65,8 @@ final class LoadProbes {
     QueueHead head = heads.getFirst();
     List<NodeState> candidates =
         states.values().stream()
-            .filter(state -> state.open() && head.spec().mayRunOn(state.name()))
-            .filter(state -> !head.excludes(state))
+            .filter(NodeState::open)
+            .filter(head.eligibility().without(Check.SIZE)::allows)
             .toList();
     int taskCount =
         (heads.size() > 1 ? heads.size() : head.count()) + (head.runsNow() ? recentPlacements : 0);

@@ -15,11 +15,12 @@ import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.Candidate;
 import dev.mosey.policy.balance.Evacuation;
 import dev.mosey.policy.balance.LinkMeasurement;
-import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.MoveCosts;
 import dev.mosey.policy.balance.MoveEstimate;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.balance.StayReason;
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.Eligibility.Check;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
@@ -368,8 +369,7 @@ final class OutgoingMigrations {
   }
 
   private Candidate candidate(GuestView guest, ClusterView cluster, SchedulerTime now) {
-    List<NodeName> excludedNodes = new ArrayList<>(guest.spec().excludedNodes());
-    excludedNodes.addAll(cluster.forbiddenHosts(guest.id().home()));
+
     long residentMillis = Math.max(0, now.wallMillis() - guest.arrivedAtMillis());
     return new Candidate(
         guest.id(),
@@ -383,16 +383,15 @@ final class OutgoingMigrations {
         SETTLED_PHASES.contains(guest.phase()) && !activeMigrations.containsKey(guest.id()),
         taskBackOff.isBackingOff(guest.id(), now.bootMillis())
             || returnBackOff.isBackingOff(guest.id(), now.bootMillis()),
-        guest.spec().on(),
-        excludedNodes,
+        eligibility(guest, cluster),
         busyCores(guest, residentMillis),
-        guest.dirtyBytes(),
-        restoreRequirements(guest, cluster));
+        guest.dirtyBytes());
   }
 
-  /** Returns the requirements for a machine to restore the guest, or null if there are none. */
-  private MachineCompatibility restoreRequirements(GuestView guest, ClusterView cluster) {
-    return guest.spec().movesAsItIs() ? cluster.restoreRequirements(self) : null;
+  private Eligibility eligibility(GuestView guest, ClusterView cluster) {
+    return cluster
+        .eligibility(guest.id().home(), guest.spec())
+        .withCheckpoint(guest.spec().movesAsItIs() ? cluster.restoreRequirements(self) : null);
   }
 
   /**
@@ -585,22 +584,18 @@ final class OutgoingMigrations {
               reason ->
                   isAtOrigin
                       && cluster.hosts().stream()
-                          .noneMatch(host -> !host.equals(self) && guest.spec().mayRunOn(host)))
+                          .filter(host -> !host.equals(self))
+                          .noneMatch(Eligibility.of(guest.spec())::allowsName))
           .map(reason -> MoveOutcome.refused(request.id(), reason))
           .orElse(null);
     }
-    String exclusion = DirectoryRules.exclusion(guest.spec().origin(), request.target());
-    if (exclusion != null) {
-      return MoveOutcome.refused(request.id(), request.target() + ": " + exclusion);
-    }
-    MachineCompatibility requirements = restoreRequirements(guest, cluster);
-    MachineCompatibility targetMachine =
-        MachineCompatibility.fromResources(cluster.resourcesOf(request.target()));
-    String refusal = cluster.denialReason(request.id().home(), request.target());
-    if (refusal == null && requirements != null && targetMachine != null) {
-      refusal = requirements.findIncompatibility(request.target().value(), targetMachine);
-    }
-    return refusal == null ? null : MoveOutcome.refused(request.id(), refusal);
+    // A named target replaces the nodes of --on and of mosrun -r, which chose where the job
+    // started.
+    return eligibility(guest, cluster)
+        .without(Check.NAMED_NODES)
+        .findObstacle(cluster.profileOf(request.target()))
+        .map(obstacle -> MoveOutcome.refused(request.id(), obstacle.describe(request.target())))
+        .orElse(null);
   }
 
   Map<String, Double> metrics() {

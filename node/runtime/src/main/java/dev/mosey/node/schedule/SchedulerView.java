@@ -4,8 +4,9 @@ import dev.mosey.node.host.ProcessHost.GuestView;
 import dev.mosey.node.schedule.NodeModeFile.Switches;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.BalancePolicy;
-import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.MoveEstimate;
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.owner.InhibitorStatus;
 import dev.mosey.policy.place.BestNodes;
 import dev.mosey.policy.place.OfferedCapacity;
@@ -23,14 +24,12 @@ import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 
 /** A read-only view of the scheduler's state, valid only while the query function runs. */
 public record SchedulerView(
@@ -102,19 +101,10 @@ public record SchedulerView(
       JobSpec spec,
       Map<NodeName, Reason> rejections,
       MachineCompatibility requirements) {
-    Map<NodeName, Reason> reasons = new HashMap<>(rejections);
-    for (OfferedCapacity capacity : capacities()) {
-      String obstacle =
-          requirements == null ? null : requirements.findIncompatibility(capacity.state());
-      String denialReason = cluster.denialReason(self, capacity.state().name());
-      if (denialReason != null) {
-        reasons.put(capacity.state().name(), NodeReasons.forbidden(denialReason));
-      } else if (obstacle != null) {
-        reasons.put(capacity.state().name(), NodeReasons.incompatible(obstacle));
-      }
-    }
+    Eligibility eligibility =
+        cluster.eligibility(self, spec).withCheckpoint(requirements).withRefusals(rejections::get);
     long stalledMillis = job == null ? 0 : placement.stalledMillis(job, now.bootMillis());
-    return PlacementObstacles.explain(job, spec, reasons, capacities()).stream()
+    return PlacementObstacles.explain(job, spec, eligibility, capacities()).stream()
         .map(
             candidate ->
                 candidate.could() && stalledMillis > 0
@@ -169,7 +159,8 @@ public record SchedulerView(
     List<OfferedCapacity> capacities = capacities();
     Set<NodeName> unreportedHosts = new TreeSet<>(cluster.hosts());
     capacities.forEach(capacity -> unreportedHosts.remove(capacity.state().name()));
-    boolean mayFitUnreportedHost = unreportedHosts.stream().anyMatch(spec::mayRunOn);
+    boolean mayFitUnreportedHost =
+        unreportedHosts.stream().anyMatch(Eligibility.of(spec)::allowsName);
     return mayFitUnreportedHost
         ? Optional.empty()
         : PlacementObstacles.explainUnschedulable(spec, capacities);
@@ -178,15 +169,12 @@ public record SchedulerView(
   /**
    * Predicts and explains where {@code count} new tasks would be placed. Returns fewer choices if
    * capacity runs out.
-   *
-   * @param nodeFilter selects the nodes to consider
    */
-  public List<BestNodes.Choice> bestNodes(
-      Resources request, int count, Predicate<NodeName> nodeFilter) {
+  public List<BestNodes.Choice> bestNodes(Resources request, int count, Eligibility eligibility) {
     return BestNodes.choose(
         policy,
         cluster.placementStates(now.bootMillis()).values().stream()
-            .filter(state -> nodeFilter.test(state.name()))
+            .filter(eligibility::allows)
             .filter(state -> cluster.isAllowed(self, state.name()))
             .toList(),
         request,

@@ -3,7 +3,7 @@ package dev.mosey.node.keeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.protocol.job.Resources;
 import java.io.IOException;
 import java.nio.file.Files;

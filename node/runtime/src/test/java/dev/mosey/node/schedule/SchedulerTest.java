@@ -6,22 +6,27 @@ import static dev.mosey.node.schedule.SchedulerFixture.GAMMA;
 import static dev.mosey.node.schedule.SchedulerFixture.WALL_START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.host.ProcessHost.GuestView;
 import dev.mosey.node.host.ProcessHost.MoveOut;
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.node.schedule.Scheduler.EvacuationResult;
 import dev.mosey.policy.balance.StayReason;
+import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.api.WhyView;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.TuneSet;
@@ -420,6 +425,26 @@ class SchedulerTest {
   }
 
   @Test
+  void manualMigrationObeysExcludedNodesButReplacesNamedNodes() {
+    fixture.withMembers(0, 0, 0);
+    JobSpec spec =
+        GuestSamples.spec(MoveMode.RESTART, Resources.NONE).toBuilder()
+            .on(List.of(ALPHA))
+            .not(List.of(BETA))
+            .build();
+    ProcessId id = GuestSamples.id(1);
+    GuestView guest = new GuestView(id, 1, spec, Phase.RUNNING, WALL_START_MILLIS, 0, 0, 0);
+    fixture.publishGuests(GuestSamples.of(List.of(guest), 4));
+    TestProbe<MoveOutcome> replyProbe = fixture.testKit.createTestProbe();
+
+    fixture.scheduler.tell(new Scheduler.Move(id, BETA, "hand", replyProbe.ref()));
+    assertThat(replyProbe.receiveMessage().failure())
+        .isEqualTo(NodeReasons.named(BETA, NodeReasons.EXCLUDED).text());
+    fixture.scheduler.tell(new Scheduler.Move(id, GAMMA, "hand", replyProbe.ref()));
+    assertThat(fixture.drainSingleMove().target()).isEqualTo(GAMMA);
+  }
+
+  @Test
   void rejectsInvalidManualMigrations() {
     fixture.withMembers(0, 0, 0);
     fixture.publishGuests(
@@ -544,7 +569,10 @@ class SchedulerTest {
     fixture.withMembers(3, 0.5, 2);
     fixture.offerCapacity(BETA, 1, 0, 2);
     assertThat(
-            fixture.read(view -> view.bestNodes(Resources.NONE, 1, node -> true)).getFirst().node())
+            fixture
+                .read(view -> view.bestNodes(Resources.NONE, 1, Eligibility.ANY_NODE))
+                .getFirst()
+                .node())
         .isEqualTo(BETA);
     List<WhyView.Candidate> candidates =
         fixture.read(

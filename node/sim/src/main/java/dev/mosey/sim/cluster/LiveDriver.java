@@ -384,9 +384,7 @@ final class LiveDriver implements Driver, StepClock.Listener {
         MoveMode.CHECKPOINT,
         /* locked= */ false,
         /* settled= */ true,
-        node.backoffDeadlines.containsKey(task),
-        /* allowedNodes= */ List.of(),
-        /* excludedNodes= */ List.of());
+        node.backoffDeadlines.containsKey(task));
   }
 
   Resources request(int task) {

@@ -1,7 +1,7 @@
 package dev.mosey.policy.home.books;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;

@@ -1,6 +1,6 @@
 package dev.mosey.policy.home.queue;
 
-import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Reason;

@@ -1,7 +1,9 @@
 package dev.mosey.policy.home.queue;
 
-import dev.mosey.policy.balance.MachineCompatibility;
-import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.policy.eligibility.NodeProfile;
+import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
@@ -56,10 +58,20 @@ public record QueueHead(
     this(id, spec, tasks, count, priority, rank, sinceMillis, excludedNodes, Set.of(), null);
   }
 
-  /** True if the node is excluded for this job or cannot restore the task's image. */
-  public boolean excludes(NodeState node) {
-    return excludedNodes.contains(node.name())
-        || requiredMachine != null && requiredMachine.findIncompatibility(node) != null;
+  /** Returns the checks for these tasks, except the partner rules, which apply to a whole home. */
+  public Eligibility eligibility() {
+    return Eligibility.of(spec)
+        .withCheckpoint(requiredMachine)
+        .withRefusals(
+            node ->
+                excludedNodes.contains(node)
+                    ? NodeReasons.failing("refused or failed tasks")
+                    : null);
+  }
+
+  /** True if the node is eligible, and the task has not failed there. */
+  public boolean prefers(NodeProfile node) {
+    return !failedNodes.contains(node.name()) && eligibility().allows(node);
   }
 
   /** Returns a copy with different tasks. */

@@ -21,6 +21,7 @@ import dev.mosey.node.load.LoadView;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.balance.StayReason;
+import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.place.BestNodes;
@@ -325,7 +326,8 @@ public final class NodesApi {
     double cores = request.decimal("cores", 1, 0, 1_000_000);
     int count = (int) request.number("count", 1, 1, 1000);
     return queries
-        .queryScheduler(view -> view.bestNodes(Resources.of(cores, memoryMb), count, node -> true))
+        .queryScheduler(
+            view -> view.bestNodes(Resources.of(cores, memoryMb), count, Eligibility.ANY_NODE))
         .thenApply(choices -> ApiResponse.ok(Map.of("nodes", choices)));
   }
 
@@ -704,7 +706,7 @@ public final class NodesApi {
         .queryScheduler(
             view ->
                 new Preview(
-                    view.bestNodes(spec.resources(), 1, spec::mayRunOn),
+                    view.bestNodes(spec.resources(), 1, Eligibility.of(spec)),
                     view.candidates(/* job= */ null, spec, Map.of(), /* requirements= */ null),
                     view.explainUnschedulable(spec)))
         .thenApply(

@@ -9,7 +9,7 @@ import dev.mosey.node.home.history.HomeQuery;
 import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.home.history.NumberedJob;
 import dev.mosey.node.store.output.OutputStore;
-import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.policy.home.message.BooksCommand;

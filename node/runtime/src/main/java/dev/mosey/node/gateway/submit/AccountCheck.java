@@ -6,6 +6,7 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.json.Json;
@@ -59,13 +60,13 @@ final class AccountCheck {
   String warning(JobSpec spec) {
     if (users.equals(Users.SINGLE_USER)
         || spec.on().isEmpty()
-            && spec.mayRunOn(clusterQueries.self())
+            && Eligibility.of(spec).allowsName(clusterQueries.self())
             && users.refusalReason(spec.user()) == null) {
       return null;
     }
     List<CompletableFuture<String>> answers =
         clusterQueries.nodeNames().stream()
-            .filter(spec::mayRunOn)
+            .filter(Eligibility.of(spec)::allowsName)
             .limit(NODES_MAX)
             .map(
                 node ->

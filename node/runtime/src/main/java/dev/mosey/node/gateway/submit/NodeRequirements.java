@@ -2,6 +2,8 @@ package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.cluster.MembershipView.Node;
 import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
@@ -27,11 +29,9 @@ final class NodeRequirements {
     }
     double cores =
         nodes.stream()
-            .filter(
-                node ->
-                    spec.mayRunOn(node.name())
-                        && spec.resources().lackedBy(node.resources()) == null)
-            .mapToDouble(node -> node.resources().get(Resources.NODE_CORES))
+            .map(node -> new NodeProfile.Member(node.name(), node.resources()))
+            .filter(Eligibility.of(spec)::allows)
+            .mapToDouble(node -> node.totalResources().get(Resources.NODE_CORES))
             .max()
             .orElse(0);
     return spec.toBuilder().resources(spec.resources().with(Resources.NODE_CORES, cores)).build();

@@ -12,7 +12,7 @@ import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.user.Users;
-import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.program.worker.CheckpointPace;
 import dev.mosey.protocol.id.NodeName;

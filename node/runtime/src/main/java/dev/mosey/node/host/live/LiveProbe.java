@@ -5,7 +5,7 @@ import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.LiveTools;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.user.Account;
-import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

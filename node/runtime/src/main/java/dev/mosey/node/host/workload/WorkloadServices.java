@@ -4,7 +4,7 @@ import dev.mosey.node.files.daemon.Resumption;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.stream.Attachments;
-import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.protocol.id.NodeName;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

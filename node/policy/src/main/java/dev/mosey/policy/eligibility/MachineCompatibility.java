@@ -1,4 +1,4 @@
-package dev.mosey.policy.balance;
+package dev.mosey.policy.eligibility;
 
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.Resources;
@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The properties that determine whether a machine can restore a checkpoint from another machine.
@@ -90,7 +91,7 @@ public record MachineCompatibility(
   }
 
   /** Returns a copy with the given CRIU version, such as {@code 4.1.1}; null means unknown. */
-  public MachineCompatibility withCriu(String version) {
+  public MachineCompatibility withCriu(@Nullable String version) {
     Matcher matcher = VERSION.matcher(version == null ? "" : version);
     int encodedVersion =
         matcher.lookingAt()
@@ -108,7 +109,7 @@ public record MachineCompatibility(
   /**
    * Parses the requirements from an image format. Returns null if any node can restore the image.
    */
-  public static MachineCompatibility ofImage(String imageFormat) {
+  public static @Nullable MachineCompatibility ofImage(@Nullable String imageFormat) {
     String format = imageFormat == null ? null : Image.withoutOlder(imageFormat);
     if (format != null && format.startsWith(FORMAT_PREFIX)) {
       String[] fields = format.substring(FORMAT_PREFIX.length()).split(" ");
@@ -127,7 +128,7 @@ public record MachineCompatibility(
   }
 
   /** Parses the properties from a node's resources. Returns null if the node publishes none. */
-  public static MachineCompatibility fromResources(Resources resources) {
+  public static @Nullable MachineCompatibility fromResources(Resources resources) {
     for (String name : resources.amounts().tailMap(RESOURCE_PREFIX).keySet()) {
       Matcher matcher = RESOURCE_PATTERN.matcher(name);
       if (!matcher.matches()) {
@@ -174,7 +175,7 @@ public record MachineCompatibility(
   /**
    * True if the other machine has the same C library version but different system library builds.
    */
-  public boolean isOtherBuildOf(MachineCompatibility other) {
+  public boolean isOtherBuildOf(@Nullable MachineCompatibility other) {
     return other != null && library.equals(other.library) && !build.equals(other.build);
   }
 
@@ -182,7 +183,7 @@ public record MachineCompatibility(
    * Returns why the node cannot restore a program with these requirements, or null if the node is
    * compatible or its properties are unknown.
    */
-  public String findIncompatibility(NodeState node) {
+  public @Nullable String findIncompatibility(NodeProfile node) {
     MachineCompatibility target = fromResources(node.totalResources());
     return target == null ? null : findIncompatibility(node.name().value(), target);
   }
@@ -192,7 +193,7 @@ public record MachineCompatibility(
    *
    * @param node the target's name, for the message
    */
-  public String findIncompatibility(String node, MachineCompatibility target) {
+  public @Nullable String findIncompatibility(String node, MachineCompatibility target) {
     // This check comes first, because an older node also reports fewer CPU features.
     if (xsaveBytes > 0 && target.xsaveBytes == 0) {
       return node + " runs an older Mosey, which cannot restore this version's checkpoints";

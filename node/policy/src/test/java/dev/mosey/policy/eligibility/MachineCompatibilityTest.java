@@ -1,4 +1,4 @@
-package dev.mosey.policy.balance;
+package dev.mosey.policy.eligibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,56 @@
+package dev.mosey.policy.eligibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.eligibility.Eligibility.Check;
+import dev.mosey.policy.home.JobFixtures;
+import dev.mosey.policy.reason.NodeReasons;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Resources;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class EligibilityTest {
+  private static final NodeName BETA = NodeName.of("beta");
+  private static final JobSpec GPU_JOB =
+      JobFixtures.job().resources(Resources.of(64, 0).with(Resources.GPU, 1)).spec();
+
+  @Test
+  void reportsEachFailedCheckInOrderUntilAllAreWaived() {
+    JobSpec spec = GPU_JOB.toBuilder().on(List.of(JobFixtures.HOME)).not(List.of(BETA)).build();
+    NodeState submitNode =
+        new NodeState(JobFixtures.BETA, 0, 1, 8, 0, 0, Resources.NONE, 0, 0, true, 0, 0);
+    Eligibility eligibility =
+        Eligibility.of(spec)
+            .withRefusals(_ -> NodeReasons.CLOSED)
+            .withPartnerRules(_ -> "isolated");
+
+    for (Check check :
+        List.of(
+            Check.NAMED_NODES,
+            Check.EXCLUDED_NODES,
+            Check.HOST_ROLE,
+            Check.FEATURES,
+            Check.SIZE,
+            Check.PARTNER_RULES,
+            Check.REFUSALS)) {
+      Eligibility rest = eligibility.without(check);
+      assertThat(eligibility.findObstacle(submitNode).orElseThrow().check()).isEqualTo(check);
+      eligibility = rest;
+    }
+    assertThat(eligibility.allows(submitNode)).isTrue();
+  }
+
+  @Test
+  void unknownFactsPassTheirChecks() {
+    Eligibility eligibility = Eligibility.of(GPU_JOB);
+
+    assertThat(eligibility.allowsName(BETA)).isTrue();
+    assertThat(eligibility.allows(new NodeProfile.Member(BETA, Resources.NONE))).isFalse();
+    assertThat(
+            eligibility.allows(new NodeProfile.Member(BETA, Resources.NONE.with(Resources.GPU, 1))))
+        .isTrue();
+  }
+}

@@ -24,7 +24,6 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -122,17 +121,6 @@ static const char *join_path(const char *directory, const char *name) { return f
 void delete_tree(const char *path, const struct options *options) {
   const char *argv[] = {"rm", "-rf", "--", path, NULL};
   if (access(path, F_OK) == 0) run(argv, options);
-}
-
-bool copy_file(const char *from, const char *to) {
-  struct stat file;
-  off_t offset = 0;
-  int in_fd = open(from, O_RDONLY | O_CLOEXEC), out_fd = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0700);
-  bool copied = in_fd >= 0 && out_fd >= 0 && fstat(in_fd, &file) == 0;
-  while (copied && offset < file.st_size) copied = sendfile(out_fd, in_fd, &offset, (size_t)(file.st_size - offset)) > 0;
-  if (in_fd >= 0) close(in_fd);
-  if (out_fd >= 0) close(out_fd);
-  return copied;
 }
 
 /* ---- CRIU errors and options ---- */

@@ -66,13 +66,7 @@ void await_replies_read(void);
 /* Returns "CONTEXT: error text" in a buffer that the next call overwrites. */
 const char *errno_message(const char *context, int error);
 
-/* processes.c: the job's processes, which are all in the PID namespace except this supervisor */
-
-#define SIGNAL_BIT(number) (1ull << ((number) - 1))
-
-struct stopped {
-  LIST(pid_t) pids;
-};
+/* procfs.c: the job's processes, which are all in the PID namespace except this supervisor */
 
 /* Reads /proc/PROCESS/NAME as far as it fits; "" if it does not exist. */
 void read_proc_file(pid_t process, const char *name, char *text, size_t capacity);
@@ -85,6 +79,15 @@ pid_t parent_of(pid_t process);
 int each_process(int (*action)(pid_t));
 int each_thread(int (*action)(pid_t));
 int each_thread_of(pid_t process, int (*action)(pid_t));
+
+/* processes.c */
+
+#define SIGNAL_BIT(number) (1ull << ((number) - 1))
+
+struct stopped {
+  LIST(pid_t) pids;
+};
+
 /* Counts the different signals that are pending for each thread, except those that a stop causes. */
 int count_pending_signals(void);
 #define NOT_STOPPED "timed out pausing a process of the job; it may be waiting for a disk or for its home's files"
@@ -244,7 +247,6 @@ bool restore_unread_input(const char *images, int stream);
 /* Deletes the image after a successful restore. */
 void image_delete(const struct options *options);
 void delete_tree(const char *path, const struct options *options);
-bool copy_file(const char *from, const char *to);
 
 /* clocks.c */
 

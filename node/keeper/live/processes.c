@@ -1,5 +1,5 @@
 /*
- * Lists, stops and resumes the job's processes. /proc shows only them and this supervisor, which is PID 1.
+ * Stops and resumes the job's processes.
  *
  * CRIU needs each process stopped by exactly one signal, and can fail if a second one is pending. So each process is
  * signalled once. A process that was already stopped is neither signalled nor resumed.
@@ -8,8 +8,6 @@
 #include "live.h"
 #include "remote.h"
 
-#include <ctype.h>
-#include <dirent.h>
 #include <fcntl.h>
 #include <linux/kcmp.h>
 #include <signal.h>
@@ -20,63 +18,6 @@
 
 /* About two seconds in all. A thread in an uninterruptible call does not stop. */
 enum { QUICK_POLLS = 20, POLLS_MAX = 2000 };
-
-void read_proc_file(pid_t process, const char *name, char *text, size_t capacity) {
-  char path[96];
-  snprintf(path, sizeof path, "/proc/%d/%s", process, name);
-  int fd = open(path, O_RDONLY | O_CLOEXEC);
-  ssize_t size = fd < 0 ? 0 : read(fd, text, capacity - 1);
-  if (fd >= 0) close(fd);
-  text[size > 0 ? size : 0] = 0;
-}
-
-uint64_t status_number(pid_t thread, const char *field, int base) {
-  char text[8192], label[32];
-  snprintf(label, sizeof label, "\n%s:", field);
-  read_proc_file(thread, "status", text, sizeof text);
-  const char *line = strstr(text, label);
-  return line ? strtoull(line + strlen(label), NULL, base) : 0;
-}
-
-char state_of(pid_t thread) {
-  char text[512];
-  read_proc_file(thread, "stat", text, sizeof text);
-  char *name_end = strrchr(text, ')');
-  return name_end && name_end[1] ? name_end[2] : 'X';
-}
-
-pid_t parent_of(pid_t process) { return (pid_t)status_number(process, "PPid", 10); }
-
-int each_process(int (*action)(pid_t)) {
-  DIR *proc = opendir("/proc");
-  int sum = 0;
-  for (struct dirent *entry; proc && (entry = readdir(proc));) {
-    pid_t pid = atoi(entry->d_name);
-    if (pid > 1) sum += action(pid);
-  }
-  if (proc) closedir(proc);
-  return sum;
-}
-
-int each_thread_of(pid_t pid, int (*action)(pid_t)) {
-  char path[64];
-  snprintf(path, sizeof path, "/proc/%d/task", pid);
-  DIR *threads = opendir(path);
-  int sum = 0;
-  for (struct dirent *entry; threads && (entry = readdir(threads));)
-    if (isdigit((unsigned char)*entry->d_name)) sum += action(atoi(entry->d_name));
-  if (threads) closedir(threads);
-  return sum;
-}
-
-static int (*thread_action)(pid_t);
-
-static int act_on_threads(pid_t pid) { return each_thread_of(pid, thread_action); }
-
-int each_thread(int (*action)(pid_t)) {
-  thread_action = action;
-  return each_process(act_on_threads);
-}
 
 static int count_pending_signals_of(pid_t thread) {
   uint64_t pending = status_number(thread, "SigPnd", 16) | status_number(thread, "ShdPnd", 16);

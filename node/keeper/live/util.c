@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 
 static void *checked(void *memory) {
@@ -83,4 +84,15 @@ size_t decode_word(char *word) {
   }
   word[size] = 0;
   return size;
+}
+
+bool copy_file(const char *from, const char *to) {
+  struct stat file;
+  off_t offset = 0;
+  int in_fd = open(from, O_RDONLY | O_CLOEXEC), out_fd = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0700);
+  bool copied = in_fd >= 0 && out_fd >= 0 && fstat(in_fd, &file) == 0;
+  while (copied && offset < file.st_size) copied = sendfile(out_fd, in_fd, &offset, (size_t)(file.st_size - offset)) > 0;
+  if (in_fd >= 0) close(in_fd);
+  if (out_fd >= 0) close(out_fd);
+  return copied;
 }

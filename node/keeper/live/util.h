@@ -54,6 +54,8 @@ bool is_below(const char *path, const char *directory);
 int64_t nanos(struct timespec time);
 int64_t now_ns(clockid_t clock);
 
+bool copy_file(const char *from, const char *to);
+
 /* Writes a space and then the bytes as one word: spaces, control characters and '%' become %XX. */
 void write_word(FILE *file, const char *bytes, size_t size);
 /* Decodes such a word in place and returns its size. */

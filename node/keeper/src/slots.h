@@ -44,12 +44,16 @@ struct keeper {
   uint32_t slot_count, busy_count, idle_count;
 };
 
+/* state.c */
+
 extern struct keeper keeper;
 
 /* Kills all descendants of the keeper and exits. */
 _Noreturn void kill_all_and_exit(int code);
 void epoll_update(int operation, int fd, uint32_t events, uint32_t source);
 void send_to_daemon(uint8_t type, uint64_t workload, const void *payload, size_t size);
+
+/* slots.c */
 
 struct slot *slot_of(uint64_t workload);
 /* Assigns an idle or newly forked warden to the workload. Returns NULL and sets errno on failure. */

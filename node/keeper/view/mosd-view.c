@@ -14,11 +14,6 @@
 #include <string.h>
 #include <unistd.h>
 
-_Noreturn void fail(const char *context, const char *fix) {
-  dprintf(STDOUT_FILENO, "%s: %s\t%s\n", context, strerror(errno), fix ? fix : "");
-  _exit(1);
-}
-
 static _Noreturn void detach(char **command) {
   pid_t child = fork();
   if (child != 0) _exit(child < 0);

@@ -21,6 +21,10 @@ public record Exit(Integer code, Integer signal, String why, Integer endedWithIt
   /** The text for {@link Cause#NOT_SAVED}. Older homes recognize the cause by this text. */
   public static final String NOT_SAVED = "it was asked to save itself, and ended instead";
 
+  /** The text that people see instead of {@link #NOT_SAVED}. */
+  public static final String NOT_SAVED_DESCRIPTION =
+      "exited during a checkpoint request without saving its state";
+
   /** Older homes treat an exit as a failure if it has any reason that does not start like this. */
   private static final String MISSING_PREFIX = "it left no ";
 
@@ -69,6 +73,11 @@ public record Exit(Integer code, Integer signal, String why, Integer endedWithIt
   /** Returns the cause and its text, or null if the program ended on its own. */
   public Reason reason() {
     return Reason.of(cause, why);
+  }
+
+  /** Like {@link #reason}, but rewords a text that is kept only for compatibility. */
+  public Reason displayReason() {
+    return cause == Cause.NOT_SAVED ? new Reason(cause, NOT_SAVED_DESCRIPTION) : reason();
   }
 
   /**

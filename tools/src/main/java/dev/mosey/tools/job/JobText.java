@@ -1,6 +1,7 @@
 package dev.mosey.tools.job;
 
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Exit;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
@@ -274,10 +275,18 @@ public record JobText(JsonValue json) {
     } else if (exit.has("signal")) {
       status = "signal " + exit.text("signal");
     }
-    String reason = exit.text("why");
+    String reason = exitReason();
     if (status == null || reason == null) {
       return status == null ? reason : status;
     }
     return status + " (" + reason + ")";
+  }
+
+  /** Returns why Mosey terminated or failed the task, or null. */
+  public String exitReason() {
+    JsonValue exit = json.get("exit");
+    return Cause.NOT_SAVED.word().equals(exit.text("cause"))
+        ? Exit.NOT_SAVED_DESCRIPTION
+        : exit.text("why");
   }
 }

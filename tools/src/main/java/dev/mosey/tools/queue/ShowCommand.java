@@ -63,6 +63,7 @@ final class ShowCommand {
         context,
         "reason",
         Objects.equals(reason, json.get("exit").text("why"))
+                || Objects.equals(reason, job.exitReason())
             ? null
             : context.localizeTimes(reason));
     printField(context, "note", context.localizeTimes(job.note()));

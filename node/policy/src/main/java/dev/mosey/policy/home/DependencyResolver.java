@@ -95,7 +95,10 @@ final class DependencyResolver {
     // The reason for a failure may name private paths.
     boolean isOwnJob = localJob != null && localJob.spec().user().equals(dependent.spec().user());
     RecordedExit exit = isOwnJob ? localJob.exitOf(position) : null;
-    String failure = exit != null && exit.outcome() == Outcome.FAILED ? exit.exit().why() : null;
+    String failure =
+        exit != null && exit.outcome() == Outcome.FAILED
+            ? Reason.textOf(exit.exit().displayReason())
+            : null;
     return status.array() == null || dependency.task() != null
         ? ExitReasons.dependencyFailed(dependency.target(), failure)
         : ExitReasons.dependencyTaskFailed(

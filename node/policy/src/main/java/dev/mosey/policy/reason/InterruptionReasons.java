@@ -35,7 +35,7 @@ public final class InterruptionReasons {
   /** The attempt failed and will be retried. */
   public static Reason failed(NodeName host, Exit exit) {
     if (exit.cause() != null && !exit.lacksFiles()) {
-      return new Reason(exit.cause(), exit.why() + " on " + host);
+      return new Reason(exit.cause(), exit.displayReason().text() + " on " + host);
     }
     String status = exit.code() != null ? "exit code " + exit.code() : "signal " + exit.signal();
     return new Reason(Cause.FAILED, "failed on " + host + " with " + status);

@@ -248,6 +248,7 @@ class RetryTest {
     Image image = JobFixtures.image(1, HOME);
     home.run(new BooksCommand.ImageStored(HomeMachineFixture.id(jobNumber), 1, image));
     exitOn(BETA, jobNumber, Exit.code(0).because(Exit.NOT_SAVED));
+    assertThat(pendingReason(jobNumber).reason().text()).contains(Exit.NOT_SAVED_DESCRIPTION);
     assertThat(home.task(jobNumber, 0).image()).isEqualTo(image);
     for (int i = 0; i < ReportReconciler.CHECKPOINT_RETRIES_MAX; i++) {
       home.advance(RULES.backoffMaxMillis() + RULES.avoidNodeMillis());

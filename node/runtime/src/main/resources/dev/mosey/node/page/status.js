@@ -45,7 +45,9 @@ export function progressBar(job) {
  * @type {(job: Job) => string}
  */
 export function outcome({ exit = {}, reason, state }) {
-  const parts = [reason, exit.why, exit.signal && "signal " + exit.signal, exit.code && "exit " + exit.code];
+  // For this cause, exit.why keeps an old text that programs compare.
+  const why = exit.cause === "not_saved" ? undefined : exit.why;
+  const parts = [reason, why, exit.signal && "signal " + exit.signal, exit.code && "exit " + exit.code];
   return local([...new Set(parts)].filter((part) => part && part !== state).join(", "));
 }
 

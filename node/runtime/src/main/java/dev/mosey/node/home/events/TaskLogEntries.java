@@ -11,6 +11,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.Reason;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -124,7 +125,7 @@ public final class TaskLogEntries {
   private static TaskLogEntry ended(NodeName home, Job job, BooksEvent.Ended e) {
     EntryBuilder entry = new EntryBuilder(home, job, e.tasks()).attempt(e.incarnation(), e.host());
     Cause cause = e.exit() == null ? null : e.exit().cause();
-    String reason = e.exit() == null ? null : e.exit().why();
+    String reason = e.exit() == null ? null : Reason.textOf(e.exit().displayReason());
     return switch (e.outcome()) {
       case DONE -> entry.build(Level.DEBUG, "task-succeeded");
       case FAILED ->

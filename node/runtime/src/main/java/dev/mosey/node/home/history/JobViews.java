@@ -128,7 +128,7 @@ public final class JobViews {
     if (recordedExit != null
         && recordedExit.exit() != null
         && recordedExit.exit().cause() != null) {
-      effectiveReason = recordedExit.exit().reason();
+      effectiveReason = recordedExit.exit().displayReason();
     }
     builder.state(state, effectiveReason);
     long startMillis = taskState != null && taskState.isPlaced() ? taskState.sinceMillis() : 0;
@@ -205,7 +205,7 @@ public final class JobViews {
         job.spec().array() == null
             ? JobViewBuilder.ofTask(home, job, job.spec(), position)
             : JobViewBuilder.ofCompactTask(home, job, position);
-    Reason reason = event.exit() == null ? null : event.exit().reason();
+    Reason reason = event.exit() == null ? null : event.exit().displayReason();
     return builder
         .state(stateOf(event.outcome()), reason)
         .started(actualStartMillis(taskState, event, guest))
@@ -265,7 +265,8 @@ public final class JobViews {
     exits(job, lastEvent)
         .filter(recorded -> recorded.outcome() != Outcome.DONE)
         .forEach(
-            recorded -> reasons.add(recorded.exit() == null ? null : recorded.exit().reason()));
+            recorded ->
+                reasons.add(recorded.exit() == null ? null : recorded.exit().displayReason()));
     return reasons.size() == 1 ? reasons.iterator().next() : null;
   }
 

@@ -3,6 +3,7 @@ package dev.mosey.testkit;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
+import java.nio.file.Path;
 
 /** Skips a test that needs more than the README's packages and an ordinary account. */
 public final class Prerequisites {
@@ -16,6 +17,14 @@ public final class Prerequisites {
   public static void assumeCanMount() {
     assumeRoot();
     assumeTrue(succeeds("unshare", "--mount", "true"), "needs permission to mount");
+  }
+
+  /** For root's tests that load classes as another user. A daemon's jars are open by then. */
+  public static void assumePublicBuildDirectory() {
+    String classes = Path.of("target", "classes").toAbsolutePath().toString();
+    assumeTrue(
+        succeeds("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "ls", classes),
+        "needs a clone that other users can read");
   }
 
   public static void assumeInstalled(String program) {

@@ -59,6 +59,7 @@ public final class TestUsers implements AutoCloseable {
   public static void assumeAvailable() {
     Prerequisites.assumeRoot();
     Prerequisites.assumeInstalled("useradd");
+    Prerequisites.assumePublicBuildDirectory();
   }
 
   private void createUser(String name, String... options) {

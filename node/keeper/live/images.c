@@ -26,6 +26,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -243,7 +244,11 @@ static const char *dump(const struct options *options, pid_t root, const char *d
   add_privilege_options(options, argv + 14);
   int status = run(argv, options);
   if (status == 127) return format("cannot start CRIU: no such program: %s", options->criu);
-  const char *reason = status == 0 ? NULL : explain_criu_error(join_path(directory, "dump.log"), "CRIU failed to write the checkpoint");
+  /* On a full disk, CRIU cannot write its log either. */
+  struct statvfs disk;
+  bool is_full = status != 0 && statvfs(directory, &disk) == 0 && disk.f_bavail == 0;
+  const char *fallback = is_full ? "the disk is full" : "CRIU failed to write the checkpoint";
+  const char *reason = status == 0 ? NULL : explain_criu_error(join_path(directory, "dump.log"), fallback);
   unlink(join_path(directory, "dump.log"));
   return reason == EXTERNAL_SOCKET ? external_socket_obstacle(snapshot) : reason;
 }

@@ -124,6 +124,12 @@ class DiskTroubleIT {
     shell("mosq cancel " + quiet + " " + printing);
     mosey.await("the cancellation", () -> mosey.state(quiet), "cancelled"::equals);
     shell("while kill -0 $(cat pid); do sleep 0.1; done");
+    assertThat(mosey.json("mosq", "why", printing).toString()).contains("was cancelled");
+    String pending = shell("mosq --node $BETA submit --on alpha true");
+    mosey.await(
+        "the host's reason",
+        () -> shell("mosq --node $BETA why -o json " + pending),
+        why -> why.contains("the disk is full"));
 
     mosey.await(
         "the end of the reserved space",
@@ -131,7 +137,7 @@ class DiskTroubleIT {
           fillDisk();
           return mosey.run("sh", "-c", "mosq update -J a$$ " + survivor).err();
         },
-        error -> error.contains("its disk is full"));
+        error -> error.contains("cannot record the change: its disk is full"));
     shell("sleep 10");
     assertThat(mosey.state(survivor)).isEqualTo("running");
     freeSpace();

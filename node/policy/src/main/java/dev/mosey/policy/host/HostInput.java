@@ -254,6 +254,7 @@ public sealed interface HostInput {
     public static String explain(String modeName) {
       return switch (modeName == null ? "" : modeName) {
         case "in-use" -> "the owner is at the keyboard";
+        case "full" -> "the disk is full";
         case "off-hours" -> "outside the configured guest hours";
         case "busy" -> "the owner's programs are keeping the CPU busy";
         default -> null;

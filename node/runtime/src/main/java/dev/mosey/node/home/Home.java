@@ -205,4 +205,13 @@ public final class Home {
         "node " + node + " cannot accept new jobs: its disk is full",
         "free disk space on that node, or submit to another node");
   }
+
+  /** Returns the answer to a change that was accepted, but whose write waits for space. */
+  static BooksReply.Refused deferral(NodeName node) {
+    return new BooksReply.Refused(
+        "deferred",
+        "node " + node + " has not recorded the change yet: its disk is full",
+        "free disk space on that node; the change then takes effect, unless the node restarts"
+            + " first");
+  }
 }

@@ -32,10 +32,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -92,6 +94,7 @@ final class HomeActor {
   private List<BatchItem> inFlight;
   private UncommittedBatch currentBatch;
   private boolean isSweepRequested;
+  private boolean wasOutOfSpace;
   private int isolatedRetriesLeft;
   private Duration reopenBackoff;
   private long projectedSequenceNumber;
@@ -351,7 +354,20 @@ final class HomeActor {
     }
   }
 
+  /** Answers the requests that came just before the disk filled up, before their clients retry. */
+  private void reportDeferredRequests() {
+    boolean isOutOfSpace = isOutOfSpace();
+    if (isOutOfSpace && !wasOutOfSpace) {
+      Stream.concat(inFlight == null ? Stream.empty() : inFlight.stream(), pending.queued())
+          .map(BatchItem::replyTo)
+          .filter(Objects::nonNull)
+          .forEach(replyTo -> replyTo.tell(Home.deferral(dependencies.name())));
+    }
+    wasOutOfSpace = isOutOfSpace;
+  }
+
   private void onTick() {
+    reportDeferredRequests();
     pending.put(new PendingCommands.Slot.Tick(), BatchItem.withoutReply(new BooksCommand.Tick()));
     long now = dependencies.bootClock().millis();
     if (now - usagePublishedMillis >= USAGE_PUBLISH_INTERVAL_MILLIS) {

@@ -300,12 +300,14 @@ public final class HomeView {
       double recoverySeconds,
       boolean waitsForHost) {}
 
-  /** Returns the effect of losing the task's host, or empty if the task is not placed. */
+  /**
+   * Returns the effect of losing the task's host, or empty if the task is cancelled or not placed.
+   */
   public Optional<HostLossImpact> hostLossImpact(long jobNumber, int taskIndex) {
     Job job = books.job(jobNumber);
     int position = job == null ? -1 : positionOf(job, taskIndex);
     TaskState task = position < 0 ? null : job.taskState(position);
-    if (task == null || !task.isPlaced()) {
+    if (task == null || !task.isPlaced() || isCancelled(task)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -562,5 +564,18 @@ public final class HomeView {
             "the disk of "
                 + dependencies.name()
                 + " is full: output, checkpoints and exits may wait until space is freed there");
+  }
+
+  /** Explains that a task is still listed although it was cancelled, if so. */
+  public Optional<String> cancellationNotice(long jobNumber, int taskIndex) {
+    return Optional.ofNullable(books.job(jobNumber))
+        .filter(job -> positionOf(job, taskIndex) >= 0)
+        .map(job -> job.taskState(positionOf(job, taskIndex)))
+        .filter(task -> task.isPlaced() && isCancelled(task))
+        .map(_ -> "the task was cancelled, and is listed until its exit and output are stored");
+  }
+
+  private static boolean isCancelled(TaskState task) {
+    return task.cancelled() && !task.again();
   }
 }

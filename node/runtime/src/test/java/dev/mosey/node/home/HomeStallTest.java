@@ -137,4 +137,26 @@ class HomeStallTest {
       assertThat(TestHome.join(reply)).isInstanceOf(BooksReply.Accepted.class);
     }
   }
+
+  @Test
+  void distinguishesDeferredChangesFromRefusedOnes() {
+    try (TestHome home = new TestHome(directory)) {
+      home.awaitOpen();
+      home.isDiskFull = true;
+      CompletionStage<BooksReply> early =
+          home.executeAsync(new BooksCommand.Submit("early", spec("true"), false));
+      ConditionWait.until(() -> home.refusedCommits.get() > 0);
+      home.reportsFullDisk = true;
+
+      assertThat(TestHome.join(early)).isEqualTo(Home.deferral(TestHome.ALPHA));
+      assertThat(
+              TestHome.join(
+                  home.executeAsync(new BooksCommand.Submit("late", spec("true"), false))))
+          .hasFieldOrPropertyWithValue("code", "full");
+
+      home.isDiskFull = false;
+      home.reportsFullDisk = false;
+      assertThat(home.submit(spec("true")).number()).as("only the early job exists").isEqualTo(2);
+    }
+  }
 }

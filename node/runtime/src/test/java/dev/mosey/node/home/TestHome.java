@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.HomeSettings;
 import dev.mosey.node.home.history.JobHistory;
+import dev.mosey.node.store.HomeStore;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.StoreFixtures;
 import dev.mosey.node.store.disk.StoreException;
@@ -120,6 +121,9 @@ public final class TestHome implements AutoCloseable {
   /** If set, the store refuses commits, although its last check of the disk found space. */
   volatile boolean isDiskFull;
 
+  /** If set, the store also knows that its disk is full. */
+  volatile boolean reportsFullDisk;
+
   final AtomicLong refusedCommits = new AtomicLong();
 
   private final HostId self;
@@ -159,6 +163,9 @@ public final class TestHome implements AutoCloseable {
   private BooksStore booksWithInjectedFailures() {
     InvocationHandler handler =
         (_, method, arguments) -> {
+          if (reportsFullDisk && method.getName().equals("isOutOfSpace")) {
+            return true;
+          }
           if (isDiskFull && method.getName().equals("commit")) {
             refusedCommits.incrementAndGet();
             return CompletableFuture.failedFuture(StoreException.full("the test store"));
@@ -175,6 +182,22 @@ public final class TestHome implements AutoCloseable {
     return (BooksStore)
         Proxy.newProxyInstance(
             BooksStore.class.getClassLoader(), new Class<?>[] {BooksStore.class}, handler);
+  }
+
+  private HomeStore homeStore() {
+    HomeStore home = store.home();
+    return new HomeStore(
+        home.name(),
+        home.storeId(),
+        home.needsNewEpoch(),
+        home.fromBackup(),
+        home.onEpochRaised(),
+        home.requestedBy(),
+        booksWithInjectedFailures(),
+        home.output(),
+        home.blobs(),
+        home.guestBlobs(),
+        home.settings());
   }
 
   private HomeDependencies createDependencies(HomeSettings settings) {
@@ -194,7 +217,7 @@ public final class TestHome implements AutoCloseable {
           }
         },
         new HomeDependencies.Storage(
-            store.home(),
+            homeStore(),
             "test.journal",
             store.output(),
             store::reopenHistory,

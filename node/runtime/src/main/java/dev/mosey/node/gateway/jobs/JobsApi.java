@@ -402,6 +402,7 @@ public final class JobsApi {
           case "bad-request" -> 400;
           case "ended", "not-running", "not-frozen", "not-pending", "conflict" -> 409;
           case "too-large" -> 413;
+          case "deferred" -> 507;
           case "not-open", "closing", "busy", "too-many" -> 503;
           default -> 422;
         };

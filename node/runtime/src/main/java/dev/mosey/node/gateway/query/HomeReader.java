@@ -326,7 +326,7 @@ public final class HomeReader implements JobReader {
         Optional<PendingReason> pendingReason,
         Optional<HomeView.HostLossImpact> loss,
         Optional<JobSpec> spec,
-        Optional<String> diskNotice) {}
+        Optional<String> notice) {}
     return queries
         .queryHome(
             home ->
@@ -334,7 +334,11 @@ public final class HomeReader implements JobReader {
                     home.pendingReason(job.number(), taskIndex),
                     home.hostLossImpact(job.number(), taskIndex),
                     home.spec(job.number()),
-                    home.fullDiskNotice().filter(_ -> view.ended() == null)))
+                    Stream.of(
+                            home.cancellationNotice(job.number(), taskIndex),
+                            home.fullDiskNotice().filter(_ -> view.ended() == null))
+                        .flatMap(Optional::stream)
+                        .reduce((first, second) -> first + "; " + second)))
         .thenCompose(
             details ->
                 candidates(view, job, details.pendingReason(), details.spec(), node)
@@ -345,7 +349,7 @@ public final class HomeReader implements JobReader {
                     .thenApply(
                         explanation ->
                             TaskExplainer.withRemark(
-                                TaskExplainer.withRemark(explanation, details.diskNotice()),
+                                TaskExplainer.withRemark(explanation, details.notice()),
                                 details.spec().flatMap(DirectoryRules::singleNodeNotice))));
   }
 

@@ -8,6 +8,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The commands that wait for the next batch. Of periodic commands (reports and ticks), only the
@@ -63,6 +64,11 @@ public final class PendingCommands {
       queuedBytes += item.estimatedBytes();
       queue.addFirst(item);
     }
+  }
+
+  /** Returns the queued commands, excluding periodic ones. */
+  public Stream<BatchItem> queued() {
+    return queue.stream();
   }
 
   public boolean isEmpty() {

@@ -76,6 +76,7 @@ static void set_environment(const struct plan *plan, const struct step *step, co
   set_number("SLURM_STEPID", step->id);
   set_number("SLURM_PROCID", rank);
   set_number("SLURM_LOCALID", rank);
+  set_number("SLURM_NODEID", 0);
   set_number("SLURM_TASK_PID", getpid());
   /* MPICH 5 refuses to choose when both PMI and PMIx are offered. */
   if (task->pmix_variables) setenv("MPIR_CVAR_PMI_VERSION", "1", 0);

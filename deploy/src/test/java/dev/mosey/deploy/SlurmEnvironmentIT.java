@@ -3,6 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.machines.SeparateMachines;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,5 +36,16 @@ class SlurmEnvironmentIT {
         .ok();
 
     assertThat(mosey.homeFile("alpha", "variables")).hasContent(expected);
+  }
+
+  @Test
+  void stepsOfAnAllocationHaveRanks() {
+    String script =
+        "PATH="
+            + SeparateMachines.DISTRIBUTION
+            + "/share/slurm/bin:$PATH; salloc srun printenv SLURM_NODEID SLURM_PROCID SLURM_LOCALID"
+            + " SLURM_GTIDS";
+    assertThat(TestMachines.sharedForFiles().runOn("alpha", script).ok().out())
+        .isEqualTo("0\n".repeat(4));
   }
 }

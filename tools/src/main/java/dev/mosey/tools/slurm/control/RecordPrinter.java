@@ -225,10 +225,7 @@ public final class RecordPrinter {
       case "cpus" -> Long.toString(row.nodes().stream().mapToLong(SlurmNode::cpus).sum());
       case "memory" ->
           SlurmText.size(
-              1024
-                  * row.nodes().stream()
-                      .mapToLong(node -> (long) node.json().number("memory_total_mb"))
-                      .sum());
+              1024 * row.nodes().stream().mapToLong(node -> (long) node.memoryMb()).sum());
       case "gres" -> genericResources(row.nodes(), "resources");
       default -> nodeFields.format(row, field);
     };

@@ -11,6 +11,7 @@ import dev.mosey.tools.slurm.node.SlurmNode;
 import dev.mosey.tools.slurm.option.Partitions;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -68,9 +69,9 @@ public final class NodeFields {
       case "NodeAI" -> format(row, "NodeAIOT").replaceFirst("/\\d+/\\d+$", "");
       case "NodeAIOT" -> countByUse(nodes, node -> Math.min(1, node.allocatedCpus()), node -> 1);
       case "CPUsState" -> countByUse(nodes, SlurmNode::allocatedCpus, SlurmNode::cpus);
-      case "CPUs", "Sockets" -> minimum(nodes, "slots");
-      case "SocketCoreThread" -> minimum(nodes, "slots") + ":1:1";
-      case "Memory" -> minimum(nodes, "memory_total_mb");
+      case "CPUs", "Sockets" -> minimum(nodes, node -> node.json().number("slots"));
+      case "SocketCoreThread" -> minimum(nodes, node -> node.json().number("slots")) + ":1:1";
+      case "Memory" -> minimum(nodes, SlurmNode::memoryMb);
       case "FreeMem" ->
           range(nodes.stream().map(node -> node.json().number("memory_free_mb")), "%.0f");
       // Mosey's load is per core, and Slurm's is the load average.
@@ -143,8 +144,8 @@ public final class NodeFields {
   }
 
   /** Returns the smallest value, with a plus sign if some node has more. */
-  private static String minimum(List<SlurmNode> nodes, String member) {
-    List<Double> values = knownValues(nodes.stream().map(node -> node.json().number(member)));
+  private static String minimum(List<SlurmNode> nodes, Function<SlurmNode, Double> value) {
+    List<Double> values = knownValues(nodes.stream().map(value));
     return values.isEmpty()
         ? "N/A"
         : values.getFirst().longValue() + (values.size() > 1 ? "+" : "");

@@ -72,6 +72,16 @@ public record SlurmNode(JsonValue json) {
     return (long) json.number("slots");
   }
 
+  /**
+   * Returns the memory that jobs may request, which is a share of the machine's on a trial node.
+   */
+  public double memoryMb() {
+    JsonValue resources = json.get("resources");
+    return resources.has("memory_mb")
+        ? resources.number("memory_mb")
+        : json.number("memory_total_mb");
+  }
+
   /** Returns the allocated CPUs. Older nodes report only the number of tasks. */
   public long allocatedCpus() {
     return isResponding()

@@ -71,6 +71,7 @@ class RoutineEventsIT {
 
     assertThat(mosey.run("mosq", "logs", id).line()).isEqualTo("finished");
     assertThat(mosey.json("mosq", "show", id).path("incarnation").asInt()).isEqualTo(2);
+    assertThat(mosey.json("mosq", "show", id).path("note").asText()).startsWith("restarted");
   }
 
   /** Follows "Leave work with a machine that stays on" in docs/jobs.md. */

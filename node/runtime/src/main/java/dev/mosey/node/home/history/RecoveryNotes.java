@@ -3,6 +3,7 @@ package dev.mosey.node.home.history;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Report;
@@ -56,7 +57,8 @@ final class RecoveryNotes {
   private static String repeatedWorkNote(JobSpec spec, TaskState task) {
     for (TaskState.Attempt attempt : task.attempts().reversed()) {
       Long resumedFromMillis = attempt.resumedFromMillis();
-      if (attempt.interruption() == null) {
+      // An exit during a checkpoint counts as a failure, but the program may have succeeded.
+      if (attempt.interruption() == null && attempt.cause() != Cause.NOT_SAVED) {
         return null;
       }
       if (resumedFromMillis == null

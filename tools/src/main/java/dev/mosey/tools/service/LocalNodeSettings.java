@@ -6,6 +6,7 @@ import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -196,6 +197,10 @@ public final class LocalNodeSettings {
       }
     } catch (NoSuchFileException e) {
       // No node has been started yet.
+    } catch (AccessDeniedException e) {
+      throw Failure.refused(
+          "cannot read '" + file() + "': permission denied",
+          "check the owner and permissions of the file and its directory");
     } catch (IOException | IllegalArgumentException e) {
       throw Failure.refused(
           "cannot read '" + file() + "': " + e.getMessage(),

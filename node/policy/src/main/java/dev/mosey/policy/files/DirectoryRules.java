@@ -160,6 +160,8 @@ public final class DirectoryRules {
             + notSharedMessage(origin.path(), excludedNodes)
             + "; to use other nodes, export the directory with "
             + filesOption(spec, ".")
+            + " when submitting to "
+            + origin.node()
             + ", send the files with --in and --out of 'mosq submit', or use each node's own files"
             + " with "
             + filesOption(spec, "local"));

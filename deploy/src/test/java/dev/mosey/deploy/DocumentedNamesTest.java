@@ -60,8 +60,8 @@ class DocumentedNamesTest {
             .forEach(name -> classes.add(name.substring(0, name.length() - ".java".length())));
       }
     }
-    assertThat(findNames(ROOT.resolve("docs/architecture.md"), CLASS))
-        .hasSizeGreaterThan(100)
-        .allMatch(classes::contains);
+    Set<String> names = new HashSet<>(findNames(ROOT.resolve("docs/architecture.md"), CLASS));
+    names.addAll(findNames(ROOT.resolve("docs/guarantee-tests.md"), CLASS));
+    assertThat(names).hasSizeGreaterThan(100).allMatch(classes::contains);
   }
 }

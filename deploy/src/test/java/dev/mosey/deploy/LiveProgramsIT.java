@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Runs real programs on separate machines in three ways, and compares each with an undisturbed run.
  * Programs that are not installed are skipped. {@code -Dmosey.programs=REGEX} selects by name. The
- * outcomes are printed as a table, which docs/migration.md summarizes.
+ * outcomes are printed as a table, which docs/live-migration.md summarizes.
  */
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)

@@ -39,7 +39,14 @@ class ReadmeIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"docs/jobs.md", "docs/files.md", "docs/migration.md", "docs/recipes.md"})
+  @ValueSource(
+      strings = {
+        "docs/jobs.md",
+        "docs/files.md",
+        "docs/migration.md",
+        "docs/java-api.md",
+        "docs/recipes.md"
+      })
   @ResourceLock(Installation.SHARED_CLUSTER_LOCK)
   void guideCommandsSucceed(String page) throws IOException {
     try (Installation mosey = Installation.shared()) {

@@ -48,7 +48,7 @@ final class MachineChecks {
               node.name(),
               "live migration is unavailable: " + features.live(),
               Objects.requireNonNullElse(
-                      features.liveCure(), "meet the node requirements in docs/migration.md")
+                      features.liveCure(), "meet the node requirements in docs/live-migration.md")
                   + "; then run 'mosctl restart'"));
     }
     if (features.memoryWhy() != null) {

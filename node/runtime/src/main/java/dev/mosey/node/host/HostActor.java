@@ -232,6 +232,7 @@ final class HostActor {
             case ProcessHost.ModeChanged changed -> {
               mode = changed.mode();
               handle(new HostInput.CapacityChanged(capacity, mode));
+              notifyWatchers(); // A drain must see the tasks that have just started.
             }
             case ProcessHost.OwnerActivityChanged(var ownerActive) ->
                 handle(new HostInput.OwnerActivityChanged(ownerActive));

@@ -113,7 +113,7 @@ final class JobControlIT {
     String id = alpha.submit(command("sleep", "600").move("restart"));
     String host = alpha.awaitRunning(id);
     try {
-      alpha.drain(host, 0);
+      alpha.drain(host, 20);
       alpha.await(
           id,
           "shows the downtime of the ledger",

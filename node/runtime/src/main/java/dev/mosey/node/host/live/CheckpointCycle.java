@@ -67,10 +67,12 @@ final class CheckpointCycle {
 
   /**
    * Records a failed dump and schedules the next checkpoint. An earlier checkpoint may still be
-   * archiving.
+   * archiving. A failed migration or freeze is retried quickly, so it does not count.
    */
   void onDumpFailed(long nowNanos) {
-    state.compareAndSet(State.DUMPING, State.IDLE);
+    if (!state.compareAndSet(State.DUMPING, State.IDLE)) {
+      return;
+    }
     consecutiveFailures++;
     scheduleNext(nowNanos);
   }

@@ -350,12 +350,13 @@ public final class CriuCheckpointer extends Checkpointer {
     if (!canDump()) {
       return;
     }
+    cycle.onDumpRequested(System.nanoTime());
     if (unsupportedReason != null) {
       cycle.onDumpFailed(System.nanoTime());
       events.accept(new WorkloadEvent.CheckpointFailed(unsupportedReason));
       return;
     }
-    cycle.onDumpRequested(System.nanoTime());
+
     requestDump(workload, "keep", /* forStorage= */ false);
   }
 

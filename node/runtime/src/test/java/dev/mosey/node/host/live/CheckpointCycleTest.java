@@ -49,4 +49,13 @@ class CheckpointCycleTest {
     cycle.onDumped(uptimeNanos);
     assertThat(cycle.isDue(uptimeNanos + 60 * SECOND)).isTrue();
   }
+
+  @Test
+  void failedFreezesDoNotDelayCheckpoints() {
+    cycle.scheduleFirst(0, /* wasRestoredIncrementally= */ false);
+    for (int i = 0; i < 20; i++) {
+      cycle.onDumpFailed(0);
+    }
+    assertThat(cycle.isDue(60 * SECOND)).isTrue();
+  }
 }

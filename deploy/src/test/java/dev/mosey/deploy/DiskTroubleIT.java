@@ -138,7 +138,9 @@ class DiskTroubleIT {
           return mosey.run("sh", "-c", "mosq update -J a$$ " + survivor).err();
         },
         error -> error.contains("cannot record the change: its disk is full"));
+    fillDisk();
     shell("sleep 10");
+    assertThat(mosey.run("mosctl", "restart", "alpha").err()).contains("not restarting alpha");
     assertThat(mosey.state(survivor)).isEqualTo("running");
     freeSpace();
     shell("touch freed");

@@ -2,6 +2,7 @@ package dev.mosey.tools.service;
 
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.text.FileTrouble;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
@@ -235,8 +236,10 @@ public final class LocalNodeSettings {
           tempFile, file(), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {
       throw Failure.refused(
-          "cannot write to '" + stateDirectory + "'",
-          "set XDG_STATE_HOME or HOME to a writable directory");
+          "cannot write to '" + stateDirectory + "': " + FileTrouble.why(e),
+          Files.isWritable(stateDirectory)
+              ? "free space on that disk, then try again"
+              : "set XDG_STATE_HOME or HOME to a writable directory");
     }
   }
 

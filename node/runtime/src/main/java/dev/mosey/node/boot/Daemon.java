@@ -311,9 +311,18 @@ final class Daemon {
     return new DaemonControl(
         this::onShutdownRequest,
         host -> events.add(new Event.Restart(host)),
-        restartValidator,
+        host -> validateRestart(store, host),
         directory -> Backup.create(store, directory),
         deputies::adopt);
+  }
+
+  private Optional<ConfigProblems> validateRestart(NodeStore store, String host) {
+    if (!store.directory().space().isExhausted()) {
+      return restartValidator.apply(host);
+    }
+    ConfigProblems problems = new ConfigProblems();
+    problems.addError("its disk is full", "free disk space on that node, then try again");
+    return Optional.of(problems);
   }
 
   private void onShutdownRequest(Duration drainTimeout) {

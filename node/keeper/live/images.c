@@ -137,6 +137,7 @@ static const char *explain_criu_error(const char *log, const char *fallback) {
                {"send_fds failed", "the job uses io_uring"},
                {"External socket is used", EXTERNAL_SOCKET},
                {"half of stream unix", EXTERNAL_SOCKET},
+               {"setgroups(", "the two daemons have different supplementary groups; start both from a login session"},
                {"No space left", "the disk is full"},
                {"ghost file", "the job still uses a deleted file that is too large to checkpoint"},
                {"doesn't live in IPC ns", "the job uses System V shared memory"},

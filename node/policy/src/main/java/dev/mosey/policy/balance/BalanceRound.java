@@ -466,7 +466,9 @@ final class BalanceRound {
   private Stay explainStay(Candidate candidate) {
     List<NodeState> eligibleTargets = targetsOf(candidate);
     if (eligibleTargets.isEmpty()) {
-      return candidate.explainNoTarget(targets).withClosedNodes(input.peers());
+      return candidate
+          .explainNoTarget(targets)
+          .withClosedNodes(input.peers().stream().filter(candidate.eligibility()::allows).toList());
     }
     NodeState leastLoaded = eligibleTargets.getFirst();
     MoveOption best = null;

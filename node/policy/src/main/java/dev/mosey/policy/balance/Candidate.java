@@ -84,17 +84,22 @@ public record Candidate(
   Stay explainNoTarget(List<NodeState> nodes) {
     List<NodeState> eligibleNodes =
         nodes.stream().filter(eligibility.without(Check.CHECKPOINT)::allows).toList();
-    if (eligibleNodes.isEmpty() || eligibleNodes.stream().anyMatch(eligibility::allows)) {
+    if (nodes.isEmpty() || eligibleNodes.stream().anyMatch(eligibility::allows)) {
       return Stay.because(StayReason.NO_ROOM);
     }
-    String obstacles =
-        eligibleNodes.stream()
-            .limit(LISTED_NODES_MAX)
-            .map(node -> eligibility.findObstacle(node).orElseThrow().describe(node.name()))
-            .collect(Collectors.joining(", "));
-    String suffix = eligibleNodes.size() > LISTED_NODES_MAX ? ", and more" : "";
+    if (eligibleNodes.isEmpty()) {
+      return Stay.because(
+          StayReason.NO_ROOM, "no available node is eligible: " + listObstacles(nodes));
+    }
     StayReason reason = StayReason.OTHER_MACHINES;
-    return Stay.because(reason, reason.message() + ": " + obstacles + suffix);
+    return Stay.because(reason, reason.message() + ": " + listObstacles(eligibleNodes));
+  }
+
+  private String listObstacles(List<NodeState> nodes) {
+    return nodes.stream()
+        .limit(LISTED_NODES_MAX)
+        .map(node -> eligibility.findObstacle(node).orElseThrow().describe(node.name()))
+        .collect(Collectors.joining(", ", "", nodes.size() > LISTED_NODES_MAX ? ", and more" : ""));
   }
 
   /** Resident memory in MiB. */

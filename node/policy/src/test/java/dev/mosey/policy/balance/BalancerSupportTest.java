@@ -156,6 +156,7 @@ class BalancerSupportTest {
     assertThat(plan.stays().get(id(3)).reason()).isEqualTo(StayReason.CANNOT_MOVE);
     assertThat(plan.stays().get(id(4)).reason()).isEqualTo(StayReason.NOT_SETTLED);
     assertThat(plan.stays().get(id(5)).reason()).isEqualTo(StayReason.NO_ROOM);
+    assertThat(plan.stays().get(id(5)).message()).contains("beta: the job runs only on alpha");
   }
 
   @Test

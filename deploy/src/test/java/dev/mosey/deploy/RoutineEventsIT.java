@@ -92,4 +92,13 @@ class RoutineEventsIT {
     assertThat(mosey.state(id)).isEqualTo("done");
     assertThat(shell("beta", "cat trip/result*").lines()).hasSize(60).containsOnly("data");
   }
+
+  @Test
+  void arrayCountsAllTasksThatRepeatedWork() {
+    String submit =
+        "mosq submit --wait -a 1-2 --move checkpoint --lock -A 2s -- sh -c 'trap : TERM; (trap \"\""
+            + " TERM; sleep 5); true'";
+    assertThat(mosey.runOn("alpha", submit).ok().err())
+        .contains("restarted", "the first of 2 tasks");
+  }
 }

@@ -61,7 +61,7 @@ public final class OutputCopies {
   private final Users users;
 
   /** The first task note of each array that has not finished yet. */
-  private final Map<JobId, String> firstNoteByArray = new HashMap<>();
+  private final Map<JobId, TaskNotes> firstNoteByArray = new HashMap<>();
 
   /**
    * The output and result files of a task, with their destinations.
@@ -108,9 +108,9 @@ public final class OutputCopies {
    */
   public HistoryRow copy(HistoryRow row) {
     if (row.view().tasks() != null) {
-      String firstTaskNote = firstNoteByArray.remove(row.id().jobId());
+      TaskNotes notes = firstNoteByArray.remove(row.id().jobId());
       return row.withPending(
-          firstTaskNote == null ? row.view().note() : firstTaskNote,
+          notes == null ? row.view().note() : notes.summary(),
           /* files= */ null,
           row.view().notice());
     }
@@ -127,7 +127,10 @@ public final class OutputCopies {
                 row.env()));
     String note = joinNotes(joinNotes(row.view().note(), result.failure), truncationNote(row));
     if (note != null && row.id().isElement()) {
-      firstNoteByArray.putIfAbsent(row.id().jobId(), "task " + row.id() + ": " + note);
+      firstNoteByArray.merge(
+          row.id().jobId(),
+          new TaskNotes("task " + row.id() + ": " + note, 1),
+          (earlier, _) -> new TaskNotes(earlier.first(), earlier.count() + 1));
     }
     // Undelivered result files are kept for the user to fetch.
     return row.withPending(
@@ -432,6 +435,12 @@ public final class OutputCopies {
       if (chunk.truncated()) {
         throw new IOException("the home node had space for only the first " + offset + " bytes");
       }
+    }
+  }
+
+  private record TaskNotes(String first, int count) {
+    String summary() {
+      return count == 1 ? first : first + " (the first of " + count + " tasks with a note)";
     }
   }
 }

@@ -121,11 +121,12 @@ public final class ProcessFixture implements AutoCloseable {
     this.heartbeatThread = Thread.ofVirtual().start(this::sendHeartbeats);
   }
 
+  /** Starts a keeper that, like a daemon's, needs no heartbeats. */
   public static Keeper startKeeper() {
     KeeperSettings settings =
         new KeeperSettings(
             Optional.empty(),
-            Duration.ofSeconds(20),
+            Duration.ofDays(24),
             128,
             4,
             1 << 20,

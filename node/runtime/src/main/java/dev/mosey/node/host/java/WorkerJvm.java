@@ -105,8 +105,12 @@ final class WorkerJvm {
           WorkloadSpec.of(command).directory(generatedArchive.getParent()).nice(settings.nice());
       keeper.spawn(spec.build(), new TrainingListener(tempArchive));
     } catch (KeeperException e) {
-      LOG.debug("event=no-class-archive reason=\"{}\"", e.getMessage());
+      logFailure(e.getMessage());
     }
+  }
+
+  private static void logFailure(String reason) {
+    LOG.info("event=no-class-archive reason=\"{}\"", reason);
   }
 
   /** Returns the launcher with options for a fast, silent start. */
@@ -167,17 +171,26 @@ final class WorkerJvm {
         if (!exit.signalled() && exit.value() == 0 && Files.exists(tempArchive)) {
           Files.setPosixFilePermissions(tempArchive, PosixFilePermissions.fromString("rw-r--r--"));
           Files.move(tempArchive, generatedArchive, StandardCopyOption.ATOMIC_MOVE);
+        } else {
+          logFailure(
+              "the training run ended with "
+                  + (exit.signalled() ? "signal " : "exit code ")
+                  + exit.value());
         }
       } catch (IOException e) {
-        LOG.debug("event=no-class-archive reason=\"{}\"", ErrorMessages.of(e));
+        logFailure(ErrorMessages.of(e));
       }
     }
 
     @Override
-    public void onRefused(KeeperWorkload workload, StartFailure failure) {}
+    public void onRefused(KeeperWorkload workload, StartFailure failure) {
+      logFailure(failure.text());
+    }
 
     @Override
-    public void onLost(KeeperWorkload workload, String reason) {}
+    public void onLost(KeeperWorkload workload, String reason) {
+      logFailure(reason);
+    }
 
     @Override
     public void onLeaseExpired(KeeperWorkload workload) {}

@@ -24,6 +24,8 @@ import dev.mosey.node.home.Home;
 import dev.mosey.node.home.HomeDependencies;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.node.home.history.JobHistory;
+import dev.mosey.node.host.GuestDirectories;
+import dev.mosey.node.host.HostDependencies;
 import dev.mosey.node.host.LinkProbe;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.host.state.DurableHostStateStore;
@@ -52,6 +54,7 @@ import dev.mosey.node.stream.BlobFetcher;
 import dev.mosey.node.stream.BlobServer;
 import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
@@ -313,7 +316,7 @@ final class Node {
         dependencies.self().node(),
         dependencies.settings().files(),
         users,
-        users == Users.SINGLE_USER ? data : ProcessHost.directory(data, users),
+        users == Users.SINGLE_USER ? data : GuestDirectories.root(data, users),
         List.of(data, dependencies.settings().keyDirectory()),
         fetcher::open,
         blockingExecutor);
@@ -346,9 +349,9 @@ final class Node {
         users);
   }
 
-  private ProcessHost.Dependencies hostDependencies() {
+  private HostDependencies hostDependencies() {
     NodeStore store = dependencies.store();
-    return new ProcessHost.Dependencies(
+    return new HostDependencies(
         dependencies.deputy() ? new MutedTransport(transport) : transport,
         store.directory().instanceId(),
         dependencies.keeper(),
@@ -359,7 +362,7 @@ final class Node {
             store.spool(), store.directory().file("guests"), (JsonMapper) Json.MAPPER),
         BootClock.system(),
         Clock.systemUTC(),
-        ProcessHost.directory(store.directory().path(), users),
+        GuestDirectories.root(store.directory().path(), users),
         NodeCapacity.from(dependencies.settings()),
         HostSettings.from(dependencies.settings().effectiveConfig()),
         dependencies.settings().policy().guests(),
@@ -432,7 +435,7 @@ final class Node {
    */
   private void connectActors() {
     IdleMemoryTrimmer trimmer = startMemoryTrimmer();
-    Behavior<ProcessHost.Guests> fanOut =
+    Behavior<Guests> fanOut =
         Behaviors.receiveMessage(
             guests -> {
               scheduler.tell(new Scheduler.GuestsChanged(guests));

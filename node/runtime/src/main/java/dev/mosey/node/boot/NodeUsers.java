@@ -1,7 +1,7 @@
 package dev.mosey.node.boot;
 
 import dev.mosey.node.config.MultiUserSettings;
-import dev.mosey.node.host.ProcessHost;
+import dev.mosey.node.host.GuestDirectories;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.user.SystemUsers;
 import dev.mosey.node.user.Users;
@@ -35,7 +35,7 @@ final class NodeUsers {
     Users users = new SystemUsers(settings.rootJobs(), FILE_ACCESS_TIMEOUT);
     try {
       if (dataDirectory != null) {
-        checkSearchable(ProcessHost.directory(dataDirectory, users));
+        checkSearchable(GuestDirectories.root(dataDirectory, users));
         checkSearchable(Keepers.nativeDirectory());
       }
     } catch (IOException e) {

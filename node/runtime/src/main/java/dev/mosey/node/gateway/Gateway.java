@@ -54,8 +54,8 @@ import dev.mosey.node.gateway.submit.SubmitRules;
 import dev.mosey.node.gateway.submit.UpdateApi;
 import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.home.output.FinishedResults;
+import dev.mosey.node.host.GuestDirectories;
 import dev.mosey.node.host.LinkProbe;
-import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.schedule.TaskOutcome;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.stream.AttachedStreams;
@@ -290,7 +290,7 @@ public final class Gateway {
             queries, usage, dependencies.clock(), dependencies.dataDirectory(), blockingExecutor)
         .register(api);
     Path guestsDirectory =
-        ProcessHost.directory(dependencies.dataDirectory(), dependencies.users());
+        GuestDirectories.root(dependencies.dataDirectory(), dependencies.users());
     new ProcessApi(
             queries,
             reader,

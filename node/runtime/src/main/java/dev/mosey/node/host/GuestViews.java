@@ -1,10 +1,13 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.host.checkpoint.ImageChangeRate;
 import dev.mosey.node.host.output.Outbox;
 import dev.mosey.node.host.output.Outboxes;
+import dev.mosey.policy.host.FileUse;
 import dev.mosey.policy.host.Guest;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostMachine;
 import dev.mosey.policy.host.IncomingMigration;
 import dev.mosey.protocol.id.NodeName;
@@ -27,22 +30,22 @@ final class GuestViews {
 
   private GuestViews() {}
 
-  static ProcessHost.Guests of(
+  static Guests of(
       HostMachine machine,
       ImageChangeRate changeRate,
       boolean diskFull,
-      Function<Guest, ProcessHost.FileUse> fileUse) {
-    List<ProcessHost.GuestView> views = new ArrayList<>();
+      Function<Guest, FileUse> fileUse) {
+    List<GuestView> views = new ArrayList<>();
     for (Guest guest : machine.allGuests()) {
       boolean isSuspended =
           guest.phase() == Guest.Phase.RUNNING && machine.isSuspendedForOwner(guest);
-      Phase phase = isSuspended ? Phase.SUSPENDED : phase(guest.phase());
+      GuestActivity phase = isSuspended ? GuestActivity.SUSPENDED : phase(guest.phase());
       if (guest.spec() != null && phase != null) {
         views.add(view(guest, phase, changeRate, fileUse.apply(guest)));
       }
     }
     machine.incomingMigrations().forEach(arrival -> views.add(view(arrival)));
-    return new ProcessHost.Guests(
+    return new Guests(
         views,
         machine.freeResources().consumable(),
         machine.freeSlots(),
@@ -52,22 +55,22 @@ final class GuestViews {
   }
 
   /** Returns null for queued and finished guests, which the scheduler ignores. */
-  private static Phase phase(Guest.Phase phase) {
+  private static GuestActivity phase(Guest.Phase phase) {
     return switch (phase) {
-      case PREPARING, STARTING -> Phase.PREPARING;
-      case RUNNING, STOPPING -> Phase.RUNNING;
-      case FROZEN -> Phase.FROZEN;
-      case OFFERING -> Phase.OFFERED;
-      case PAUSING, PACKED, ASKING, PARKED -> Phase.MOVING;
-      case LEFT -> Phase.LEFT;
+      case PREPARING, STARTING -> GuestActivity.PREPARING;
+      case RUNNING, STOPPING -> GuestActivity.RUNNING;
+      case FROZEN -> GuestActivity.FROZEN;
+      case OFFERING -> GuestActivity.OFFERED;
+      case PAUSING, PACKED, ASKING, PARKED -> GuestActivity.MOVING;
+      case LEFT -> GuestActivity.LEFT;
       case QUEUED, DRAINING, ENDED, REFUSED -> null;
     };
   }
 
-  private static ProcessHost.GuestView view(
-      Guest guest, Phase phase, ImageChangeRate changeRate, ProcessHost.FileUse fileUse) {
+  private static GuestView view(
+      Guest guest, GuestActivity phase, ImageChangeRate changeRate, FileUse fileUse) {
     long imageBytes = imageBytes(guest);
-    return new ProcessHost.GuestView(
+    return new GuestView(
         guest.id(),
         guest.incarnation(),
         guest.spec(),
@@ -95,13 +98,13 @@ final class GuestViews {
     };
   }
 
-  private static ProcessHost.GuestView view(IncomingMigration arrival) {
+  private static GuestView view(IncomingMigration arrival) {
     long bytes = arrival.sourceImage() == null ? 0 : arrival.sourceImage().blob().bytes();
-    return new ProcessHost.GuestView(
+    return new GuestView(
         arrival.id(),
         arrival.incarnation(),
         arrival.spec(),
-        Phase.ARRIVING,
+        GuestActivity.ARRIVING,
         /* arrivedAtMillis= */ 0,
         /* cpuMillis= */ 0,
         /* rssBytes= */ 0,

@@ -3,7 +3,6 @@ package dev.mosey.node.host;
 import dev.mosey.node.cluster.StatusQueries;
 import dev.mosey.node.host.ProcessHost.Command;
 import dev.mosey.node.host.ProcessHost.Internal;
-import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.host.guest.GuestProcess;
 import dev.mosey.node.host.guest.OomKillDetector;
 import dev.mosey.node.host.guest.ProcessCommand;
@@ -16,6 +15,7 @@ import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.Guest;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostEffect;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.HostMachine;
@@ -80,7 +80,7 @@ final class HostActor {
 
   private final ActorContext<Command> context;
   private final TimerScheduler<Command> timers;
-  private final ProcessHost.Dependencies dependencies;
+  private final HostDependencies dependencies;
   private final HostMachine machine;
   private final WorkloadFactory workloadFactory;
   private final GuestProcess.Dependencies guestDependencies;
@@ -95,7 +95,7 @@ final class HostActor {
   /** The latest write of each home's job record ID. New guests of that home wait for it. */
   private final Map<NodeName, CompletableFuture<Void>> booksWrites = new HashMap<>();
 
-  private final List<ActorRef<ProcessHost.Guests>> watchers = new ArrayList<>();
+  private final List<ActorRef<Guests>> watchers = new ArrayList<>();
   private final Outboxes outboxes = new Outboxes();
   private final DeferredSpool deferredSpool;
   private final OutgoingMessages outgoing;
@@ -108,7 +108,7 @@ final class HostActor {
   private HostActor(
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
-      ProcessHost.Dependencies dependencies) {
+      HostDependencies dependencies) {
     this.context = context;
     this.timers = timers;
     this.batchTimers = new CoalescingTimers<>(context.getSelf(), timers);
@@ -145,7 +145,7 @@ final class HostActor {
             context, machine, dependencies.keeper(), dependencies.attachments(), this::sendToGuest);
   }
 
-  static Behavior<Command> create(ProcessHost.Dependencies dependencies) {
+  static Behavior<Command> create(HostDependencies dependencies) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
@@ -553,7 +553,7 @@ final class HostActor {
 
   private void notifyWatchers() {
     batchTimers.onReceived(new NotifyWatchers());
-    ProcessHost.Guests view = workloadFactory.view(machine);
+    Guests view = workloadFactory.view(machine);
     watchers.forEach(watcher -> watcher.tell(view));
     completeShutdownIfIdle();
   }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 final class OutgoingMessages {
   private static final Logger LOG = LoggerFactory.getLogger(OutgoingMessages.class);
 
-  private final ProcessHost.Dependencies dependencies;
+  private final HostDependencies dependencies;
   private final BiPredicate<ProcessId, Integer> hasPendingOutput;
 
   /** Keeps the messages of a migration in order, although some of them need an image file. */
@@ -36,7 +36,7 @@ final class OutgoingMessages {
    * @param hasPendingOutput tests whether an attempt still has output to deliver to its home
    */
   OutgoingMessages(
-      ProcessHost.Dependencies dependencies, BiPredicate<ProcessId, Integer> hasPendingOutput) {
+      HostDependencies dependencies, BiPredicate<ProcessId, Integer> hasPendingOutput) {
     this.dependencies = dependencies;
     this.hasPendingOutput = hasPendingOutput;
   }

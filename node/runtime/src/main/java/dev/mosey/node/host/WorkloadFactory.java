@@ -26,7 +26,9 @@ import dev.mosey.node.stream.BaseCopy;
 import dev.mosey.node.user.UnknownUserException;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.policy.host.FileUse;
 import dev.mosey.policy.host.Guest;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostEffect;
 import dev.mosey.policy.host.HostEffect.StartWorkload;
 import dev.mosey.policy.host.HostInput;
@@ -76,7 +78,7 @@ public final class WorkloadFactory {
   private static final int VERIFIED_ENTRIES_MAX = 1_000;
   private static final long OFFER_RETENTION_NANOS = Duration.ofMinutes(1).toNanos();
 
-  private final ProcessHost.Dependencies dependencies;
+  private final HostDependencies dependencies;
   private final ExecutorService blockingExecutor = Executors.newVirtualThreadPerTaskExecutor();
   private final ExecutorService stepExecutor;
   private final GuestFiles files;
@@ -108,7 +110,7 @@ public final class WorkloadFactory {
    *
    * @param onChange called on any thread when the result of {@link #view} has changed
    */
-  WorkloadFactory(ProcessHost.Dependencies dependencies, Runnable onChange) {
+  WorkloadFactory(HostDependencies dependencies, Runnable onChange) {
     this.dependencies = dependencies;
     this.onChange = onChange;
     HostSettings.Java java = dependencies.settings().java();
@@ -171,7 +173,7 @@ public final class WorkloadFactory {
   }
 
   /** Returns a snapshot of the guests for the host's watchers. */
-  ProcessHost.Guests view(HostMachine machine) {
+  Guests view(HostMachine machine) {
     changeRate.update(machine.allGuests());
     if (!returnedAtNanos.isEmpty()) {
       Set<ProcessId> presentIds = new HashSet<>();
@@ -187,17 +189,15 @@ public final class WorkloadFactory {
     return GuestViews.of(machine, changeRate, diskFull, this::fileUse);
   }
 
-  private ProcessHost.FileUse fileUse(Guest guest) {
+  private FileUse fileUse(Guest guest) {
     if (guest.spec().exports() == null) {
-      return ProcessHost.FileUse.ORDINARY;
+      return FileUse.ORDINARY;
     }
     TaskMount taskMount = dependencies.mounts().find(guest.id());
     if (taskMount != null && taskMount.isMostlyWaiting()) {
-      return ProcessHost.FileUse.WAITING;
+      return FileUse.WAITING;
     }
-    return returnedAtNanos.containsKey(guest.id())
-        ? ProcessHost.FileUse.RETURNED
-        : ProcessHost.FileUse.ORDINARY;
+    return returnedAtNanos.containsKey(guest.id()) ? FileUse.RETURNED : FileUse.ORDINARY;
   }
 
   /**

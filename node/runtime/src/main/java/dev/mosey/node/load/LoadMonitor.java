@@ -6,9 +6,9 @@ import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.LoadSettings;
 import dev.mosey.node.home.Home;
-import dev.mosey.node.host.ProcessHost;
 import dev.mosey.policy.gossip.GossipPolicy;
 import dev.mosey.policy.gossip.UsageTable;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.tune.Tunes;
@@ -59,7 +59,7 @@ public final class LoadMonitor {
   public record Received(Envelope envelope) implements Command {}
 
   /** Reports a change in the local workloads without waiting for the next sample. */
-  public record GuestsChanged(ProcessHost.Guests guests) implements Command {}
+  public record GuestsChanged(Guests guests) implements Command {}
 
   /**
    * Reports the state of the local home's queue.
@@ -345,7 +345,7 @@ public final class LoadMonitor {
     return !name.equals(self) && members.contains(name) && !unreachable.contains(name);
   }
 
-  private void onGuestsChanged(ProcessHost.Guests guests) {
+  private void onGuestsChanged(Guests guests) {
     boolean becameIdle = localLoad.updateGuests(guests);
     long now = dependencies.clock().millis();
     table.merge(localLoad.nextReport(dependencies.wallClock().millis()), now);

@@ -1,8 +1,8 @@
 package dev.mosey.node.load;
 
-import dev.mosey.node.host.ProcessHost.GuestView;
-import dev.mosey.node.host.ProcessHost.Guests;
-import dev.mosey.node.host.ProcessHost.Phase;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.load.MachineShare;
@@ -24,8 +24,13 @@ final class LocalLoad {
   /** The weight of the newest run queue sample. Samples are instantaneous and need smoothing. */
   private static final double SMOOTHING_FACTOR = 0.25;
 
-  private static final Set<Phase> PHASES_WITHOUT_LOAD =
-      EnumSet.of(Phase.OFFERED, Phase.MOVING, Phase.LEFT, Phase.FROZEN, Phase.SUSPENDED);
+  private static final Set<GuestActivity> PHASES_WITHOUT_LOAD =
+      EnumSet.of(
+          GuestActivity.OFFERED,
+          GuestActivity.MOVING,
+          GuestActivity.LEFT,
+          GuestActivity.FROZEN,
+          GuestActivity.SUSPENDED);
 
   private final HostId self;
   private final int configuredCores;

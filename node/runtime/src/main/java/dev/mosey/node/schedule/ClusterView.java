@@ -1,7 +1,6 @@
 package dev.mosey.node.schedule;
 
 import dev.mosey.node.config.ScheduleSettings;
-import dev.mosey.node.host.ProcessHost.Guests;
 import dev.mosey.node.load.LoadSnapshot;
 import dev.mosey.policy.balance.InFlightLoad;
 import dev.mosey.policy.balance.NodeState;
@@ -9,6 +8,7 @@ import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.policy.gossip.ClusterUsage;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.partner.Partners;

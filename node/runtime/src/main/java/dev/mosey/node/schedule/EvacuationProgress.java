@@ -1,12 +1,12 @@
 package dev.mosey.node.schedule;
 
-import dev.mosey.node.host.ProcessHost.MoveOutcome;
-import dev.mosey.node.host.ProcessHost.Phase;
+import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.schedule.Scheduler.EvacuationResult;
 import dev.mosey.policy.balance.BalanceDecision;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.StayReason;
+import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.protocol.id.ProcessId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -78,7 +78,8 @@ final class EvacuationProgress {
     }
     boolean awaitsArrival =
         migrations.guestViews().stream()
-            .anyMatch(guest -> guest.phase() == Phase.ARRIVING && taskFilter.test(guest.id()));
+            .anyMatch(
+                guest -> guest.phase() == GuestActivity.ARRIVING && taskFilter.test(guest.id()));
     boolean awaitsTarget =
         plan.stays().values().stream().anyMatch(stay -> !PERMANENT_REASONS.contains(stay.reason()));
     boolean shouldRetry = nowMillis < deadlineMillis && (awaitsArrival || awaitsTarget);

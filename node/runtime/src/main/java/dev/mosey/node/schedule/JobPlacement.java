@@ -2,7 +2,6 @@ package dev.mosey.node.schedule;
 
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.ScheduleSettings;
-import dev.mosey.node.host.ProcessHost.Guests;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.eligibility.Eligibility;
@@ -10,6 +9,7 @@ import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.place.HeldOffers;
 import dev.mosey.policy.place.HeldOffers.Credit;
 import dev.mosey.policy.place.NextJobSelector;

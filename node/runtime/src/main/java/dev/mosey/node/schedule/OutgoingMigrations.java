@@ -1,10 +1,7 @@
 package dev.mosey.node.schedule;
 
 import dev.mosey.node.config.ScheduleSettings;
-import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.GuestView;
-import dev.mosey.node.host.ProcessHost.MoveOutcome;
-import dev.mosey.node.host.ProcessHost.Phase;
+import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.metrics.Histogram;
 import dev.mosey.node.schedule.NodeModeFile.Switches;
 import dev.mosey.policy.balance.BalanceDecision;
@@ -22,6 +19,10 @@ import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.Eligibility.Check;
 import dev.mosey.policy.files.DirectoryRules;
+import dev.mosey.policy.host.FileUse;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.MoveView;
@@ -49,11 +50,12 @@ import org.slf4j.LoggerFactory;
  */
 final class OutgoingMigrations {
   private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
-  private static final Set<Phase> PHASES_BEFORE_ACCEPTANCE =
-      EnumSet.of(Phase.RUNNING, Phase.SUSPENDED, Phase.OFFERED);
+  private static final Set<GuestActivity> PHASES_BEFORE_ACCEPTANCE =
+      EnumSet.of(GuestActivity.RUNNING, GuestActivity.SUSPENDED, GuestActivity.OFFERED);
 
   /** The phases in which a migration can be planned for a guest. */
-  private static final Set<Phase> SETTLED_PHASES = EnumSet.of(Phase.RUNNING, Phase.SUSPENDED);
+  private static final Set<GuestActivity> SETTLED_PHASES =
+      EnumSet.of(GuestActivity.RUNNING, GuestActivity.SUSPENDED);
 
   /** The averaging window of the kernel's pressure metric (PSI avg10). */
   private static final long PRESSURE_WINDOW_MILLIS = 10_000;
@@ -148,7 +150,7 @@ final class OutgoingMigrations {
     this.declineBackOff = new BackOff<>(settings.backOff(), settings.backOffMax());
   }
 
-  void setGuests(ProcessHost.Guests newGuests) {
+  void setGuests(Guests newGuests) {
     Map<ProcessId, GuestView> guestsById = new TreeMap<>();
     newGuests.guests().forEach(guest -> guestsById.put(guest.id(), guest));
     guests = guestsById;
@@ -166,7 +168,8 @@ final class OutgoingMigrations {
   /** Returns the tasks on this node, excluding those that are still arriving or have left. */
   List<ProcessId> localTasks() {
     return guests.values().stream()
-        .filter(guest -> guest.phase() != Phase.LEFT && guest.phase() != Phase.ARRIVING)
+        .filter(
+            guest -> guest.phase() != GuestActivity.LEFT && guest.phase() != GuestActivity.ARRIVING)
         .map(GuestView::id)
         .toList();
   }
@@ -206,9 +209,9 @@ final class OutgoingMigrations {
     roundCount++;
     Map<ProcessId, Stay> newStays = pinnedLocalTasks(switches);
     guests.values().stream()
-        .filter(guest -> guest.phase() == Phase.SUSPENDED)
+        .filter(guest -> guest.phase() == GuestActivity.SUSPENDED)
         .forEach(guest -> newStays.put(guest.id(), Stay.because(StayReason.FOR_OWNER)));
-    guestsWithFileUse(ProcessHost.FileUse.RETURNED)
+    guestsWithFileUse(FileUse.RETURNED)
         .forEach(id -> newStays.putIfAbsent(id, Stay.because(StayReason.NEAR_FILES)));
     long automaticCount =
         activeMigrations.values().stream().filter(ActiveMigration::automatic).count();
@@ -229,7 +232,7 @@ final class OutgoingMigrations {
             (int) Math.max(0, settings.concurrentMigrationsMax() - automaticCount),
             switches.migrationDisabled(),
             auditor.marginFactor(),
-            guestsWithFileUse(ProcessHost.FileUse.WAITING));
+            guestsWithFileUse(FileUse.WAITING));
     BalanceDecision decision = policy.decide(input, random);
     newStays.putAll(decision.stays());
     if (acceptingPeers.size() < peers.size()) {
@@ -241,7 +244,7 @@ final class OutgoingMigrations {
     return decision.departures();
   }
 
-  private Set<ProcessId> guestsWithFileUse(ProcessHost.FileUse fileUse) {
+  private Set<ProcessId> guestsWithFileUse(FileUse fileUse) {
     return guests.values().stream()
         .filter(guest -> guest.fileUse() == fileUse)
         .map(GuestView::id)
@@ -559,7 +562,7 @@ final class OutgoingMigrations {
    */
   MoveOutcome validateRequest(Scheduler.Move request, ClusterView cluster) {
     GuestView guest = guests.get(request.id());
-    if (guest == null || guest.phase() == Phase.LEFT) {
+    if (guest == null || guest.phase() == GuestActivity.LEFT) {
       // The home lists the task on this node, so it is about to arrive or has just left.
       return MoveOutcome.refused(request.id(), Stay.because(StayReason.NOT_SETTLED));
     }

@@ -1,12 +1,12 @@
 package dev.mosey.node.schedule;
 
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.GuestView;
-import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.policy.balance.FreezePolicy;
 import dev.mosey.policy.balance.FreezeRules;
 import dev.mosey.policy.balance.MemoryThresholds;
 import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
@@ -77,7 +77,7 @@ final class OverloadFreezer {
 
   private static List<FreezePolicy.RunningGuest> runningGuests(List<GuestView> guests) {
     return guests.stream()
-        .filter(guest -> guest.phase() == Phase.RUNNING)
+        .filter(guest -> guest.phase() == GuestActivity.RUNNING)
         .map(
             guest ->
                 new FreezePolicy.RunningGuest(

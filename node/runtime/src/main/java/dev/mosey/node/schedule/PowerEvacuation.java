@@ -1,7 +1,7 @@
 package dev.mosey.node.schedule;
 
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.GuestView;
+import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.owner.SaveRules;
 import dev.mosey.policy.owner.SaveRules.Stage;
 import dev.mosey.policy.owner.SaveRules.Step;

@@ -1,11 +1,11 @@
 package dev.mosey.node.schedule;
 
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.GuestView;
-import dev.mosey.node.host.ProcessHost.Guests;
-import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.policy.balance.BalanceDecision;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.policy.partner.PreemptionPolicy;
 import dev.mosey.policy.partner.PreemptionPolicy.Claim;
@@ -115,7 +115,7 @@ final class Preemptor {
     return new RunningGuest(
         guest.id(),
         partners.precedence(guest.id().home(), self),
-        guest.phase() == Phase.RUNNING && guest.spec().move().saves(),
+        guest.phase() == GuestActivity.RUNNING && guest.spec().move().saves(),
         isMigrating || preemptedAtMillis.containsKey(guest.id()),
         guest.imageBytes());
   }

@@ -3,10 +3,10 @@ package dev.mosey.node.schedule;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.GuestView;
-import dev.mosey.node.host.ProcessHost.Guests;
-import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.policy.gossip.ClusterUsage;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.place.BackfillReservation;
 import dev.mosey.policy.place.FreeCapacity;
 import dev.mosey.policy.place.HomeFairShare;
@@ -117,7 +117,7 @@ final class ResourceOffers {
 
   private List<BackfillReservation.RunningTask> runningTasks(SchedulerTime now) {
     return guests.guests().stream()
-        .filter(guest -> guest.phase() != Phase.LEFT)
+        .filter(guest -> guest.phase() != GuestActivity.LEFT)
         .map(
             guest ->
                 BackfillReservation.RunningTask.of(
@@ -126,7 +126,7 @@ final class ResourceOffers {
   }
 
   private static long arrivalMillis(GuestView guest, SchedulerTime now) {
-    return guest.phase() == Phase.ARRIVING ? now.wallMillis() : guest.arrivedAtMillis();
+    return guest.phase() == GuestActivity.ARRIVING ? now.wallMillis() : guest.arrivedAtMillis();
   }
 
   /** Sends the active reservation to the host if it has changed. */

@@ -2,8 +2,8 @@ package dev.mosey.node.schedule;
 
 import dev.mosey.node.cluster.StatusQueries;
 import dev.mosey.node.config.ScheduleSettings;
+import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.load.LoadSnapshot;
 import dev.mosey.node.schedule.NodeModeFile.Switches;
 import dev.mosey.policy.balance.BalanceDecision;
@@ -14,6 +14,7 @@ import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.owner.GuestAdmission;
 import dev.mosey.policy.owner.InhibitorStatus;
@@ -83,7 +84,7 @@ public final class Scheduler {
       implements Command {}
 
   /** Reports the tasks on this node. */
-  public record GuestsChanged(ProcessHost.Guests guests) implements Command {}
+  public record GuestsChanged(Guests guests) implements Command {}
 
   /** Delivers a new snapshot of the load table. */
   public record LoadsChanged(LoadSnapshot loads) implements Command {}
@@ -103,8 +104,7 @@ public final class Scheduler {
    * @param reason the reason for the move ledger, such as {@code hand} (manual) or {@code home}
    * @param replyTo notified once, when the migration succeeds or fails
    */
-  public record Move(
-      ProcessId id, NodeName target, String reason, ActorRef<ProcessHost.MoveOutcome> replyTo)
+  public record Move(ProcessId id, NodeName target, String reason, ActorRef<MoveOutcome> replyTo)
       implements Command {}
 
   /** Reports a new measurement of the link to another node. */
@@ -166,7 +166,7 @@ public final class Scheduler {
    * @param remainingTasks the tasks that remain on this node, with the reasons
    */
   public record EvacuationResult(
-      List<ProcessHost.MoveOutcome> outcomes, SortedMap<ProcessId, StayReason> remainingTasks) {
+      List<MoveOutcome> outcomes, SortedMap<ProcessId, StayReason> remainingTasks) {
     /** Returns a copy in which only guests count as remaining, and not the node's own tasks. */
     public EvacuationResult guestsOnly(NodeName node) {
       SortedMap<ProcessId, StayReason> guests = new TreeMap<>(remainingTasks);

@@ -1,12 +1,12 @@
 package dev.mosey.node.schedule;
 
-import dev.mosey.node.host.ProcessHost.GuestView;
 import dev.mosey.node.schedule.NodeModeFile.Switches;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.MoveEstimate;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.owner.InhibitorStatus;
 import dev.mosey.policy.place.BestNodes;
 import dev.mosey.policy.place.OfferedCapacity;

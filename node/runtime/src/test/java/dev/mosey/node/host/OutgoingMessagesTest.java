@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 class OutgoingMessagesTest {
   @Test
   void addsMachineIdToReport() {
-    ProcessHost.Dependencies dependencies =
-        new ProcessHost.Dependencies(
+    HostDependencies dependencies =
+        new HostDependencies(
             null,
             "this one",
             null,

@@ -77,7 +77,7 @@ public final class ProcessFixture implements AutoCloseable {
   public final Path vmstatFile;
 
   public final AtomicInteger messageCount = new AtomicInteger();
-  private final ProcessHost.Dependencies dependencies;
+  private final HostDependencies dependencies;
   private final Thread heartbeatThread;
   private ActorRef<ProcessCommand> process;
   private int incarnation;
@@ -95,7 +95,7 @@ public final class ProcessFixture implements AutoCloseable {
         (from, blob) ->
             CompletableFuture.failedFuture(new IllegalStateException("blob not found: " + blob));
     this.dependencies =
-        new ProcessHost.Dependencies(
+        new HostDependencies(
             new StubHomeTransport(),
             null,
             keeper,

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.stream.FakeBlobStore;
+import dev.mosey.policy.host.GuestView;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -98,7 +100,7 @@ class ProcessHostTest {
                   .get(beta)
                   .tell(
                       new ProcessHost.Received(new Envelope(TwoHostCluster.GAMMA, beta, message)));
-      TestProbe<ProcessHost.Guests> watcher = cluster.testKit.createTestProbe();
+      TestProbe<Guests> watcher = cluster.testKit.createTestProbe();
       cluster.hosts.get(beta).tell(new ProcessHost.Watch(watcher.ref()));
       JobSpec spec = HostSpecs.shell(MoveMode.RESTART, "true");
       ProcessId withdrawn = ProcessId.parse("alpha.1");
@@ -114,7 +116,7 @@ class ProcessHostTest {
       while (!reserved.contains(expected)) {
         reserved =
             watcher.receiveMessage(Duration.ofSeconds(30)).guests().stream()
-                .map(ProcessHost.GuestView::id)
+                .map(GuestView::id)
                 .toList();
       }
       assertThat(reserved).containsExactly(expected);
@@ -270,9 +272,9 @@ class ProcessHostTest {
           cluster.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHostCluster.BETA);
       cluster.await("the task is running", () -> cluster.home.isRunning(task));
       ActorRef<ProcessHost.Command> beta = cluster.hosts.get(TwoHostCluster.BETA.node());
-      TestProbe<ProcessHost.Guests> watcher = cluster.testKit.createTestProbe();
+      TestProbe<Guests> watcher = cluster.testKit.createTestProbe();
       beta.tell(new ProcessHost.Watch(watcher.getRef()));
-      List<ProcessHost.GuestView> views = new ArrayList<>();
+      List<GuestView> views = new ArrayList<>();
       cluster.await(
           "only part of the image is reported as dirty",
           () -> {

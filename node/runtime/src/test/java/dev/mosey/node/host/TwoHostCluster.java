@@ -14,6 +14,7 @@ import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.Guest;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
@@ -84,7 +85,7 @@ final class TwoHostCluster implements AutoCloseable {
       HostId self, Path directory, HostSettings settings) {
     return testKit.spawn(
         ProcessHost.create(
-            new ProcessHost.Dependencies(
+            new HostDependencies(
                 new HostTransport(self),
                 null,
                 keeper,
@@ -160,20 +161,20 @@ final class TwoHostCluster implements AutoCloseable {
    * Migrates the task to the other host. Returns null on success, or the reason for the failure.
    */
   String migrate(ProcessId id, HostId from) {
-    TestProbe<ProcessHost.MoveOutcome> probe = testKit.createTestProbe();
+    TestProbe<MoveOutcome> probe = testKit.createTestProbe();
     HostId target = from.equals(BETA) ? GAMMA : BETA;
     hosts
         .get(from.node())
         .tell(new ProcessHost.MoveOut(id, target.node(), "test", 0, probe.getRef()));
-    ProcessHost.MoveOutcome outcome = probe.receiveMessage(Duration.ofSeconds(70));
+    MoveOutcome outcome = probe.receiveMessage(Duration.ofSeconds(70));
     probe.stop();
     return outcome.failure();
   }
 
-  ProcessHost.Guests queryGuests(HostId host) {
-    TestProbe<ProcessHost.Guests> probe = testKit.createTestProbe();
+  Guests queryGuests(HostId host) {
+    TestProbe<Guests> probe = testKit.createTestProbe();
     hosts.get(host.node()).tell(new ProcessHost.Watch(probe.getRef()));
-    ProcessHost.Guests guests = probe.receiveMessage(Duration.ofSeconds(20));
+    Guests guests = probe.receiveMessage(Duration.ofSeconds(20));
     probe.stop();
     return guests;
   }

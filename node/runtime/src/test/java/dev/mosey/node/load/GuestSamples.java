@@ -1,8 +1,8 @@
 package dev.mosey.node.load;
 
-import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.GuestView;
-import dev.mosey.node.host.ProcessHost.Phase;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
@@ -62,7 +62,8 @@ public final class GuestSamples {
   }
 
   /** Returns a CPU-bound guest on its first attempt that requests no resources. */
-  public static GuestView guest(int number, Phase phase, MoveMode move, long arrivedAtMillis) {
+  public static GuestView guest(
+      int number, GuestActivity phase, MoveMode move, long arrivedAtMillis) {
     return new GuestView(
         id(number),
         1,
@@ -75,16 +76,15 @@ public final class GuestSamples {
   }
 
   /** Returns a list of {@code count} running guests that migrate by checkpoint. */
-  public static ProcessHost.Guests running(int count, int freeSlots, long arrivedAtMillis) {
+  public static Guests running(int count, int freeSlots, long arrivedAtMillis) {
     List<GuestView> guests = new ArrayList<>();
     for (int i = 1; i <= count; i++) {
-      guests.add(guest(i, Phase.RUNNING, MoveMode.CHECKPOINT, arrivedAtMillis));
+      guests.add(guest(i, GuestActivity.RUNNING, MoveMode.CHECKPOINT, arrivedAtMillis));
     }
     return of(guests, freeSlots);
   }
 
-  public static ProcessHost.Guests of(List<GuestView> guests, int freeSlots) {
-    return new ProcessHost.Guests(
-        guests, Resources.of(freeSlots, 1_000), freeSlots, 0, Map.of(ALPHA, 0L));
+  public static Guests of(List<GuestView> guests, int freeSlots) {
+    return new Guests(guests, Resources.of(freeSlots, 1_000), freeSlots, 0, Map.of(ALPHA, 0L));
   }
 }

@@ -3,7 +3,7 @@ package dev.mosey.node.load;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.mosey.node.host.ProcessHost.Phase;
+import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.MoveMode;
@@ -37,11 +37,11 @@ class LocalLoadTest {
     localLoad.updateGuests(
         GuestSamples.of(
             List.of(
-                GuestSamples.guest(1, Phase.RUNNING, MoveMode.NEVER, 0),
-                GuestSamples.guest(2, Phase.ARRIVING, MoveMode.NEVER, 0),
-                GuestSamples.guest(3, Phase.PREPARING, MoveMode.NEVER, 0),
-                GuestSamples.guest(4, Phase.MOVING, MoveMode.NEVER, 0),
-                GuestSamples.guest(5, Phase.LEFT, MoveMode.NEVER, 0)),
+                GuestSamples.guest(1, GuestActivity.RUNNING, MoveMode.NEVER, 0),
+                GuestSamples.guest(2, GuestActivity.ARRIVING, MoveMode.NEVER, 0),
+                GuestSamples.guest(3, GuestActivity.PREPARING, MoveMode.NEVER, 0),
+                GuestSamples.guest(4, GuestActivity.MOVING, MoveMode.NEVER, 0),
+                GuestSamples.guest(5, GuestActivity.LEFT, MoveMode.NEVER, 0)),
             4));
     LoadReport report = localLoad.nextReport(0);
     assertThat(report.load()).as("three of four cores").isEqualTo(0.75);

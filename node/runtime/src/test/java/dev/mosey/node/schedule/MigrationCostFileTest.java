@@ -5,8 +5,8 @@ import static dev.mosey.node.schedule.SchedulerFixture.WALL_START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.host.ProcessHost.MoveOut;
-import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.node.store.disk.AtomicFile;
 import dev.mosey.policy.balance.LinkMeasurement;

@@ -13,6 +13,7 @@ import dev.mosey.policy.balance.FreezeRules;
 import dev.mosey.policy.gossip.ClusterUsage;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.owner.GuestAdmission;
 import dev.mosey.policy.partner.PreemptionPolicy;
@@ -272,7 +273,7 @@ final class SchedulerFixture implements AutoCloseable {
     scheduler.tell(new Scheduler.Received(new Envelope(new HostId(home, 1), ALPHA, new Enquiry())));
   }
 
-  void publishGuests(ProcessHost.Guests guests) {
+  void publishGuests(Guests guests) {
     scheduler.tell(new Scheduler.GuestsChanged(guests));
   }
 

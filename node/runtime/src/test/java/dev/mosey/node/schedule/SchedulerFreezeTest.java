@@ -4,11 +4,11 @@ import static dev.mosey.node.schedule.SchedulerFixture.ALPHA;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.policy.balance.FreezeRules;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.queue.QueueHead;
+import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.FrozenBy;
@@ -92,9 +92,12 @@ class SchedulerFreezeTest {
         GuestSamples.of(
             List.of(
                 GuestSamples.guest(
-                    1, Phase.RUNNING, MoveMode.NEVER, SchedulerFixture.WALL_START_MILLIS),
+                    1, GuestActivity.RUNNING, MoveMode.NEVER, SchedulerFixture.WALL_START_MILLIS),
                 GuestSamples.guest(
-                    2, Phase.RUNNING, MoveMode.RESTART, SchedulerFixture.WALL_START_MILLIS)),
+                    2,
+                    GuestActivity.RUNNING,
+                    MoveMode.RESTART,
+                    SchedulerFixture.WALL_START_MILLIS)),
             5));
     fixture.advanceTime(3_000);
     assertThat(drainFreezeCommands()).isEmpty();

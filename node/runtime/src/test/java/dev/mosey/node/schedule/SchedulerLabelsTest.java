@@ -5,13 +5,13 @@ import static dev.mosey.node.schedule.SchedulerFixture.BETA;
 import static dev.mosey.node.schedule.SchedulerFixture.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.host.ProcessHost.MoveOutcome;
-import dev.mosey.node.host.ProcessHost.Phase;
+import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
+import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
@@ -88,7 +88,8 @@ class SchedulerLabelsTest {
         GAMMA,
         Resources.of(new MachineCompatibility(7, "debian-glibc-2.36", "b", 0).toResources()));
     fixture.publishGuests(
-        GuestSamples.of(List.of(GuestSamples.guest(1, Phase.RUNNING, MoveMode.LIVE, 0)), 4));
+        GuestSamples.of(
+            List.of(GuestSamples.guest(1, GuestActivity.RUNNING, MoveMode.LIVE, 0)), 4));
     TestProbe<MoveOutcome> replyProbe = fixture.testKit.createTestProbe();
     fixture.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), BETA, "hand", replyProbe.ref()));
     assertThat(replyProbe.receiveMessage().failure())

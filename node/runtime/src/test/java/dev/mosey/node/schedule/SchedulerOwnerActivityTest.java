@@ -5,10 +5,10 @@ import static dev.mosey.node.schedule.SchedulerFixture.BETA;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.GuestView;
-import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.policy.balance.FreezeRules;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.owner.GuestAdmission;
 import dev.mosey.policy.owner.GuestHours;
@@ -64,7 +64,7 @@ class SchedulerOwnerActivityTest {
         new ProcessId(home, number, ProcessId.SINGLE),
         1,
         GuestSamples.spec(moveMode, Resources.NONE),
-        home.equals(ALPHA) ? Phase.RUNNING : Phase.SUSPENDED,
+        home.equals(ALPHA) ? GuestActivity.RUNNING : GuestActivity.SUSPENDED,
         SchedulerFixture.WALL_START_MILLIS - MINUTE_MILLIS,
         0,
         1 << 20,

@@ -3,9 +3,9 @@ package dev.mosey.node.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.GuestView;
-import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.owner.PowerEvent;
 import dev.mosey.protocol.id.ProcessId;
@@ -38,7 +38,7 @@ class SchedulerPowerTest {
     fixture.close();
   }
 
-  private static GuestView guest(String id, MoveMode mode, Phase phase) {
+  private static GuestView guest(String id, MoveMode mode, GuestActivity phase) {
     return new GuestView(
         ProcessId.parse(id),
         1,
@@ -80,17 +80,17 @@ class SchedulerPowerTest {
   void savesGuestsButLetsOwnTasksSleep() {
     prepare(
         PowerEvent.SLEEP,
-        guest("alpha.1", MoveMode.CHECKPOINT, Phase.RUNNING),
-        guest("beta.1", MoveMode.CHECKPOINT, Phase.SUSPENDED),
-        guest("beta.2", MoveMode.RESTART, Phase.RUNNING),
-        guest("beta.3", MoveMode.NEVER, Phase.RUNNING),
-        guest("beta.4", MoveMode.CHECKPOINT, Phase.OFFERED));
+        guest("alpha.1", MoveMode.CHECKPOINT, GuestActivity.RUNNING),
+        guest("beta.1", MoveMode.CHECKPOINT, GuestActivity.SUSPENDED),
+        guest("beta.2", MoveMode.RESTART, GuestActivity.RUNNING),
+        guest("beta.3", MoveMode.NEVER, GuestActivity.RUNNING),
+        guest("beta.4", MoveMode.CHECKPOINT, GuestActivity.OFFERED));
     assertThat(requests()).containsExactly("freeze beta.1", "migrate beta.2", "freeze beta.4");
   }
 
   @Test
   void savesOwnTasksBeforeShutdownAndGivesUpAfterThreeFailures() {
-    prepare(PowerEvent.SHUTDOWN, guest("alpha.1", MoveMode.CHECKPOINT, Phase.RUNNING));
+    prepare(PowerEvent.SHUTDOWN, guest("alpha.1", MoveMode.CHECKPOINT, GuestActivity.RUNNING));
     fixture.advanceTime(3_800);
     assertThat(requests()).hasSize(3).containsOnly("freeze alpha.1");
     assertThat(done).isDone();
@@ -98,8 +98,8 @@ class SchedulerPowerTest {
 
   @Test
   void waitsUntilHomeHasCheckpointAndReportsTheRest() {
-    GuestView pinned = guest("beta.2", MoveMode.NEVER, Phase.RUNNING);
-    prepare(PowerEvent.SLEEP, guest("beta.1", MoveMode.CHECKPOINT, Phase.LEFT), pinned);
+    GuestView pinned = guest("beta.2", MoveMode.NEVER, GuestActivity.RUNNING);
+    prepare(PowerEvent.SLEEP, guest("beta.1", MoveMode.CHECKPOINT, GuestActivity.LEFT), pinned);
     assertThat(done).isNotDone();
     publish(pinned);
     assertThat(done).isDone();
@@ -108,14 +108,14 @@ class SchedulerPowerTest {
 
   @Test
   void doesNotWaitForUnreachableHome() {
-    prepare(PowerEvent.SLEEP, guest("laptop.1", MoveMode.CHECKPOINT, Phase.LEFT));
+    prepare(PowerEvent.SLEEP, guest("laptop.1", MoveMode.CHECKPOINT, GuestActivity.LEFT));
     assertThat(done).isDone();
     assertThat(unsaved()).hasSize(1);
   }
 
   @Test
   void stopsWaitingAtTimeLimit() {
-    prepare(PowerEvent.SLEEP, guest("beta.1", MoveMode.CHECKPOINT, Phase.MOVING));
+    prepare(PowerEvent.SLEEP, guest("beta.1", MoveMode.CHECKPOINT, GuestActivity.MOVING));
     fixture.advanceTime(4_500);
     assertThat(done).isNotDone();
     fixture.advanceTime(600);

@@ -6,11 +6,13 @@ import static dev.mosey.node.schedule.SchedulerFixture.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.policy.balance.FreezeRules;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.queue.QueueHead;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
@@ -57,19 +59,18 @@ class SchedulerPreemptionTest {
 
   /** Fills the node with one guest from beta and one local task. */
   private void fillNode(MoveMode mode) {
-    List<ProcessHost.GuestView> guests = new ArrayList<>();
+    List<GuestView> guests = new ArrayList<>();
     guests.add(guest(BETA, 1, mode));
     guests.add(guest(ALPHA, 2, MoveMode.CHECKPOINT));
-    fixture.publishGuests(
-        new ProcessHost.Guests(guests, Resources.NONE, 0, 0, Map.of(ALPHA, 1L, BETA, 1L)));
+    fixture.publishGuests(new Guests(guests, Resources.NONE, 0, 0, Map.of(ALPHA, 1L, BETA, 1L)));
   }
 
-  private static ProcessHost.GuestView guest(NodeName home, int number, MoveMode mode) {
-    return new ProcessHost.GuestView(
+  private static GuestView guest(NodeName home, int number, MoveMode mode) {
+    return new GuestView(
         new ProcessId(home, number, ProcessId.SINGLE),
         1,
         GuestSamples.spec(mode, Resources.of(1, 1)),
-        Phase.RUNNING,
+        GuestActivity.RUNNING,
         SchedulerFixture.WALL_START_MILLIS,
         0,
         1 << 20,

@@ -6,14 +6,14 @@ import static dev.mosey.node.schedule.SchedulerFixture.GAMMA;
 import static dev.mosey.node.schedule.SchedulerFixture.WALL_START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.ProcessHost.GuestView;
 import dev.mosey.node.host.ProcessHost.MoveOut;
-import dev.mosey.node.host.ProcessHost.MoveOutcome;
-import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.home.queue.QueueHead;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;
@@ -107,7 +107,9 @@ class SchedulerReservationTest {
     JobSpec oneHourSpec = GuestSamples.spec(MoveMode.NEVER, Resources.of(3, 1), 3_600_000);
     fixture.publishGuests(
         GuestSamples.of(
-            List.of(new GuestView(GuestSamples.id(1), 1, oneHourSpec, Phase.ARRIVING, 0, 0, 0, 0)),
+            List.of(
+                new GuestView(
+                    GuestSamples.id(1), 1, oneHourSpec, GuestActivity.ARRIVING, 0, 0, 0, 0)),
             1));
     receiveFromBeta(new Enquiry(new RoomWish(new JobId(BETA, 7), FOUR_CORES, 50, 60_000)));
     assertThat(lastOfferTo(GAMMA).kept().startsInMillis()).isEqualTo(3_600_000);

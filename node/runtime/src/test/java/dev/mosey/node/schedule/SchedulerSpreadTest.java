@@ -6,10 +6,10 @@ import static dev.mosey.node.schedule.SchedulerFixture.GAMMA;
 import static dev.mosey.node.schedule.SchedulerFixture.WALL_START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.queue.QueueHead;
+import dev.mosey.policy.host.Guests;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
@@ -86,9 +86,9 @@ class SchedulerSpreadTest {
     assertThat(tasksByNode).isEqualTo(Map.of(ALPHA, 2, BETA, 2, GAMMA, 2));
   }
 
-  private static ProcessHost.Guests acceptedGuests(int count) {
-    ProcessHost.Guests guests = GuestSamples.running(count, 2 - count, WALL_START_MILLIS);
-    return new ProcessHost.Guests(
+  private static Guests acceptedGuests(int count) {
+    Guests guests = GuestSamples.running(count, 2 - count, WALL_START_MILLIS);
+    return new Guests(
         guests.guests(), guests.free(), guests.freeSlots(), 0, Map.of(ALPHA, (long) count));
   }
 

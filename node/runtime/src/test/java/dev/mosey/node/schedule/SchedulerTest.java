@@ -6,10 +6,8 @@ import static dev.mosey.node.schedule.SchedulerFixture.GAMMA;
 import static dev.mosey.node.schedule.SchedulerFixture.WALL_START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.host.ProcessHost.GuestView;
+import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.host.ProcessHost.MoveOut;
-import dev.mosey.node.host.ProcessHost.MoveOutcome;
-import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.node.schedule.Scheduler.EvacuationResult;
 import dev.mosey.policy.balance.StayReason;
@@ -17,6 +15,8 @@ import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.api.MoveView;
@@ -291,7 +291,8 @@ class SchedulerTest {
     for (int number = 1; number <= 8; number++) {
       fixture.publishGuests(
           GuestSamples.of(
-              List.of(GuestSamples.guest(number, Phase.RUNNING, MoveMode.LIVE, LONG_AGO)), 4));
+              List.of(GuestSamples.guest(number, GuestActivity.RUNNING, MoveMode.LIVE, LONG_AGO)),
+              4));
       fixture.publishLoads(30, 0, 0);
       fixture.advanceTime(1_000);
       MoveOut move = fixture.drainSingleMove();
@@ -433,7 +434,7 @@ class SchedulerTest {
             .not(List.of(BETA))
             .build();
     ProcessId id = GuestSamples.id(1);
-    GuestView guest = new GuestView(id, 1, spec, Phase.RUNNING, WALL_START_MILLIS, 0, 0, 0);
+    GuestView guest = new GuestView(id, 1, spec, GuestActivity.RUNNING, WALL_START_MILLIS, 0, 0, 0);
     fixture.publishGuests(GuestSamples.of(List.of(guest), 4));
     TestProbe<MoveOutcome> replyProbe = fixture.testKit.createTestProbe();
 
@@ -450,9 +451,9 @@ class SchedulerTest {
     fixture.publishGuests(
         GuestSamples.of(
             List.of(
-                GuestSamples.guest(1, Phase.RUNNING, MoveMode.NEVER, WALL_START_MILLIS),
-                GuestSamples.guest(2, Phase.PREPARING, MoveMode.LIVE, WALL_START_MILLIS),
-                GuestSamples.guest(3, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS)),
+                GuestSamples.guest(1, GuestActivity.RUNNING, MoveMode.NEVER, WALL_START_MILLIS),
+                GuestSamples.guest(2, GuestActivity.PREPARING, MoveMode.LIVE, WALL_START_MILLIS),
+                GuestSamples.guest(3, GuestActivity.RUNNING, MoveMode.LIVE, WALL_START_MILLIS)),
             4));
     TestProbe<MoveOutcome> replyProbe = fixture.testKit.createTestProbe();
     record Case(int id, NodeName target, String message) {}
@@ -477,9 +478,9 @@ class SchedulerTest {
     fixture.publishGuests(
         GuestSamples.of(
             List.of(
-                GuestSamples.guest(1, Phase.RUNNING, MoveMode.NEVER, WALL_START_MILLIS),
-                GuestSamples.guest(2, Phase.RUNNING, MoveMode.LIVE, WALL_START_MILLIS),
-                GuestSamples.guest(3, Phase.RUNNING, MoveMode.RESTART, WALL_START_MILLIS)),
+                GuestSamples.guest(1, GuestActivity.RUNNING, MoveMode.NEVER, WALL_START_MILLIS),
+                GuestSamples.guest(2, GuestActivity.RUNNING, MoveMode.LIVE, WALL_START_MILLIS),
+                GuestSamples.guest(3, GuestActivity.RUNNING, MoveMode.RESTART, WALL_START_MILLIS)),
             4));
     TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
     fixture.scheduler.tell(new Scheduler.Evacuate("expel", id -> true, replyProbe.ref()));
@@ -496,7 +497,7 @@ class SchedulerTest {
 
   @Test
   void evacuationTimesOutWithoutTarget() {
-    publishLiveGuest(Phase.RUNNING);
+    publishLiveGuest(GuestActivity.RUNNING);
     TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
     fixture.scheduler.tell(new Scheduler.Evacuate("drain", id -> true, replyProbe.ref()));
     fixture.advanceTime(9_000);
@@ -509,18 +510,18 @@ class SchedulerTest {
   @Test
   void evacuationWaitsForArrivingTask() {
     fixture.withMembers(0, 0, 0);
-    publishLiveGuest(Phase.ARRIVING);
+    publishLiveGuest(GuestActivity.ARRIVING);
     TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
     fixture.scheduler.tell(new Scheduler.Evacuate("drain", id -> true, replyProbe.ref()));
     replyProbe.expectNoMessage();
 
-    publishLiveGuest(Phase.RUNNING);
+    publishLiveGuest(GuestActivity.RUNNING);
     assertThat(fixture.drainSingleMove().id()).isEqualTo(GuestSamples.id(2));
   }
 
   @Test
   void evacuationHonorsCustomTimeout() {
-    publishLiveGuest(Phase.RUNNING);
+    publishLiveGuest(GuestActivity.RUNNING);
     TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
     Duration timeout = Duration.ofSeconds(20);
     fixture.scheduler.tell(new Scheduler.Evacuate("expel", id -> true, timeout, replyProbe.ref()));
@@ -533,7 +534,7 @@ class SchedulerTest {
   @Test
   void evacuationGivesUpAfterThreeFailedMigrations() {
     fixture.withMembers(0, 0, 0);
-    publishLiveGuest(Phase.RUNNING);
+    publishLiveGuest(GuestActivity.RUNNING);
     TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
     fixture.scheduler.tell(new Scheduler.Evacuate("drain", id -> true, replyProbe.ref()));
     MoveOut firstMove = fixture.drainSingleMove();
@@ -584,7 +585,7 @@ class SchedulerTest {
         .containsExactly("alpha false", "beta true", "gamma false");
   }
 
-  private void publishLiveGuest(Phase phase) {
+  private void publishLiveGuest(GuestActivity phase) {
     fixture.publishGuests(
         GuestSamples.of(
             List.of(GuestSamples.guest(2, phase, MoveMode.LIVE, WALL_START_MILLIS)), 4));

@@ -3,12 +3,12 @@ package dev.mosey.node.schedule;
 import static dev.mosey.node.schedule.SchedulerFixture.WALL_START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.host.ProcessHost.GuestView;
+import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.host.ProcessHost.MoveOut;
-import dev.mosey.node.host.ProcessHost.MoveOutcome;
-import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.policy.balance.StayReason;
+import dev.mosey.policy.host.GuestActivity;
+import dev.mosey.policy.host.GuestView;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
@@ -48,7 +48,7 @@ class SchedulerVictimSelectionTest {
         GuestSamples.id(number),
         1,
         spec,
-        Phase.RUNNING,
+        GuestActivity.RUNNING,
         WALL_START_MILLIS - GUEST_AGE_MILLIS,
         cpuSeconds * 1_000,
         rssMb << 20,

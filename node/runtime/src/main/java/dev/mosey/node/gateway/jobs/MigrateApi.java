@@ -15,7 +15,7 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
-import dev.mosey.node.host.ProcessHost;
+import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.protocol.api.JobView;
@@ -329,13 +329,13 @@ public final class MigrateApi {
           default -> NodeName.of(targetName);
         };
     return queries
-        .<Scheduler.Command, ProcessHost.MoveOutcome>ask(
+        .<Scheduler.Command, MoveOutcome>ask(
             queries.actors().scheduler(),
             replyTo -> new Scheduler.Move(id, target, "hand", replyTo))
         .thenApply(this::toResponse);
   }
 
-  private ApiResponse toResponse(ProcessHost.MoveOutcome outcome) {
+  private ApiResponse toResponse(MoveOutcome outcome) {
     if (TRANSIENT_REASONS.contains(outcome.stayReason())) {
       throw new ApiException(
           CONFLICT,

@@ -18,8 +18,9 @@ import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.gateway.route.Transfer;
 import dev.mosey.node.home.output.FinishedResults;
-import dev.mosey.node.host.ProcessHost.GuestView;
+import dev.mosey.node.host.GuestDirectories;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.host.GuestView;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.Page;
@@ -404,7 +405,7 @@ public final class ProcessApi {
     return new MatchingFiles(
         users,
         guest.spec().user(),
-        guest.workDirectory(guestsDirectory),
+        GuestDirectories.stagedFiles(guestsDirectory, guest),
         isStaged ? guest.spec().staging().out() : List.of());
   }
 

@@ -2,7 +2,7 @@ package dev.mosey.node.gateway.nodes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.host.ProcessHost.MoveOutcome;
+import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.ProcessId;

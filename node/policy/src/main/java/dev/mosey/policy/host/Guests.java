@@ -1,0 +1,41 @@
+package dev.mosey.policy.host;
+
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Resources;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A snapshot of the host, sent to the scheduler and the load monitor after changes.
+ *
+ * @param guests the guests and incoming migrations, except queued and finished guests
+ * @param free the unreserved resources
+ * @param freeSlots how many more tasks the host would run
+ * @param prefetchSlots how many further tasks it would prefetch, because its current tasks are very
+ *     short
+ * @param placedByHome the number of attempts accepted from each home in this session; see {@code
+ *     Invitation}
+ * @param diskFull true if the host accepts no tasks because its disk is full
+ */
+public record Guests(
+    List<GuestView> guests,
+    Resources free,
+    int freeSlots,
+    int prefetchSlots,
+    Map<NodeName, Long> placedByHome,
+    boolean diskFull) {
+  /** Creates a snapshot of a host whose disk is not full. */
+  public Guests(
+      List<GuestView> guests,
+      Resources free,
+      int freeSlots,
+      int prefetchSlots,
+      Map<NodeName, Long> placedByHome) {
+    this(guests, free, freeSlots, prefetchSlots, placedByHome, false);
+  }
+
+  /** Returns the number of occupied slots. */
+  public int usedSlots() {
+    return (int) guests.stream().filter(guest -> guest.phase() != GuestActivity.LEFT).count();
+  }
+}

@@ -71,7 +71,7 @@ class ArchitectureTest {
           String.join(
               "|",
               // These run when the daemon starts or stops.
-              "(HostActor|HomeActor)\\.(<init>|initialize|release)",
+              "(ProcessHost|HomeActor)\\.(<init>|initialize|release)",
               "(Scheduler|LoadMonitor|Membership)\\.(<init>|initialize|release)",
               "OutputReceiver.start|NativeKeeper.resumeAfterHandover|CriuCheckpointer.onAdopted",
               // These use only /proc and /sys.
@@ -95,7 +95,7 @@ class ArchitectureTest {
     assertThat(handlers)
         .map(CallGraph::nameOf)
         .contains(
-            "HostActor.running", "HomeActor.receive", "Scheduler.handle", "LoadMonitor.handle");
+            "ProcessHost.running", "HomeActor.receive", "Scheduler.handle", "LoadMonitor.handle");
 
     assertThat(
             CallGraph.findChains(

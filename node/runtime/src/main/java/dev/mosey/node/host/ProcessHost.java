@@ -1,53 +1,68 @@
 package dev.mosey.node.host;
 
+import dev.mosey.node.cluster.StatusQueries;
+import dev.mosey.node.host.guest.GuestProcess;
+import dev.mosey.node.host.guest.OomKillDetector;
+import dev.mosey.node.host.guest.ProcessCommand;
+import dev.mosey.node.host.output.Outbox;
+import dev.mosey.node.host.output.Outboxes;
+import dev.mosey.node.host.output.OutputBufferPool;
+import dev.mosey.node.host.state.DeferredSpool;
+import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.HostHandoverState;
+import dev.mosey.policy.balance.StayReason;
+import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.Guests;
+import dev.mosey.policy.host.HostEffect;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.host.HostMachine;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.wire.Envelope;
+import dev.mosey.protocol.wire.ImageTaken;
+import dev.mosey.protocol.wire.Offer;
+import dev.mosey.protocol.wire.OfferAnswer;
+import dev.mosey.protocol.wire.OfferWithdrawn;
+import dev.mosey.protocol.wire.Orders;
+import dev.mosey.protocol.wire.Output;
+import dev.mosey.protocol.wire.OutputTaken;
 import dev.mosey.protocol.wire.RoomWish;
+import dev.mosey.protocol.wire.TakeImage;
+import dev.mosey.protocol.wire.WireMessage;
+import dev.mosey.protocol.wire.WitnessReply;
+import dev.mosey.protocol.wire.WitnessRequest;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
-/** The factory and message protocol of the actor that runs the tasks placed on this node. */
+/**
+ * The actor that runs the tasks placed on this node. It turns messages into inputs of {@link
+ * HostMachine}, and executes each resulting effect or forwards it to the guest's {@link
+ * GuestProcess}.
+ */
 public final class ProcessHost {
 
-  private ProcessHost() {}
-
-  /** Creates a node's process host. Leftover processes of earlier sessions must already be gone. */
-  public static Behavior<Command> create(HostDependencies dependencies) {
-    return HostActor.create(dependencies);
-  }
-
   /** A message to the process host. */
-  public sealed interface Command
-      permits Received,
-          MoveOut,
-          Watch,
-          BlobsInUse,
-          ListGuests,
-          ReadOutput,
-          CancelGuests,
-          Freeze,
-          ReserveCapacity,
-          ForgetHome,
-          SupersedeBooks,
-          ModeChanged,
-          OwnerActivityChanged,
-          MemberChanged,
-          ShutDown,
-          HandOver,
-          Internal {}
+  public sealed interface Command {}
 
   /** A message that the actor sends to itself. */
   non-sealed interface Internal extends Command {}
@@ -192,4 +207,533 @@ public final class ProcessHost {
    * @param failure why the handover failed, or null
    */
   public record HandoverResult(HostHandoverState state, String failure) {}
+
+  /** Gives four lease checks within the shortest lease of one second. */
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
+
+  private static final int TICKS_PER_USAGE = 4;
+
+  private record MachineInput(HostInput input) implements Internal {}
+
+  private record TimerTick() implements Internal {}
+
+  private record ReportNow(NodeName home) implements Internal {}
+
+  private record NotifyWatchers() implements Internal {}
+
+  private record GuestAdopted() implements Internal {}
+
+  private record OfferPrepared(ProcessId id, String refusalReason) implements Internal {}
+
+  private record GuestActorStopped(Key key, ActorRef<ProcessCommand> actor) implements Internal {}
+
+  private record Key(ProcessId id, int incarnation) {}
+
+  private final ActorContext<Command> context;
+  private final TimerScheduler<Command> timers;
+  private final HostDependencies dependencies;
+  private final HostMachine machine;
+  private final WorkloadFactory workloadFactory;
+  private final GuestProcess.Dependencies guestDependencies;
+  private final Map<Key, ActorRef<ProcessCommand>> guestActors = new HashMap<>();
+  private final Map<ProcessId, List<ActorRef<MoveOutcome>>> migrationWaiters = new HashMap<>();
+  private final Map<NodeName, Long> reportedAtMillis = new HashMap<>();
+  private final CoalescingTimers<Command> batchTimers;
+
+  /** The latest migration offer per task whose reply waits for this node's preparations. */
+  private final Map<ProcessId, HostInput.OfferReceived> pendingOffers = new HashMap<>();
+
+  /** The latest write of each home's job record ID. New guests of that home wait for it. */
+  private final Map<NodeName, CompletableFuture<Void>> booksWrites = new HashMap<>();
+
+  private final List<ActorRef<Guests>> watchers = new ArrayList<>();
+  private final Outboxes outboxes = new Outboxes();
+  private final DeferredSpool deferredSpool;
+  private final OutgoingMessages outgoing;
+  private final HostHandover handover;
+  private ActorRef<Integer> shutdownReplyTo;
+  private HostInput.Mode mode = HostInput.Mode.OPEN;
+  private int ticks;
+  private int pendingAdoptions;
+
+  private ProcessHost(
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers,
+      HostDependencies dependencies) {
+    this.context = context;
+    this.timers = timers;
+    this.batchTimers = new CoalescingTimers<>(context.getSelf(), timers);
+    this.dependencies = dependencies;
+    this.workloadFactory =
+        new WorkloadFactory(dependencies, () -> context.getSelf().tell(new NotifyWatchers()));
+    this.machine =
+        new HostMachine(
+            dependencies.transport().self(),
+            dependencies.guestSettings(),
+            dependencies.rules(),
+            dependencies.stateStore().spooledGuests(),
+            dependencies.stateStore().books(),
+            dependencies.handoverState() == null
+                ? new HostMachine.HandoverState(
+                    dependencies.transport().self().session(), List.of())
+                : dependencies.handoverState().guests());
+    this.guestDependencies =
+        new GuestProcess.Dependencies(
+            dependencies.transport(),
+            input -> context.getSelf().tell(new MachineInput(input)),
+            dependencies.clock(),
+            dependencies.bootClock(),
+            dependencies.settings(),
+            new OomKillDetector(Path.of("/proc/vmstat")),
+            OutputBufferPool.ofHeap(),
+            outboxes);
+    this.deferredSpool = new DeferredSpool(dependencies.stateStore());
+    this.outgoing =
+        new OutgoingMessages(
+            dependencies, (id, incarnation) -> guestActors.containsKey(new Key(id, incarnation)));
+    this.handover =
+        new HostHandover(
+            context, machine, dependencies.keeper(), dependencies.attachments(), this::sendToGuest);
+  }
+
+  /** Creates the actor. Leftover processes of earlier sessions must already be gone. */
+  public static Behavior<Command> create(HostDependencies dependencies) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers -> {
+                  context.setLoggerName(ProcessHost.class);
+                  return new ProcessHost(context, timers, dependencies).initialize();
+                }));
+  }
+
+  private Behavior<Command> initialize() {
+    timers.startTimerAtFixedRate(new TimerTick(), TICK_INTERVAL);
+    if (dependencies.handoverState() != null) {
+      dependencies.handoverState().carried().forEach(this::adoptGuest);
+    }
+    dependencies.stateStore().spooledGuests().forEach(this::resumeDraining);
+    resumeKeeperIfAllAdopted();
+    handle(new HostInput.CapacityChanged(dependencies.capacity(), mode));
+    dependencies.keeper().heartbeat();
+    return running(dependencies.capacity());
+  }
+
+  /** Sends the output that an earlier session has spooled, unless the guest was adopted. */
+  private void resumeDraining(Guest guest) {
+    Key key = new Key(guest.id(), guest.incarnation());
+    if (guestActors.containsKey(key)) {
+      return;
+    }
+    List<Output> output = dependencies.stateStore().output(guest.id(), guest.incarnation());
+    if (!output.isEmpty()) {
+      spawnGuestActor(key, GuestProcess.createDraining(guestDependencies, guest, output));
+    } else if (guest.phase() == Guest.Phase.DRAINING) {
+      handle(new HostInput.OutputAcknowledged(guest.id(), guest.incarnation()));
+    }
+  }
+
+  private void adoptGuest(HostHandoverState.GuestState state) {
+    Guest guest = state.guest();
+    HostEffect.StartWorkload start = HostEffect.StartWorkload.of(guest);
+    ProcessCommand.Ready ready = workloadFactory.createAdopted(start, state.body());
+    if (ready.failure() == null) {
+      pendingAdoptions++;
+      Runnable onAdopted = () -> context.getSelf().tell(new GuestAdopted());
+      spawnGuestActor(
+          new Key(guest.id(), guest.incarnation()),
+          GuestProcess.createAdopted(guestDependencies, start, state, ready, onAdopted));
+    } else {
+      handle(
+          new HostInput.WorkloadLost(
+              guest.id(),
+              guest.incarnation(),
+              InterruptionReasons.processLost(ready.failure().reason()),
+              state.taken()));
+    }
+  }
+
+  /**
+   * Once resumed, the keeper delivers events again and kills the workloads that were not adopted.
+   */
+  private void resumeKeeperIfAllAdopted() {
+    if (pendingAdoptions == 0) {
+      dependencies.keeper().resumeAfterHandover();
+    }
+  }
+
+  private Behavior<Command> running(Capacity capacity) {
+    return Behaviors.receiveMessage(
+        message -> {
+          switch (message) {
+            case Received received -> onEnvelope(received.envelope());
+            case MachineInput wrapper -> handle(wrapper.input());
+            case TimerTick ignored -> tick();
+            case GuestAdopted ignored -> {
+              pendingAdoptions--;
+              resumeKeeperIfAllAdopted();
+            }
+            case ReportNow report -> {
+              batchTimers.onReceived(report);
+              report(report.home());
+            }
+            case NotifyWatchers ignored -> notifyWatchers();
+            case OfferPrepared prepared -> onOfferPrepared(prepared);
+            case GuestActorStopped stopped -> onGuestActorStopped(stopped);
+            case MoveOut move -> moveOut(move);
+            case ModeChanged changed -> {
+              mode = changed.mode();
+              handle(new HostInput.CapacityChanged(capacity, mode));
+              notifyWatchers(); // A drain must see the tasks that have just started.
+            }
+            case OwnerActivityChanged(var ownerActive) ->
+                handle(new HostInput.OwnerActivityChanged(ownerActive));
+            case MemberChanged changed -> onMemberChanged(changed);
+            case Watch watch -> {
+              watchers.add(watch.watcher());
+              watch.watcher().tell(workloadFactory.view(machine));
+            }
+            case BlobsInUse query -> query.replyTo().tell(blobsInUse());
+            case ListGuests(var homes, var replyTo) ->
+                StatusQueries.answer(
+                    replyTo,
+                    () -> GuestViews.list(machine, homes, dependencies.bootClock().millis()));
+            case ReadOutput query ->
+                StatusQueries.answer(
+                    query.replyTo(), () -> GuestViews.readOutput(machine, outboxes, query));
+            case CancelGuests request -> cancel(request);
+            case Freeze(var id, var frozenBy) -> handle(new HostInput.Freeze(id, frozenBy));
+            case ReserveCapacity(var request) -> handle(new HostInput.ReservationChanged(request));
+            case ForgetHome(var home, var replyTo) -> {
+              handle(new HostInput.HomeForgotten(home));
+              dependencies.attachments().setReachable(home, true);
+              replyTo.tell(dependencies.stateStore().flush());
+            }
+            case SupersedeBooks(var books, var replyTo) ->
+                replyTo.tell(forgetSupersededBooks(books));
+            case ShutDown shutDown -> shutDown(capacity, shutDown.replyTo());
+            case HandOver request -> {
+              handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+              handover.begin(request, workloadFactory::close);
+            }
+            case HostHandover.Step step -> {
+              if (handover.onStep(step)) {
+                return onHandedOver();
+              }
+            }
+            case Internal other -> context.getLog().warn("event=unknown-message {}", other);
+          }
+          return Behaviors.same();
+        });
+  }
+
+  private void onMemberChanged(MemberChanged changed) {
+    dependencies.attachments().setReachable(changed.node(), changed.reachable());
+    handle(
+        changed.reachable()
+            ? new HostInput.ReportDue(changed.node())
+            : new HostInput.NodeUnreachable(changed.node()));
+  }
+
+  private void onGuestActorStopped(GuestActorStopped stopped) {
+    guestActors.remove(stopped.key(), stopped.actor());
+    if (hasLeft(stopped.key())) {
+      reportSoon(stopped.key().id().home(), /* slackMillis= */ 0);
+    }
+  }
+
+  private void onOfferPrepared(OfferPrepared prepared) {
+    HostInput.OfferReceived offer = pendingOffers.remove(prepared.id());
+    if (offer != null) {
+      handle(new HostInput.OfferReceived(offer.source(), offer.offer(), prepared.refusalReason()));
+    }
+  }
+
+  /** An offer that is still being prepared would otherwise reserve a slot after its withdrawal. */
+  private void onOfferWithdrawn(OfferWithdrawn withdrawn) {
+    HostInput.OfferReceived pending = pendingOffers.get(withdrawn.id());
+    if (pending != null
+        && pending.offer().incarnation() == withdrawn.incarnation()
+        && pending.offer().move() == withdrawn.move()) {
+      pendingOffers.remove(withdrawn.id());
+    }
+    handle(new HostInput.OfferWithdrawnReceived(withdrawn));
+  }
+
+  private void onEnvelope(Envelope envelope) {
+    NodeName source = envelope.from().node();
+    switch (envelope.message()) {
+      case OutputTaken ack ->
+          sendToGuest(ack.id(), ack.incarnation(), new ProcessCommand.OutputAcked(ack));
+      case Orders orders -> handle(new HostInput.OrdersReceived(orders));
+      case WitnessRequest request -> handle(new HostInput.WitnessRequestReceived(request));
+      case WitnessReply reply -> handle(new HostInput.WitnessReplyReceived(reply));
+      case Offer offer -> onOffer(source, offer);
+      case OfferAnswer answer -> handle(new HostInput.OfferAnswerReceived(answer));
+      case TakeImage request -> handle(new HostInput.TakeImageReceived(source, request));
+      case ImageTaken ack -> handle(new HostInput.ImageTakenReceived(ack));
+      case OfferWithdrawn withdrawn -> onOfferWithdrawn(withdrawn);
+      case WireMessage other ->
+          context.getLog().warn("event=unknown-message message={}", WireMessage.nameOf(other));
+    }
+  }
+
+  /**
+   * Replies to an offer once this node has prepared everything that the guest needs. The guest
+   * keeps running at the source until then.
+   */
+  private void onOffer(NodeName source, Offer offer) {
+    HostInput.OfferReceived input =
+        new HostInput.OfferReceived(source, offer, /* unsuitableReason= */ null);
+    if (pendingOffers.put(offer.id(), input) == null) {
+      context.pipeToSelf(
+          workloadFactory.examineOffer(source, offer),
+          (refusal, failure) ->
+              new OfferPrepared(
+                  offer.id(), failure == null ? refusal.orElse(null) : ErrorMessages.of(failure)));
+    }
+  }
+
+  private Optional<CompletableFuture<Void>> forgetSupersededBooks(BooksId books) {
+    boolean hasSuperseded =
+        machine.knownBooksIds().stream()
+            .anyMatch(knownId -> knownId.home().equals(books.home()) && !books.isKnownAs(knownId));
+    if (hasSuperseded) {
+      handle(new HostInput.HomeForgotten(books.home()));
+    }
+    return hasSuperseded ? Optional.of(dependencies.stateStore().flush()) : Optional.empty();
+  }
+
+  private void handle(HostInput input) {
+    ClockReading now =
+        new ClockReading(dependencies.clock().millis(), dependencies.bootClock().millis());
+    for (HostEffect effect : machine.handle(input, now)) {
+      execute(effect);
+    }
+    handover.advance();
+  }
+
+  /** Flushes the spool and ignores all further messages, which are meant for the next daemon. */
+  private Behavior<Command> onHandedOver() {
+    spoolAll();
+    handover.replyAfter(dependencies.stateStore().flush());
+    timers.cancelAll();
+    return Behaviors.ignore();
+  }
+
+  private void execute(HostEffect effect) {
+    dependencies.effectObserver().accept(effect);
+    switch (effect) {
+      case HostEffect.Send send -> outgoing.send(send.to(), send.message());
+      case HostEffect.ReportSoon report -> reportSoon(report.home(), report.slackMillis());
+      case HostEffect.StartWorkload start -> startGuest(start);
+      case HostEffect.PauseWorkload pause ->
+          sendToGuest(pause.id(), pause.incarnation(), toPauseCommand(pause));
+      case HostEffect.CheckpointWorkload(var id, var incarnation) ->
+          sendToGuest(id, incarnation, new ProcessCommand.Checkpoint());
+      case HostEffect.SuspendWorkload(var id, var incarnation, var suspended) ->
+          sendToGuest(id, incarnation, new ProcessCommand.SetSuspended(suspended));
+      case HostEffect.ResumeWorkload resume ->
+          sendToGuest(resume.id(), resume.incarnation(), new ProcessCommand.Resume());
+      case HostEffect.StopWorkload stop ->
+          sendToGuest(
+              stop.id(),
+              stop.incarnation(),
+              new ProcessCommand.Stop(stop.graceMillis(), stop.reason()));
+      case HostEffect.KillWorkload kill ->
+          sendToGuest(kill.id(), kill.incarnation(), new ProcessCommand.Kill(kill.reason()));
+      case HostEffect.SetLease lease ->
+          sendToGuest(
+              lease.id(),
+              lease.incarnation(),
+              new ProcessCommand.SetLease(lease.deadlineBootMillis()));
+      case HostEffect.SignalWorkload signal ->
+          sendToGuest(
+              signal.id(),
+              signal.incarnation(),
+              new ProcessCommand.Signal(signal.signal(), signal.target(), signal.step()));
+      case HostEffect.FetchImage fetch ->
+          workloadFactory
+              .fetch(fetch)
+              .thenAccept(input -> context.getSelf().tell(new MachineInput(input)));
+      case HostEffect.SpoolPut put -> deferredSpool.put(put.guest(), monotonicMillis());
+      case HostEffect.SpoolDrop drop -> {
+        deferredSpool.drop(drop.id(), drop.incarnation());
+        sendToGuest(drop.id(), drop.incarnation(), new ProcessCommand.Forget());
+      }
+      case HostEffect.RememberBooks(var books) ->
+          booksWrites.put(books.home(), dependencies.stateStore().saveBooks(books));
+      case HostEffect.MigrationFinished result -> onMigrationFinished(result);
+      case HostEffect.GuestsChanged ignored -> notifyWatchersSoon();
+    }
+  }
+
+  private ProcessCommand.Pause toPauseCommand(HostEffect.PauseWorkload pause) {
+    Guest guest = machine.guest(pause.id(), pause.incarnation());
+    boolean isMoving = guest != null && guest.move() != null;
+    return new ProcessCommand.Pause(isMoving, isMoving ? guest.move().node() : null);
+  }
+
+  private boolean hasLeft(Key key) {
+    Guest guest = machine.guest(key.id(), key.incarnation());
+    return guest != null && guest.phase() == Guest.Phase.LEFT;
+  }
+
+  private void sendToGuest(ProcessId id, int incarnation, ProcessCommand command) {
+    ActorRef<ProcessCommand> actor = guestActors.get(new Key(id, incarnation));
+    if (actor != null) {
+      actor.tell(command);
+    }
+  }
+
+  private void startGuest(HostEffect.StartWorkload start) {
+    Key key = new Key(start.id(), start.incarnation());
+    ActorRef<ProcessCommand> actor =
+        spawnGuestActor(key, GuestProcess.create(guestDependencies, start));
+    booksWrites
+        .getOrDefault(start.id().home(), CompletableFuture.completedFuture(null))
+        .whenComplete((_, _) -> workloadFactory.prepare(start, actor::tell));
+  }
+
+  private ActorRef<ProcessCommand> spawnGuestActor(Key key, Behavior<ProcessCommand> behavior) {
+    ActorRef<ProcessCommand> actor =
+        context.spawnAnonymous(behavior, DispatcherSelector.sameAsParent());
+    context.watchWith(actor, new GuestActorStopped(key, actor));
+    guestActors.put(key, actor);
+    return actor;
+  }
+
+  private void reportSoon(NodeName home, long slackMillis) {
+    long nowMillis = monotonicMillis();
+    long pauseEndMillis =
+        reportedAtMillis.getOrDefault(home, 0L) + dependencies.settings().reportPause().toMillis();
+    long delayMillis = Math.max(pauseEndMillis - nowMillis, batchingDelayMillis(slackMillis));
+    batchTimers.request(new ReportNow(home), delayMillis, nowMillis);
+  }
+
+  private void notifyWatchersSoon() {
+    long delayMillis =
+        Math.max(
+            dependencies.settings().reportPause().toMillis(),
+            batchingDelayMillis(machine.capacitySlackMillis()));
+    batchTimers.request(new NotifyWatchers(), delayMillis, monotonicMillis());
+  }
+
+  private long batchingDelayMillis(long slackMillis) {
+    return Math.min(slackMillis, dependencies.settings().reportPauseBusy().toMillis());
+  }
+
+  private void report(NodeName home) {
+    reportedAtMillis.put(home, monotonicMillis());
+    handle(new HostInput.ReportDue(home));
+  }
+
+  private static long monotonicMillis() {
+    return System.nanoTime() / 1_000_000;
+  }
+
+  private void tick() {
+    dependencies.keeper().heartbeat();
+    if (ticks++ % TICKS_PER_USAGE == 0) {
+      dependencies.keeper().requestUsage();
+      workloadFactory.updateSharedCpuWeight(
+          machine.allGuests().stream().filter(Guest::bodyThere).count());
+    }
+    workloadFactory.checkDiskSpace();
+    handle(new HostInput.Tick());
+    outboxes.retain((id, incarnation) -> machine.guest(id, incarnation) != null);
+    workloadFactory.retainExpected(
+        id -> pendingOffers.containsKey(id) || machine.hasIncomingMigration(id));
+    for (Guest guest : deferredSpool.takeDue(monotonicMillis())) {
+      spool(guest);
+    }
+    completeShutdownIfIdle();
+  }
+
+  /** Spools a finished guest. This is rare, since a reachable home records the exit first. */
+  private CompletableFuture<Void> spool(Guest guest) {
+    List<Output> output =
+        outboxes.find(guest.id(), guest.incarnation()).map(Outbox::unackedOutput).orElse(List.of());
+    return dependencies.stateStore().spool(guest, output);
+  }
+
+  private CompletableFuture<Void> spoolAll() {
+    return CompletableFuture.allOf(
+        deferredSpool.takeDue(Long.MAX_VALUE).stream()
+            .map(this::spool)
+            .toArray(CompletableFuture[]::new));
+  }
+
+  private void cancel(CancelGuests request) {
+    List<ProcessId> ids =
+        machine.allGuests().stream()
+            .map(Guest::id)
+            .distinct()
+            .filter(request::selects)
+            .filter(machine::canCancel)
+            .toList();
+    ids.forEach(id -> handle(new HostInput.Cancel(id, request.user())));
+    request.replyTo().tell(new Cancelled(dependencies.transport().self().node(), ids, spoolAll()));
+  }
+
+  private void moveOut(MoveOut move) {
+    migrationWaiters.computeIfAbsent(move.id(), id -> new ArrayList<>()).add(move.replyTo());
+    handle(
+        new HostInput.MoveOut(
+            move.id(), move.target(), move.reason(), move.predictedGainSeconds()));
+  }
+
+  private void onMigrationFinished(HostEffect.MigrationFinished result) {
+    List<ActorRef<MoveOutcome>> waiters = migrationWaiters.remove(result.id());
+    if (waiters == null) {
+      return;
+    }
+    MoveOutcome outcome =
+        new MoveOutcome(
+            result.id(),
+            result.target(),
+            result.failure(),
+            result.isCheckpointFailure() ? StayReason.CANNOT_MOVE : null,
+            result.pauseMillis(),
+            result.imageBytes());
+    waiters.forEach(waiter -> waiter.tell(outcome));
+  }
+
+  private void notifyWatchers() {
+    batchTimers.onReceived(new NotifyWatchers());
+    Guests view = workloadFactory.view(machine);
+    watchers.forEach(watcher -> watcher.tell(view));
+    completeShutdownIfIdle();
+  }
+
+  private Set<String> blobsInUse() {
+    Set<String> hashes = GuestViews.blobsInUse(machine);
+    hashes.addAll(dependencies.stateStore().blobs());
+    return hashes;
+  }
+
+  private void shutDown(Capacity capacity, ActorRef<Integer> replyTo) {
+    shutdownReplyTo = replyTo;
+    mode = HostInput.Mode.BLOCKED;
+    handle(new HostInput.CapacityChanged(capacity, mode));
+    handle(new HostInput.EvictAll(InterruptionReasons.HOST_SHUTDOWN));
+    completeShutdownIfIdle();
+  }
+
+  /** Confirms a shutdown once nothing is running and all unacknowledged state is on disk. */
+  private void completeShutdownIfIdle() {
+    if (shutdownReplyTo == null) {
+      return;
+    }
+    if (machine.allGuests().stream()
+        .anyMatch(guest -> guest.bodyThere() || guest.phase().usesCapacity())) {
+      return;
+    }
+    spoolAll();
+    ActorRef<Integer> replyTo = shutdownReplyTo;
+    int guestCount = machine.allGuests().size();
+    workloadFactory.close();
+    dependencies.stateStore().flush().whenComplete((_, _) -> replyTo.tell(guestCount));
+    shutdownReplyTo = null;
+  }
 }

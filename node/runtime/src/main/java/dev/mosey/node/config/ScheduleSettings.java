@@ -4,36 +4,23 @@ import dev.mosey.policy.balance.FreezeRules;
 import dev.mosey.policy.owner.GuestAdmission;
 import dev.mosey.policy.owner.GuestHours;
 import dev.mosey.policy.partner.PreemptionPolicy;
+import dev.mosey.policy.schedule.PlacementSettings;
 import java.time.Duration;
 
 /**
  * The settings for placement, capacity offers and migration ({@code mosd.schedule}).
  *
- * @param offerRecipientsMax the setting {@code invitations}
- * @param probesMax the setting {@code enquiries}
- * @param probeTimeout the setting {@code enquiry-patience}
- * @param placementTimeout the setting {@code placing-max}
  * @param concurrentMigrationsMax the setting {@code moves-under-way}
- * @param migrationTimeout the setting {@code move-patience}
  * @param evacuationTimeout the setting {@code evacuation-patience}
  * @param freeze the rules for freezing guests under overload
  * @param preemption the rules for preemption between partner clusters
  * @param admission the rules for admitting guests based on owner activity and time of day
  */
 public record ScheduleSettings(
-    int lookAhead,
-    int offerRecipientsMax,
-    Duration invitationInterval,
-    Duration invitationPause,
-    int probesMax,
-    Duration probeTimeout,
-    Duration invitationAgeMax,
-    Duration placementTimeout,
-    Duration visibleAfter,
+    PlacementSettings placement,
     int concurrentMigrationsMax,
     Duration backOff,
     Duration backOffMax,
-    Duration migrationTimeout,
     Duration evacuationTimeout,
     long ledgerBytes,
     int ledgerLines,
@@ -52,26 +39,29 @@ public record ScheduleSettings(
   static ScheduleSettings read(ConfigSection section, ConfigSection guestSection) {
     ScheduleSettings settings =
         new ScheduleSettings(
-            section.integer("look-ahead"),
-            section.integer("invitations"),
-            section.duration("invitation-interval"),
-            section.duration("invitation-pause"),
-            section.integer("enquiries"),
-            section.duration("enquiry-patience"),
-            section.duration("invitation-age-max"),
-            section.duration("placing-max"),
-            section.duration("visible-after"),
+            new PlacementSettings(
+                section.integer("look-ahead"),
+                section.integer("invitations"),
+                section.duration("invitation-interval"),
+                section.duration("invitation-pause"),
+                section.integer("enquiries"),
+                section.duration("enquiry-patience"),
+                section.duration("invitation-age-max"),
+                section.duration("placing-max"),
+                section.duration("visible-after"),
+                section.duration("move-patience")),
             section.integer("moves-under-way"),
             section.duration("back-off"),
             section.duration("back-off-max"),
-            section.duration("move-patience"),
             section.duration("evacuation-patience"),
             section.bytes("ledger-bytes"),
             section.integer("ledger-lines"),
             readFreezeRules(section.subsection("freeze")),
             readPreemptionRules(section.subsection("owners")),
             readAdmissionRules(guestSection));
-    if (settings.invitationAgeMax.compareTo(settings.invitationInterval.multipliedBy(2)) < 0) {
+    PlacementSettings placement = settings.placement;
+    if (placement.invitationAgeMax().compareTo(placement.invitationInterval().multipliedBy(2))
+        < 0) {
       section.addError(
           section.isSet("invitation-age-max") ? "invitation-age-max" : "invitation-interval",
           "offers of free capacity would expire before they are renewed",

@@ -11,6 +11,7 @@ import dev.mosey.policy.gossip.UsageTable;
 import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.LoadTable;
+import dev.mosey.policy.schedule.LoadSnapshot;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.load.LoadReport;

@@ -5,6 +5,7 @@ import dev.mosey.policy.balance.MoveAudit;
 import dev.mosey.policy.balance.MoveGain;
 import dev.mosey.policy.balance.MoveGain.Evaluation;
 import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.id.NodeName;
@@ -79,7 +80,7 @@ final class MigrationAuditor {
    * @param self this node with its internal load
    * @param states all reachable nodes
    */
-  void sampleLoads(NodeState self, Map<NodeName, NodeState> states, SchedulerTime now) {
+  void sampleLoads(NodeState self, Map<NodeName, NodeState> states, ClockReading now) {
     updateAudit(audit.decay(now.bootMillis()));
     double migratedDemand =
         migrations.values().stream()
@@ -124,7 +125,7 @@ final class MigrationAuditor {
   }
 
   /** Evaluates the migration if the home reports that the task has finished or left the target. */
-  void onTaskOutcome(ProcessId id, TaskOutcome outcome, SchedulerTime now) {
+  void onTaskOutcome(ProcessId id, TaskOutcome outcome, ClockReading now) {
     TrackedMigration migration = migrations.get(id);
     if (migration == null) {
       return;
@@ -134,14 +135,15 @@ final class MigrationAuditor {
           id,
           migration
               .gain()
-              .evaluateFinished(now.bootMillis() - (now.wallMillis() - outcome.finishedAtMillis())),
+              .evaluateFinished(
+                  now.bootMillis() - (now.epochMillis() - outcome.finishedAtMillis())),
           now);
     } else if (!migration.target().equals(outcome.host())) {
       recordEvaluation(id, migration.gain().evaluateFinished(now.bootMillis()), now);
     }
   }
 
-  private void recordEvaluation(ProcessId id, Evaluation evaluation, SchedulerTime now) {
+  private void recordEvaluation(ProcessId id, Evaluation evaluation, ClockReading now) {
     TrackedMigration migration = migrations.remove(id);
     evaluatedCount++;
     predictedSeconds += evaluation.predictedSeconds();

@@ -23,6 +23,8 @@ import dev.mosey.policy.host.FileUse;
 import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.host.Guests;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.schedule.ClusterView;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.MoveView;
@@ -193,7 +195,7 @@ final class OutgoingMigrations {
       Tunes tunes,
       Switches switches,
       RandomGenerator random,
-      SchedulerTime now) {
+      ClockReading now) {
     costs.write(now.bootMillis());
     renewInFlight(cluster, now);
     backOffReturnedTasks(now.bootMillis());
@@ -273,7 +275,7 @@ final class OutgoingMigrations {
    * node.
    */
   List<MoveEstimate> estimateMoves(
-      ProcessId id, ClusterView cluster, BalancePolicy policy, SchedulerTime now) {
+      ProcessId id, ClusterView cluster, BalancePolicy policy, ClockReading now) {
     Map<NodeName, NodeState> states = cluster.migrationStates(now.bootMillis());
     GuestView guest = guests.get(id);
     NodeState localState = states.get(self);
@@ -323,8 +325,8 @@ final class OutgoingMigrations {
   }
 
   /** Records a new measurement of the link to a node. */
-  void onLinkMeasured(NodeName target, LinkMeasurement link, SchedulerTime now) {
-    Instant measuredAt = Instant.ofEpochMilli(now.wallMillis());
+  void onLinkMeasured(NodeName target, LinkMeasurement link, ClockReading now) {
+    Instant measuredAt = Instant.ofEpochMilli(now.epochMillis());
     costs.recordLink(target, link, measuredAt);
     links = costs.links(measuredAt);
   }
@@ -334,7 +336,7 @@ final class OutgoingMigrations {
    * may have to fetch and load a program before it reserves capacity, and until then even its
    * newest report omits the task.
    */
-  private void renewInFlight(ClusterView cluster, SchedulerTime now) {
+  private void renewInFlight(ClusterView cluster, ClockReading now) {
     for (ActiveMigration migration : activeMigrations.values()) {
       Departure departure = migration.departure();
       GuestView guest = guests.get(departure.id());
@@ -353,7 +355,7 @@ final class OutgoingMigrations {
       BalancePolicy policy,
       Tunes tunes,
       String reason,
-      SchedulerTime now) {
+      ClockReading now) {
     return Evacuation.plan(
         policy,
         peers(cluster.placementStates(now.bootMillis()), now.bootMillis()),
@@ -371,9 +373,9 @@ final class OutgoingMigrations {
         .toList();
   }
 
-  private Candidate candidate(GuestView guest, ClusterView cluster, SchedulerTime now) {
+  private Candidate candidate(GuestView guest, ClusterView cluster, ClockReading now) {
 
-    long residentMillis = Math.max(0, now.wallMillis() - guest.arrivedAtMillis());
+    long residentMillis = Math.max(0, now.epochMillis() - guest.arrivedAtMillis());
     return new Candidate(
         guest.id(),
         guest.spec().resources(),
@@ -413,7 +415,7 @@ final class OutgoingMigrations {
       boolean automatic,
       ActorRef<MoveOutcome> requester,
       ClusterView cluster,
-      SchedulerTime now) {
+      ClockReading now) {
     LOG.info(
         "event=move id={} to={} reason={} gain={}s cost={}s",
         departure.id(),
@@ -437,7 +439,7 @@ final class OutgoingMigrations {
    * Records a migration's outcome in the ledger and notifies the requesters. Ignores unknown
    * migrations.
    */
-  void onFinished(MoveOutcome outcome, ClusterView cluster, Tunes tunes, SchedulerTime now) {
+  void onFinished(MoveOutcome outcome, ClusterView cluster, Tunes tunes, ClockReading now) {
     ActiveMigration migration = activeMigrations.remove(outcome.id());
     if (migration == null) {
       return;
@@ -469,7 +471,7 @@ final class OutgoingMigrations {
       Double setupSeconds = setupByTarget.get(departure.target());
       if (setupSeconds != null) {
         costs.recordMigration(
-            departure.target(), setupSeconds, Instant.ofEpochMilli(now.wallMillis()));
+            departure.target(), setupSeconds, Instant.ofEpochMilli(now.epochMillis()));
       }
       GuestView guest = guests.get(outcome.id());
       if (guest != null && migration.automatic()) {
@@ -504,14 +506,14 @@ final class OutgoingMigrations {
     return isKnown ? Math.min(guest.dirtyBytes(), outcome.imageBytes()) : outcome.imageBytes();
   }
 
-  private MoveView ledgerEntry(MoveOutcome outcome, Departure departure, SchedulerTime now) {
+  private MoveView ledgerEntry(MoveOutcome outcome, Departure departure, ClockReading now) {
     Map<String, Double> factors = new HashMap<>(departure.factors());
     factors.put("cost_seconds", departure.costSeconds());
     return new MoveView(
         outcome.id().toString(),
         self.value(),
         departure.target().value(),
-        Instant.ofEpochMilli(now.wallMillis()),
+        Instant.ofEpochMilli(now.epochMillis()),
         outcome.failure() == null ? outcome.pauseMillis() / 1_000 : null,
         departure.reason(),
         departure.gainSeconds(),
@@ -524,14 +526,14 @@ final class OutgoingMigrations {
    * Applies new tunes. A change made on this node is recorded in the ledger, so that the gains
    * before and after it can be compared. The initial tunes predate this run and are not recorded.
    */
-  void onTunesChanged(Tunes newTunes, SchedulerTime now) {
+  void onTunesChanged(Tunes newTunes, ClockReading now) {
     String changes = tunes == null ? "" : newTunes.changesSince(tunes);
     boolean isLocalChange = self.equals(newTunes.tuneSet().by());
     if (!changes.isEmpty() && isLocalChange && newTunes.tuneSet().beats(tunes.tuneSet())) {
       ledger.append(
           MoveView.tuned(
               self.value(),
-              Instant.ofEpochMilli(now.wallMillis()),
+              Instant.ofEpochMilli(now.epochMillis()),
               changes
                   + (newTunes.tuneSet().user() == null ? "" : ", by " + newTunes.tuneSet().user()),
               newTunes.tuneSet().version()));
@@ -544,7 +546,8 @@ final class OutgoingMigrations {
     return activeMigrations.values().stream()
         .filter(
             migration ->
-                bootMillis - migration.startedAtMillis() > settings.migrationTimeout().toMillis())
+                bootMillis - migration.startedAtMillis()
+                    > settings.placement().migrationTimeout().toMillis())
         .map(
             migration ->
                 MoveOutcome.refused(

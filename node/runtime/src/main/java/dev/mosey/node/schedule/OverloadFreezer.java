@@ -8,6 +8,7 @@ import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.load.Loads;
+import dev.mosey.policy.schedule.ClusterView;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
 import java.util.List;

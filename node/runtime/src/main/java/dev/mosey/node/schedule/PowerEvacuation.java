@@ -5,6 +5,7 @@ import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.owner.SaveRules;
 import dev.mosey.policy.owner.SaveRules.Stage;
 import dev.mosey.policy.owner.SaveRules.Step;
+import dev.mosey.policy.schedule.ClusterView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.FrozenBy;

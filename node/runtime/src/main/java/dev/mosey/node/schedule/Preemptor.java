@@ -11,6 +11,7 @@ import dev.mosey.policy.partner.PreemptionPolicy;
 import dev.mosey.policy.partner.PreemptionPolicy.Claim;
 import dev.mosey.policy.partner.PreemptionPolicy.RunningGuest;
 import dev.mosey.policy.partner.PreemptionPolicy.Step;
+import dev.mosey.policy.schedule.ClusterView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.FrozenBy;

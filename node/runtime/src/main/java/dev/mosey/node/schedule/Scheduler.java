@@ -4,22 +4,23 @@ import dev.mosey.node.cluster.StatusQueries;
 import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.load.LoadSnapshot;
 import dev.mosey.node.schedule.NodeModeFile.Switches;
 import dev.mosey.policy.balance.BalanceDecision;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.LinkMeasurement;
 import dev.mosey.policy.balance.StayReason;
-import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.owner.GuestAdmission;
 import dev.mosey.policy.owner.InhibitorStatus;
 import dev.mosey.policy.owner.PowerEvent;
-import dev.mosey.policy.place.HomeFairShare;
+import dev.mosey.policy.schedule.ClusterView;
+import dev.mosey.policy.schedule.LoadSnapshot;
+import dev.mosey.policy.schedule.PlacementLoop;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
@@ -27,9 +28,7 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
 import dev.mosey.protocol.load.TuneSet;
-import dev.mosey.protocol.wire.Enquiry;
 import dev.mosey.protocol.wire.Envelope;
-import dev.mosey.protocol.wire.Invitation;
 import dev.mosey.protocol.wire.NextJob;
 import dev.mosey.protocol.wire.RoomWish;
 import dev.mosey.protocol.wire.WireMessage;
@@ -39,7 +38,6 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -58,11 +56,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * The actor that places the local home's pending tasks, offers this node's capacity to homes, and
  * starts every migration away from this node.
  *
- * <p>The actor runs three loops. <em>Placement</em>: a queue change or an offer triggers a round,
- * coalesced over the messages in the mailbox, whose assignments go to the home. <em>Offers</em>:
- * homes are notified when free capacity changes, and periodically. <em>Migration</em>: in each
- * round, the policy's decisions go to the host, up to the concurrency limit. Drain, expel and
- * manual migration use the same path.
+ * <p>{@link PlacementLoop} does the first two. In each balancing round, the policy's decisions go
+ * to the host, up to the concurrency limit. Drain, expel and manual migration use the same path.
  */
 public final class Scheduler {
 
@@ -194,11 +189,7 @@ public final class Scheduler {
 
   private record PowerTick() implements Command {}
 
-  private record PlaceNow() implements Command {}
-
-  private record SendOffers() implements Command {}
-
-  private record HoldExpired() implements Command {}
+  private record PlacementTimer(PlacementLoop.Timer timer) implements Command {}
 
   private record ResendOffers() implements Command {}
 
@@ -216,8 +207,7 @@ public final class Scheduler {
   private final SchedulerDependencies dependencies;
   private final NodeName self;
   private final ClusterView cluster;
-  private final JobPlacement placement;
-  private final ResourceOffers offers;
+  private final PlacementLoop placement;
   private final OutgoingMigrations migrations;
   private final OverloadFreezer freezer;
   private final Preemptor preemptor;
@@ -227,10 +217,6 @@ public final class Scheduler {
   private Tunes tunes = Tunes.DEFAULTS;
   private BalancePolicy policy = BalancePolicy.of(tunes);
   private Switches switches;
-  private NextJob nextJob;
-  private boolean isPlacementScheduled;
-  private boolean isOfferRoundScheduled;
-  private long lastOfferMillis;
   private InhibitorStatus inhibitorStatus = InhibitorStatus.NO_LOGIND;
   private boolean isPoweringDown;
 
@@ -254,9 +240,14 @@ public final class Scheduler {
     context.setLoggerName(Scheduler.class);
     ScheduleSettings settings = dependencies.settings();
     this.self = dependencies.transport().self().node();
-    this.cluster = new ClusterView(self, settings, dependencies.resourceLookup());
-    this.placement = new JobPlacement(self, settings);
-    this.offers = new ResourceOffers(dependencies.transport().self(), settings);
+    this.placement =
+        new PlacementLoop(
+            dependencies.transport().self(),
+            settings.placement(),
+            dependencies.resourceLookup(),
+            dependencies.random(),
+            new PlacementEnvironment());
+    this.cluster = placement.cluster();
     this.freezer = new OverloadFreezer(self, settings.freeze());
     this.preemptor = new Preemptor(self, settings.preemption());
     this.ownerGate = new OwnerActivityGate(self, settings.admission());
@@ -269,7 +260,7 @@ public final class Scheduler {
             dependencies.wallClock().instant());
     this.outcomeAdapter = context.messageAdapter(MoveOutcome.class, MigrationFinished::new);
     this.switches = dependencies.modeFile().read();
-    timers.startTimerWithFixedDelay(new ResendOffers(), settings.invitationInterval());
+    timers.startTimerWithFixedDelay(new ResendOffers(), settings.placement().invitationInterval());
     startRounds();
     publishMode();
   }
@@ -307,22 +298,19 @@ public final class Scheduler {
   private Behavior<Command> handle(Command command) {
     switch (command) {
       case Received message -> onReceived(message.envelope());
-      case QueueChanged message -> onQueueChanged(message);
+      case QueueChanged message ->
+          placement.onQueueChanged(
+              message.heads(), message.pendingTasks(), message.unresponsiveHosts());
       case GuestsChanged message -> {
         migrations.setGuests(message.guests());
-        offers.setGuests(message.guests());
-        placement.onGuestsChanged(message.guests(), cluster);
+        placement.onGuestsChanged(message.guests());
         preemptor.setGuests(message.guests());
-        scheduleOffers();
         advanceEvacuations();
       }
-      case LoadsChanged message -> cluster.setLoads(message.loads());
+      case LoadsChanged message -> cluster.setLoads(message::loads);
       case TunesChanged message -> onTunesChanged(message.tunes());
-      case MembersChanged message -> {
-        cluster.setMembers(message.members(), message.unreachable());
-        scheduleOffers();
-        schedulePlacement();
-      }
+      case MembersChanged message ->
+          placement.onMembersChanged(message.members(), message.unreachable());
       case IdleTimeSampled message -> onIdleTimeSampled(message.idleMillis());
       case PreparePowerDown message -> onPreparePowerDown(message);
       case PowerTick message -> advancePowerEvacuation();
@@ -331,9 +319,7 @@ public final class Scheduler {
         setPoweringDown(false);
       }
       case InhibitorChanged message -> inhibitorStatus = message.status();
-      case PlaceNow message -> runPlacement();
-      case SendOffers message -> sendOffers();
-      case HoldExpired message -> scheduleOffers();
+      case PlacementTimer message -> placement.onTimer(message.timer());
       case ResendOffers message -> resendOffers();
       case BalanceTick message -> runBalanceRound();
       case MigrationFinished message -> onMigrationFinished(message.outcome());
@@ -356,7 +342,7 @@ public final class Scheduler {
             new EvacuationProgress(
                 message.reason(), message.taskFilter(), deadlineMillis, message.replyTo()));
         dependencies.modeListener().accept(Mode.DRAINING); // Stop peers from sending tasks here.
-        scheduleOffers();
+        placement.scheduleOffers();
         advanceEvacuations();
       }
       case Read<?> message -> onRead(message);
@@ -390,20 +376,8 @@ public final class Scheduler {
     return !departures.isEmpty();
   }
 
-  private void onQueueChanged(QueueChanged update) {
-    placement.onQueueChanged(update);
-    NextJob previousJob = nextJob;
-    nextJob = placement.nextJob();
-    offers.setLocalQueue(nextJob, update.pendingTasks());
-    if (!Objects.equals(nextJob, previousJob)) {
-      dependencies.nextJobListener().accept(nextJob);
-      scheduleOffers();
-    }
-    schedulePlacement();
-  }
-
-  private SchedulerTime now() {
-    return new SchedulerTime(dependencies.clock().millis(), dependencies.wallClock().millis());
+  private ClockReading now() {
+    return new ClockReading(dependencies.wallClock().millis(), dependencies.clock().millis());
   }
 
   private <T> void onRead(Read<T> read) {
@@ -413,7 +387,6 @@ public final class Scheduler {
             dependencies.ledger(),
             migrations,
             placement,
-            offers,
             cluster,
             policy,
             self,
@@ -424,27 +397,21 @@ public final class Scheduler {
   }
 
   private void onReceived(Envelope envelope) {
-    NodeName sender = envelope.from().node();
-    long now = dependencies.clock().millis();
-    switch (envelope.message()) {
-      case Invitation invitation when invitation.host().node().equals(sender) -> {
-        if (placement.onInvitation(invitation, cluster, now)) {
-          schedulePlacement();
-        }
-      }
-      case Enquiry enquiry -> {
-        onReservationRequest(
-            sender, admits(sender) && admissionLimit() > 0 ? enquiry.wish() : null);
-        offers.respondToProbe(
-            sender, cluster, admissionLimit(), this::admits, now(), dependencies.transport());
-      }
-      case WireMessage other ->
-          context.getLog().warn("event=unknown-message message={}", WireMessage.nameOf(other));
+    if (!placement.onMessage(envelope.from().node(), envelope.message())) {
+      context
+          .getLog()
+          .warn("event=unknown-message message={}", WireMessage.nameOf(envelope.message()));
     }
   }
 
-  private boolean admits(NodeName home) {
-    return ownerGate.admits(home) && preemptor.admits(cluster, home);
+  private void resendOffers() {
+    placement
+        .refresh()
+        .ifPresent(
+            job -> {
+              long seconds = placement.stalledMillis(job) / 1_000;
+              context.getLog().warn("event=stands-still id={} seconds={}", job, seconds);
+            });
   }
 
   private void onIdleTimeSampled(long idleMillis) {
@@ -459,119 +426,18 @@ public final class Scheduler {
     }
   }
 
-  /** Applies a home's reservation request, and promptly updates the offers that it affects. */
-  private void onReservationRequest(NodeName home, RoomWish request) {
-    if (offers.setReservationRequest(home, request, now())) {
-      scheduleOffers();
-    }
-  }
-
-  /** Returns how many more tasks are admitted; {@link Integer#MAX_VALUE} means as many as fit. */
-  private int admissionLimit() {
-    return switches.offersCapacity() && evacuations.isEmpty() && !isPoweringDown
-        ? freezer.admissionLimit()
-        : 0;
-  }
-
-  /** Schedules a single placement round after the messages that are already in the mailbox. */
-  private void schedulePlacement() {
-    if (!isPlacementScheduled) {
-      isPlacementScheduled = true;
-      context.getSelf().tell(new PlaceNow());
-    }
-  }
-
-  private void runPlacement() {
-    isPlacementScheduled = false;
-    long now = dependencies.clock().millis();
-    if (placement.sendProbes(
-        dependencies.transport(), cluster, policy, dependencies.random(), now)) {
-      timers.startSingleTimer(new PlaceNow(), dependencies.settings().probeTimeout());
-    }
-    if (placement.isAwaitingProbes(now)) {
-      return; // The last probe response or the timeout triggers the next round.
-    }
-    List<Assignment> assignments = placement.runRound(cluster, policy, dependencies.random(), now);
-    if (!assignments.isEmpty()) {
-      dependencies.home().accept(new BooksCommand.Place(assignments));
-    }
-    placement.findUnschedulable(cluster).forEach(dependencies.home());
-    placement.findUnrestorable(cluster).forEach(dependencies.home());
-    placement
-        .reservationUpdates(cluster, now())
-        .forEach(
-            (host, enquiry) -> {
-              if (host.equals(self)) {
-                onReservationRequest(self, enquiry.wish());
-              } else {
-                dependencies.transport().send(host, enquiry);
-              }
-            });
-  }
-
-  private void resendOffers() {
-    long now = dependencies.clock().millis();
-    placement
-        .resetIfStalled(cluster, now)
-        .ifPresent(
-            head -> {
-              long seconds = placement.stalledMillis(head.id(), now) / 1_000;
-              context.getLog().warn("event=stands-still id={} seconds={}", head.id(), seconds);
-            });
-    lastOfferMillis = 0;
-    offers.requestResend();
-    scheduleOffers();
-    schedulePlacement();
-  }
-
-  private void scheduleOffers() {
-    if (!isOfferRoundScheduled) {
-      isOfferRoundScheduled = true;
-      long delayMillis =
-          lastOfferMillis
-              + dependencies.settings().invitationPause().toMillis()
-              - dependencies.clock().millis();
-      if (delayMillis > 0) {
-        timers.startSingleTimer(new SendOffers(), Duration.ofMillis(delayMillis));
-      } else {
-        context.getSelf().tell(new SendOffers());
-      }
-    }
-  }
-
-  private void sendOffers() {
-    isOfferRoundScheduled = false;
-    long now = dependencies.clock().millis();
-    offers.publishReservation(dependencies.host(), now());
-    offers
-        .nextOffers(cluster, admissionLimit(), this::admits, now(), dependencies.random())
-        .forEach(
-            (home, invitation) -> {
-              lastOfferMillis = now;
-              if (!home.equals(self)) {
-                dependencies.transport().send(home, invitation);
-              } else if (placement.onInvitation(invitation, cluster, now)) {
-                schedulePlacement();
-              }
-            });
-    if (offers.isHoldingCapacity() && !timers.isTimerActive(new HoldExpired())) {
-      timers.startSingleTimer(
-          new HoldExpired(), Duration.ofMillis(HomeFairShare.HOLD_TIMEOUT_MILLIS));
-    }
-  }
-
   private void onTunesChanged(TuneSet tuneSet) {
     tunes = new Tunes(tuneSet);
     migrations.onTunesChanged(tunes, now());
     policy = BalancePolicy.of(tunes);
     cluster.setPartners(tunes.partners());
     startRounds();
-    scheduleOffers();
-    schedulePlacement();
+    placement.scheduleOffers();
+    placement.schedulePlacement();
   }
 
   private void runBalanceRound() {
-    SchedulerTime now = now();
+    ClockReading now = now();
     policy = policy.observe(cluster.placementStates(now.bootMillis()).values(), now.bootMillis());
     migrations.findTimedOut(now.bootMillis()).forEach(this::onMigrationFinished);
     if (cluster.hasLoads() && evacuations.isEmpty() && !isPoweringDown) {
@@ -590,7 +456,7 @@ public final class Scheduler {
               dependencies.host(),
               now.bootMillis())
           || limitChanged) {
-        scheduleOffers(); // Do not make pending tasks wait for the periodic resend.
+        placement.scheduleOffers(); // Do not make pending tasks wait for the periodic resend.
       }
     }
     for (ProcessId id : migrations.auditor().takeTasksToPoll(now.bootMillis())) {
@@ -664,7 +530,6 @@ public final class Scheduler {
     CompletableFuture<Void> saved = dependencies.modeFile().write(switches);
     publishMode();
     resendOffers();
-    schedulePlacement();
     request.replyTo().tell(new ModeSet(self + " is " + switches, saved));
   }
 
@@ -672,7 +537,7 @@ public final class Scheduler {
   private void advanceEvacuations() {
     if (evacuations.removeIf(this::advanceEvacuation) && evacuations.isEmpty()) {
       dependencies.modeListener().accept(effectiveMode());
-      scheduleOffers();
+      placement.scheduleOffers();
     }
   }
 
@@ -683,5 +548,58 @@ public final class Scheduler {
         dependencies.settings().concurrentMigrationsMax() - migrations.migratingTasks().size(),
         now().bootMillis(),
         this::startEviction);
+  }
+
+  private final class PlacementEnvironment implements PlacementLoop.Environment {
+    @Override
+    public ClockReading now() {
+      return Scheduler.this.now();
+    }
+
+    @Override
+    public BalancePolicy policy() {
+      return policy;
+    }
+
+    @Override
+    public int admissionLimit() {
+      return switches.offersCapacity() && evacuations.isEmpty() && !isPoweringDown
+          ? freezer.admissionLimit()
+          : 0;
+    }
+
+    @Override
+    public boolean admits(NodeName home) {
+      return ownerGate.admits(home) && preemptor.admits(cluster, home);
+    }
+
+    @Override
+    public void send(NodeName recipient, WireMessage message) {
+      dependencies.transport().send(recipient, message);
+    }
+
+    @Override
+    public void tellHome(BooksCommand command) {
+      dependencies.home().accept(command);
+    }
+
+    @Override
+    public void reserve(RoomWish reservation) {
+      dependencies.host().accept(new ProcessHost.ReserveCapacity(reservation));
+    }
+
+    @Override
+    public void publishNextJob(NextJob nextJob) {
+      dependencies.nextJobListener().accept(nextJob);
+    }
+
+    @Override
+    public void schedule(PlacementLoop.Timer timer, long delayMillis) {
+      if (delayMillis > 0) {
+        timers.startSingleTimer(new PlacementTimer(timer), Duration.ofMillis(delayMillis));
+      } else {
+        context.getSelf().tell(new PlacementTimer(timer));
+      }
+    }
   }
 }

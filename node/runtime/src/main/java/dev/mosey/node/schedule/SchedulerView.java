@@ -7,11 +7,14 @@ import dev.mosey.policy.balance.MoveEstimate;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.host.GuestView;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.owner.InhibitorStatus;
 import dev.mosey.policy.place.BestNodes;
 import dev.mosey.policy.place.OfferedCapacity;
 import dev.mosey.policy.place.PlacementObstacles;
 import dev.mosey.policy.reason.NodeReasons;
+import dev.mosey.policy.schedule.ClusterView;
+import dev.mosey.policy.schedule.PlacementLoop;
 import dev.mosey.protocol.api.LinkView;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.api.WhyView;
@@ -36,19 +39,18 @@ public record SchedulerView(
     Switches switches,
     MoveLedger ledger,
     OutgoingMigrations migrations,
-    JobPlacement placement,
-    ResourceOffers offers,
+    PlacementLoop placement,
     ClusterView cluster,
     BalancePolicy policy,
     NodeName self,
-    SchedulerTime now,
+    ClockReading now,
     InhibitorStatus inhibitorStatus,
     Map<ProcessId, String> unsavedAtLastSleep) {
   /** Returns the known costs of migrating from this node to each other node. */
   public List<LinkView> links() {
     return migrations
         .costs()
-        .currentCosts(Instant.ofEpochMilli(now.wallMillis()))
+        .currentCosts(Instant.ofEpochMilli(now.epochMillis()))
         .entrySet()
         .stream()
         .map(entry -> entry.getValue().view(self.value(), entry.getKey().value()))
@@ -103,7 +105,7 @@ public record SchedulerView(
       MachineCompatibility requirements) {
     Eligibility eligibility =
         cluster.eligibility(self, spec).withCheckpoint(requirements).withRefusals(rejections::get);
-    long stalledMillis = job == null ? 0 : placement.stalledMillis(job, now.bootMillis());
+    long stalledMillis = job == null ? 0 : placement.stalledMillis(job);
     return PlacementObstacles.explain(job, spec, eligibility, capacities()).stream()
         .map(
             candidate ->
@@ -146,7 +148,7 @@ public record SchedulerView(
   }
 
   private List<OfferedCapacity> capacities() {
-    return placement.capacities(cluster, now.bootMillis()).stream()
+    return placement.capacities().stream()
         .sorted(Comparator.comparing(capacity -> capacity.state().name()))
         .toList();
   }
@@ -198,7 +200,7 @@ public record SchedulerView(
   public Map<String, Double> metrics() {
     Map<String, Double> metrics = new TreeMap<>(migrations.metrics());
     metrics.putAll(placement.metrics());
-    metrics.put("mosey_invitations_sent_total", (double) offers.sentCount());
+
     return metrics;
   }
 }

@@ -14,6 +14,7 @@ import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.policy.home.books.BooksLimits;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.LeaseRules;
+import dev.mosey.policy.schedule.PlacementSettings;
 import dev.mosey.protocol.id.NodeAddress;
 import java.io.IOException;
 import java.io.InputStream;
@@ -121,6 +122,7 @@ final class SettingDeclarationsTest {
         .isEqualTo(
             new PolicySettings(
                 LeaseRules.DEFAULTS, BooksLimits.DEFAULTS, HostPolicySettings.DEFAULTS));
+    assertThat(settings.schedule().placement()).isEqualTo(PlacementSettings.DEFAULTS);
     assertThat(settings.network().port()).isEqualTo(NodeAddress.PORT_USUAL);
   }
 

@@ -10,6 +10,7 @@ import dev.mosey.node.load.LoadMonitor.Command;
 import dev.mosey.node.load.LoadMonitor.SetTunesResult;
 import dev.mosey.node.testcluster.VirtualTime;
 import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.schedule.LoadSnapshot;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;

@@ -6,7 +6,6 @@ import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.load.LoadSnapshot;
 import dev.mosey.node.schedule.Scheduler.Command;
 import dev.mosey.node.testcluster.VirtualTime;
 import dev.mosey.policy.balance.FreezeRules;
@@ -17,6 +16,8 @@ import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.owner.GuestAdmission;
 import dev.mosey.policy.partner.PreemptionPolicy;
+import dev.mosey.policy.schedule.LoadSnapshot;
+import dev.mosey.policy.schedule.PlacementSettings;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -94,19 +95,20 @@ final class SchedulerFixture implements AutoCloseable {
 
   private ScheduleSettings settings(int probesMax) {
     return new ScheduleSettings(
-        8,
-        4,
-        Duration.ofSeconds(2),
-        Duration.ofMillis(20),
-        probesMax,
-        Duration.ofMillis(20),
-        Duration.ofSeconds(10),
-        Duration.ofSeconds(2),
-        Duration.ofMillis(1_500),
+        new PlacementSettings(
+            8,
+            4,
+            Duration.ofSeconds(2),
+            Duration.ofMillis(20),
+            probesMax,
+            Duration.ofMillis(20),
+            Duration.ofSeconds(10),
+            Duration.ofSeconds(2),
+            Duration.ofMillis(1_500),
+            Duration.ofMinutes(10)),
         8,
         Duration.ofSeconds(5),
         Duration.ofMinutes(5),
-        Duration.ofMinutes(10),
         Duration.ofSeconds(10),
         1 << 20,
         100,

@@ -1,7 +1,5 @@
-package dev.mosey.node.schedule;
+package dev.mosey.policy.schedule;
 
-import dev.mosey.node.config.ScheduleSettings;
-import dev.mosey.node.load.LoadSnapshot;
 import dev.mosey.policy.balance.InFlightLoad;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.eligibility.Eligibility;
@@ -24,9 +22,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The scheduler's view of the cluster: members, their loads, and in-flight tasks. */
-final class ClusterView {
+public final class ClusterView {
   private static final int IN_FLIGHT_MAX = 20_000;
 
   /** After this time, either gossip has delivered a newer report or the host is unresponsive. */
@@ -37,8 +37,8 @@ final class ClusterView {
   private final Function<NodeName, Resources> resourceLookup;
   private Set<NodeName> members = Set.of();
   private Set<NodeName> unreachable = Set.of();
-  private LoadSnapshot loads;
-  private Guests guests;
+  private @Nullable Supplier<LoadSnapshot> loads;
+  private @Nullable Guests guests;
   private Partners partners = Partners.NONE;
   private boolean isolated;
   private boolean admitsLocalJobs;
@@ -58,7 +58,7 @@ final class ClusterView {
   }
 
   ClusterView(
-      NodeName self, ScheduleSettings settings, Function<NodeName, Resources> resourceLookup) {
+      NodeName self, PlacementSettings settings, Function<NodeName, Resources> resourceLookup) {
     this.self = self;
     this.resourceLookup = resourceLookup;
     this.inFlight =
@@ -81,12 +81,13 @@ final class ClusterView {
   /**
    * Returns the requirements for restoring a live checkpoint taken on the node, or null if unknown.
    */
-  MachineCompatibility restoreRequirements(NodeName node) {
+  public @Nullable MachineCompatibility restoreRequirements(NodeName node) {
     MachineCompatibility compatibility = MachineCompatibility.fromResources(resourcesOf(node));
     return compatibility == null ? null : compatibility.withBundledLibraries();
   }
 
-  void setLoads(LoadSnapshot snapshot) {
+  /** Sets the source of the load table. The simulator builds a snapshot only when it is read. */
+  public void setLoads(Supplier<LoadSnapshot> snapshot) {
     loads = snapshot;
   }
 
@@ -95,12 +96,13 @@ final class ClusterView {
     guests = newGuests;
   }
 
-  void setPartners(Partners newPartners) {
+  /** Sets the pool's partner clusters. */
+  public void setPartners(Partners newPartners) {
     partners = newPartners;
   }
 
   /** Returns the pool's partner clusters and their rules. */
-  Partners partners() {
+  public Partners partners() {
     return partners;
   }
 
@@ -111,7 +113,7 @@ final class ClusterView {
    * @param admitsLocal true if the node accepts its own home's tasks although it reports itself as
    *     closed
    */
-  void setIsolation(boolean isIsolated, boolean admitsLocal) {
+  public void setIsolation(boolean isIsolated, boolean admitsLocal) {
     isolated = isIsolated;
     admitsLocalJobs = admitsLocal;
   }
@@ -119,10 +121,10 @@ final class ClusterView {
   /**
    * Returns why the node accepts no guests, or null if it is open or reports no specific reason.
    */
-  String closedReason(NodeName node) {
+  public @Nullable String closedReason(NodeName node) {
     return loads == null
         ? null
-        : loads.peers().stream()
+        : loads.get().peers().stream()
             .filter(peer -> peer.report().host().node().equals(node))
             .findFirst()
             .map(peer -> Mode.explain(peer.report().mode()))
@@ -130,22 +132,22 @@ final class ClusterView {
   }
 
   /** Returns the facts about a node that need no load report. */
-  NodeProfile profileOf(NodeName node) {
+  public NodeProfile profileOf(NodeName node) {
     return new NodeProfile.Member(node, resourcesOf(node));
   }
 
   /** Returns the checks for a job of the given home. */
-  Eligibility eligibility(NodeName home, JobSpec spec) {
+  public Eligibility eligibility(NodeName home, JobSpec spec) {
     return Eligibility.of(spec).withPartnerRules(host -> denialReason(home, host));
   }
 
   /** True if the home's jobs may run on the host. */
-  boolean isAllowed(NodeName home, NodeName host) {
+  public boolean isAllowed(NodeName home, NodeName host) {
     return denialReason(home, host) == null;
   }
 
   /** Returns why the home's jobs must not run on the host, or null if they may. */
-  private String denialReason(NodeName home, NodeName host) {
+  private @Nullable String denialReason(NodeName home, NodeName host) {
     return isolated && home.equals(self) != host.equals(self)
         ? self
             + " is isolated and exchanges no tasks with other nodes; undo this with 'mosctl rejoin'"
@@ -159,11 +161,11 @@ final class ClusterView {
   }
 
   /** Returns this node's report including later arrivals, or null before the first report. */
-  LoadReport localReport(long nowMillis) {
+  public @Nullable LoadReport localReport(long nowMillis) {
     return loads == null
         ? null
-        : withRecentArrivals(loads.exportedReport())
-            .aged(Math.max(0, nowMillis - loads.atMillis()));
+        : withRecentArrivals(loads.get().exportedReport())
+            .aged(Math.max(0, nowMillis - loads.get().atMillis()));
   }
 
   /**
@@ -183,31 +185,33 @@ final class ClusterView {
 
   /** Returns the fair-share usage and each home's next job. */
   ClusterUsage usage() {
-    return loads == null ? ClusterUsage.NONE : loads.usage();
+    return loads == null ? ClusterUsage.NONE : loads.get().usage();
   }
 
-  boolean hasLoads() {
+  /** True once the first load table has arrived. */
+  public boolean hasLoads() {
     return loads != null;
   }
 
-  InFlightLoad<Object> inFlight() {
+  /** Returns the tasks that this node has sent to others, and that their reports may still lack. */
+  public InFlightLoad<Object> inFlight() {
     return inFlight;
   }
 
   /** True for this node and for reachable members. */
-  boolean isReachable(NodeName name) {
+  public boolean isReachable(NodeName name) {
     return name.equals(self) || members.contains(name) && !unreachable.contains(name);
   }
 
   /** Returns all members, including this node, except those known never to run guests. */
-  Set<NodeName> hosts() {
+  public Set<NodeName> hosts() {
     Set<NodeName> hosts = new TreeSet<>(members);
     hosts.add(self);
     if (loads != null) {
-      if (loads.exportedReport().hostsNothing()) {
+      if (loads.get().exportedReport().hostsNothing()) {
         hosts.remove(self);
       }
-      for (LoadSnapshot.Peer peer : loads.peers()) {
+      for (LoadSnapshot.Peer peer : loads.get().peers()) {
         if (peer.report().hostsNothing()) {
           hosts.remove(peer.report().host().node());
         }
@@ -217,10 +221,10 @@ final class ClusterView {
   }
 
   /** Returns the reports of the other reachable members. */
-  List<LoadReport> peerReports() {
+  public List<LoadReport> peerReports() {
     List<LoadReport> reports = new ArrayList<>();
     if (loads != null) {
-      for (LoadSnapshot.Peer peer : loads.peers()) {
+      for (LoadSnapshot.Peer peer : loads.get().peers()) {
         if (isReachable(peer.report().host().node())) {
           reports.add(peer.report());
         }
@@ -230,29 +234,32 @@ final class ClusterView {
   }
 
   /** Returns all node states for placement. This node comes first, with its exported load. */
-  Map<NodeName, NodeState> placementStates(long nowMillis) {
-    return states(loads == null ? null : withRecentArrivals(loads.exportedReport()), nowMillis);
+  public Map<NodeName, NodeState> placementStates(long nowMillis) {
+    return states(
+        loads == null ? null : withRecentArrivals(loads.get().exportedReport()), nowMillis);
   }
 
   /** Returns all node states for migration. This node comes first, with its internal load. */
-  Map<NodeName, NodeState> migrationStates(long nowMillis) {
-    return states(loads == null ? null : loads.internalReport(), nowMillis);
+  public Map<NodeName, NodeState> migrationStates(long nowMillis) {
+    return states(loads == null ? null : loads.get().internalReport(), nowMillis);
   }
 
-  private Map<NodeName, NodeState> states(LoadReport localReport, long nowMillis) {
-    if (localReport == null) {
+  private Map<NodeName, NodeState> states(@Nullable LoadReport localReport, long nowMillis) {
+    if (loads == null || localReport == null) {
       return Map.of();
     }
-    long elapsedMillis = Math.max(0, nowMillis - loads.atMillis());
+    long elapsedMillis = Math.max(0, nowMillis - loads.get().atMillis());
     List<LoadReport> reports = new ArrayList<>();
     List<Long> knownMillis = new ArrayList<>();
     reports.add((admitsLocalJobs ? localReport.opened() : localReport).aged(elapsedMillis));
     knownMillis.add(Long.MAX_VALUE / 2);
-    for (LoadSnapshot.Peer peer : loads.peers()) {
+    for (LoadSnapshot.Peer peer : loads.get().peers()) {
       if (isReachable(peer.report().host().node())) {
         ProbeResult probeResult = probeResults.get(peer.report().host().node());
-        boolean useProbe = probeResult != null && probeResult.isAtLeastAsNewAs(peer.report());
-        reports.add(useProbe ? probeResult.reportAt(nowMillis) : peer.report().aged(elapsedMillis));
+        reports.add(
+            probeResult != null && probeResult.isAtLeastAsNewAs(peer.report())
+                ? probeResult.reportAt(nowMillis)
+                : peer.report().aged(elapsedMillis));
         knownMillis.add(peer.knownMillis() + elapsedMillis);
       }
     }
@@ -260,8 +267,7 @@ final class ClusterView {
     NodeState.fromReports(reports, knownMillis)
         .forEach(
             state -> states.put(state.name(), state.withTotalResources(resourcesOf(state.name()))));
-    Map<NodeName, NodeState> withInFlight = inFlight.applyTo(states, nowMillis);
-    states.replaceAll((name, state) -> withInFlight.get(name));
+    states.putAll(inFlight.applyTo(states, nowMillis));
     return states;
   }
 }

@@ -1,7 +1,5 @@
-package dev.mosey.node.schedule;
+package dev.mosey.policy.schedule;
 
-import dev.mosey.node.cluster.Transport;
-import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.eligibility.Eligibility;
@@ -10,6 +8,7 @@ import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.host.Guests;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.place.HeldOffers;
 import dev.mosey.policy.place.HeldOffers.Credit;
 import dev.mosey.policy.place.NextJobSelector;
@@ -29,6 +28,7 @@ import dev.mosey.protocol.wire.Enquiry;
 import dev.mosey.protocol.wire.Invitation;
 import dev.mosey.protocol.wire.NextJob;
 import dev.mosey.protocol.wire.RoomWish;
+import dev.mosey.protocol.wire.WireMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -39,12 +39,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Matches the local home's queue with the capacity offers that the home holds. Used by the
- * scheduler.
- */
+/** Matches the local home's queue with the capacity offers that the home holds. */
 final class JobPlacement {
   /**
    * The number of in-flight starts tracked per host. The host's report already includes older ones.
@@ -52,7 +51,7 @@ final class JobPlacement {
   private static final int IN_FLIGHT_MAX = 1_000;
 
   private final NodeName self;
-  private final ScheduleSettings settings;
+  private final PlacementSettings settings;
   private final QueueStallDetector stallDetector = new QueueStallDetector();
   private final HeldOffers offers;
   private PendingPlacements pendingPlacements;
@@ -71,14 +70,15 @@ final class JobPlacement {
   private final RecentPlacements recentPlacements = new RecentPlacements();
   private final ReservationRequests reservationRequests = new ReservationRequests();
   private final NextJobSelector nextJobSelector = new NextJobSelector();
-  private NodeName reservationHost;
-  private Enquiry reservationEnquiry;
-  private long reservationSentMillis;
+  private @Nullable SentRequest sentRequest;
+
+  /** The reservation request that a host holds for this home. */
+  private record SentRequest(NodeName host, Enquiry enquiry, long atMillis) {}
 
   /** Identifies one in-flight start. */
   private record Start(long number) {}
 
-  JobPlacement(NodeName self, ScheduleSettings settings) {
+  JobPlacement(NodeName self, PlacementSettings settings) {
     this.self = self;
     this.settings = settings;
     this.offers =
@@ -109,7 +109,7 @@ final class JobPlacement {
       return Optional.empty();
     }
     reset();
-    return Optional.of(head);
+    return Optional.ofNullable(head);
   }
 
   /** Uses the same criteria as {@code mosq why}. */
@@ -131,14 +131,14 @@ final class JobPlacement {
     return stallDetector.stalledMillis(job, nowMillis);
   }
 
-  void onQueueChanged(Scheduler.QueueChanged update) {
-    update.unresponsiveHosts().forEach(offers::markUnresponsive);
-    heads = List.copyOf(update.heads());
+  void onQueueChanged(List<QueueHead> newHeads, Set<NodeName> unresponsiveHosts) {
+    unresponsiveHosts.forEach(offers::markUnresponsive);
+    heads = List.copyOf(newHeads);
     pendingPlacements.onQueueChanged(heads);
   }
 
   /** Returns the job that would start in the next free slot, or null. */
-  NextJob nextJob() {
+  @Nullable NextJob nextJob() {
     return nextJobSelector.select(heads);
   }
 
@@ -187,7 +187,7 @@ final class JobPlacement {
    * sent.
    */
   boolean sendProbes(
-      Transport transport,
+      BiConsumer<NodeName, WireMessage> sender,
       ClusterView cluster,
       BalancePolicy policy,
       RandomGenerator random,
@@ -210,8 +210,11 @@ final class JobPlacement {
             nowMillis);
     hosts.forEach(
         host ->
-            transport.send(
-                host, host.equals(reservationHost) ? reservationEnquiry : new Enquiry()));
+            sender.accept(
+                host,
+                sentRequest != null && host.equals(sentRequest.host())
+                    ? sentRequest.enquiry()
+                    : new Enquiry()));
     return !hosts.isEmpty();
   }
 
@@ -325,7 +328,7 @@ final class JobPlacement {
    * Returns the reservation requests and withdrawals to send for the first job that fits nowhere. A
    * request is sent when it changes, and renewed periodically so that it does not expire.
    */
-  Map<NodeName, Enquiry> reservationUpdates(ClusterView cluster, SchedulerTime now) {
+  Map<NodeName, Enquiry> reservationUpdates(ClusterView cluster, ClockReading now) {
     List<OfferedCapacity> capacities = List.of();
     if (blockedHeads.stream()
         .anyMatch(head -> !ReservationRequests.fitsAnySlot(head.spec().resources()))) {
@@ -338,25 +341,20 @@ final class JobPlacement {
     ReservationRequests.Request request =
         reservationRequests.nextRequest(self, blockedHeads, capacities).orElse(null);
     Map<NodeName, Enquiry> enquiries = new HashMap<>();
-    if (reservationHost != null && (request == null || !request.host().equals(reservationHost))) {
-      enquiries.put(reservationHost, new Enquiry());
+    if (sentRequest != null && (request == null || !request.host().equals(sentRequest.host()))) {
+      enquiries.put(sentRequest.host(), new Enquiry());
+      sentRequest = null;
     }
     if (request == null) {
-      reservationHost = null;
-      reservationEnquiry = null;
       return enquiries;
     }
-    boolean isUnchanged =
-        request.host().equals(reservationHost)
-            && request.head().id().equals(reservationEnquiry.wish().job());
-    if (!isUnchanged
-        || now.bootMillis() - reservationSentMillis
+    if (sentRequest == null
+        || !request.head().id().equals(sentRequest.enquiry().wish().job())
+        || now.bootMillis() - sentRequest.atMillis()
             >= settings.invitationInterval().toMillis() / 2) {
       QueueHead head = request.head();
-      long waitedMillis = Math.max(0, now.wallMillis() - head.sinceMillis());
-      reservationHost = request.host();
-      reservationSentMillis = now.bootMillis();
-      reservationEnquiry =
+      long waitedMillis = Math.max(0, now.epochMillis() - head.sinceMillis());
+      Enquiry enquiry =
           new Enquiry(
               new RoomWish(
                   head.id(),
@@ -364,7 +362,8 @@ final class JobPlacement {
                   head.priority(),
                   waitedMillis,
                   head.spec().user()));
-      enquiries.put(reservationHost, reservationEnquiry);
+      sentRequest = new SentRequest(request.host(), enquiry, now.bootMillis());
+      enquiries.put(request.host(), enquiry);
     }
     return enquiries;
   }
@@ -425,9 +424,11 @@ final class JobPlacement {
               }
             });
     // Include hosts without an offer, with zero capacity, so that `mosq why` can list them.
+    Set<NodeName> listed = new HashSet<>();
+    capacities.forEach(capacity -> listed.add(capacity.state().name()));
     states.forEach(
         (name, state) -> {
-          if (capacities.stream().noneMatch(capacity -> capacity.state().name().equals(name))) {
+          if (!listed.contains(name)) {
             capacities.add(new OfferedCapacity(state, 0, Resources.NONE, 0));
           }
         });

@@ -1,4 +1,4 @@
-package dev.mosey.node.load;
+package dev.mosey.policy.schedule;
 
 import dev.mosey.policy.gossip.ClusterUsage;
 import dev.mosey.protocol.load.LoadReport;

@@ -1,6 +1,5 @@
-package dev.mosey.node.schedule;
+package dev.mosey.policy.schedule;
 
-import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.eligibility.Eligibility.Check;
@@ -31,7 +30,7 @@ final class LoadProbes {
   private long deadlineMillis;
   private long sentCount;
 
-  LoadProbes(NodeName self, ScheduleSettings settings) {
+  LoadProbes(NodeName self, PlacementSettings settings) {
     this.self = self;
     this.probesMax = settings.probesMax();
     this.timeoutMillis = settings.probeTimeout().toMillis();

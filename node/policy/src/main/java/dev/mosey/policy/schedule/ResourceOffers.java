@@ -1,12 +1,10 @@
-package dev.mosey.node.schedule;
+package dev.mosey.policy.schedule;
 
-import dev.mosey.node.cluster.Transport;
-import dev.mosey.node.config.ScheduleSettings;
-import dev.mosey.node.host.ProcessHost;
 import dev.mosey.policy.gossip.ClusterUsage;
 import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.host.Guests;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.place.BackfillReservation;
 import dev.mosey.policy.place.FreeCapacity;
 import dev.mosey.policy.place.HomeFairShare;
@@ -16,10 +14,12 @@ import dev.mosey.policy.place.HomeFairShare.Share;
 import dev.mosey.policy.place.OfferRecipients;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
 import dev.mosey.protocol.wire.Invitation;
 import dev.mosey.protocol.wire.NextJob;
 import dev.mosey.protocol.wire.RoomWish;
+import dev.mosey.protocol.wire.WireMessage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -28,28 +28,31 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** Creates the capacity offers that this node's host sends to homes. */
 final class ResourceOffers {
   private final HostId self;
-  private final ScheduleSettings settings;
+  private final PlacementSettings settings;
   private final BackfillReservation backfill;
   private final HomeFairShare fairShare;
-  private Guests guests;
-  private NextJob localNextJob;
+  private Guests guests = new Guests(List.of(), Resources.NONE, 0, 0, Map.of());
+  private boolean hasHostReported;
+  private @Nullable NextJob localNextJob;
   private long localPendingTasks;
   private boolean holdsCapacity;
-  private RoomWish publishedReservation;
+  private @Nullable RoomWish publishedReservation;
   private boolean resendAll;
   private final Map<NodeName, Invitation> lastOffers = new HashMap<>();
   private Set<NodeName> recipients = Set.of();
   private long seq;
   private long sentCount;
 
-  ResourceOffers(HostId self, ScheduleSettings settings) {
+  ResourceOffers(HostId self, PlacementSettings settings) {
     this.self = self;
     this.settings = settings;
     this.backfill = new BackfillReservation(settings.invitationAgeMax().toMillis());
@@ -58,18 +61,19 @@ final class ResourceOffers {
 
   void setGuests(Guests newGuests) {
     guests = newGuests;
+    hasHostReported = true;
   }
 
   /**
    * Sets a home's reservation request, or withdraws it if null. Returns true if the reserved job
    * changed.
    */
-  boolean setReservationRequest(NodeName home, RoomWish request, SchedulerTime now) {
+  boolean setReservationRequest(NodeName home, @Nullable RoomWish request, ClockReading now) {
     return backfill.setRequest(home, request, now.bootMillis());
   }
 
   /** Sets the local home's next job (null if none) and its number of pending tasks. */
-  void setLocalQueue(NextJob nextJob, long pendingTasks) {
+  void setLocalQueue(@Nullable NextJob nextJob, long pendingTasks) {
     localNextJob = nextJob;
     localPendingTasks = pendingTasks;
   }
@@ -80,7 +84,7 @@ final class ResourceOffers {
   }
 
   private Allocation allocate(
-      List<LoadReport> peerReports, ClusterUsage usage, int admissionLimit, SchedulerTime now) {
+      List<LoadReport> peerReports, ClusterUsage usage, int admissionLimit, ClockReading now) {
     List<Claim> claims = new ArrayList<>();
     if (localNextJob != null) {
       claims.add(
@@ -115,22 +119,22 @@ final class ResourceOffers {
     return guests.placedByHome().getOrDefault(home, 0L);
   }
 
-  private List<BackfillReservation.RunningTask> runningTasks(SchedulerTime now) {
+  private List<BackfillReservation.RunningTask> runningTasks(ClockReading now) {
     return guests.guests().stream()
         .filter(guest -> guest.phase() != GuestActivity.LEFT)
         .map(
             guest ->
                 BackfillReservation.RunningTask.of(
-                    guest.spec(), arrivalMillis(guest, now), now.wallMillis()))
+                    guest.spec(), arrivalMillis(guest, now), now.epochMillis()))
         .toList();
   }
 
-  private static long arrivalMillis(GuestView guest, SchedulerTime now) {
-    return guest.phase() == GuestActivity.ARRIVING ? now.wallMillis() : guest.arrivedAtMillis();
+  private static long arrivalMillis(GuestView guest, ClockReading now) {
+    return guest.phase() == GuestActivity.ARRIVING ? now.epochMillis() : guest.arrivedAtMillis();
   }
 
   /** Sends the active reservation to the host if it has changed. */
-  void publishReservation(Consumer<ProcessHost.Command> host, SchedulerTime now) {
+  void publishReservation(Consumer<@Nullable RoomWish> host, ClockReading now) {
     RoomWish reservation =
         backfill
             .activeRequest(now.bootMillis())
@@ -138,7 +142,7 @@ final class ResourceOffers {
             .orElse(null);
     if (!Objects.equals(reservation, publishedReservation)) {
       publishedReservation = reservation;
-      host.accept(new ProcessHost.ReserveCapacity(reservation));
+      host.accept(reservation);
     }
   }
 
@@ -161,10 +165,10 @@ final class ResourceOffers {
       ClusterView cluster,
       int admissionLimit,
       Predicate<NodeName> isAdmitted,
-      SchedulerTime now,
-      Transport transport) {
+      ClockReading now,
+      BiConsumer<NodeName, WireMessage> sender) {
     LoadReport localReport = cluster.localReport(now.bootMillis());
-    if (guests == null || localReport == null) {
+    if (!hasHostReported || localReport == null) {
       return;
     }
     Allocation allocation =
@@ -173,10 +177,10 @@ final class ResourceOffers {
             : Allocation.CLOSED;
     Invitation response = createInvitation(home, allocation.shareOf(home), localReport);
     lastOffers.computeIfPresent(home, (name, lastOffer) -> response);
-    transport.send(home, response);
+    sender.accept(home, response);
   }
 
-  private Invitation createInvitation(NodeName home, Share share, LoadReport load) {
+  private Invitation createInvitation(NodeName home, Share share, @Nullable LoadReport load) {
     sentCount++;
     return new Invitation(
         self,
@@ -211,9 +215,9 @@ final class ResourceOffers {
       ClusterView cluster,
       int admissionLimit,
       Predicate<NodeName> isAdmitted,
-      SchedulerTime now,
+      ClockReading now,
       RandomGenerator random) {
-    if (guests == null) {
+    if (!hasHostReported) {
       return Map.of();
     }
     List<LoadReport> peerReports = admittedPeers(cluster, isAdmitted);

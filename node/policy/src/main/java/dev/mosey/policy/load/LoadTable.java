@@ -173,18 +173,6 @@ public final class LoadTable {
         : longs[row * LONG_COLUMNS + WAITING];
   }
 
-  /** Returns the reports up to the given age that show pending tasks, in no particular order. */
-  public List<LoadReport> reportsWithPendingTasks(long ageMaxMillis, long nowMillis) {
-    List<LoadReport> reports = new ArrayList<>(0);
-    for (int row = 0; row < size; row++) {
-      if (longs[row * LONG_COLUMNS + WAITING] > 0
-          && nowMillis - sampledAtMillis[row] <= ageMaxMillis) {
-        reports.add(read(row, nowMillis));
-      }
-    }
-    return reports;
-  }
-
   /**
    * Returns the lowest load that any node other than {@code excludedNode} would have with the
    * additional demand, or infinity if there is no such node. Ignores report age and allocates

@@ -15,13 +15,16 @@ import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.NodeLoss;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
@@ -30,6 +33,9 @@ import java.util.stream.Stream;
  * second, gossips every half second, and places its own submissions using its current load table.
  */
 final class LiveDriver implements Driver, StepClock.Listener {
+  /** The age of the load reports after skipped time, and the shortest time worth catching up on. */
+  static final long CATCH_UP_MILLIS = 1_000;
+
   private static final int PHASES_MAX = 50;
 
   /** A resource amount that exceeds any request. */
@@ -48,12 +54,13 @@ final class LiveDriver implements Driver, StepClock.Listener {
   private final Settings settings;
   private final boolean skipsIdleTime;
   private final Tunes tunes;
-  private final RandomGenerator random;
+  final RandomGenerator random;
   private final GossipPolicy gossip;
   private final long reportAgeMax;
   private final long residencyMillis;
   private SimulatedCluster cluster;
-  private TaskPlacer placement;
+  private SchedulerNetwork schedulers;
+  private long gossipedAtMillis;
   private boolean isFaultFree;
   private StepClock clock;
   private SimulatedNode[] nodes;
@@ -61,6 +68,7 @@ final class LiveDriver implements Driver, StepClock.Listener {
   private int phases;
   private int windowSize;
   private final Map<Amounts, Resources> resourcesCache = new HashMap<>();
+  private final Map<Resources, JobSpec> specCache = new HashMap<>();
 
   private record Amounts(double cores, double memoryMb) {}
 
@@ -103,18 +111,40 @@ final class LiveDriver implements Driver, StepClock.Listener {
     names = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       names.add(NodeName.of(String.format("n%05d", i)));
-      nodes[i] = new SimulatedNode(names.get(i), cluster.machines[i], settings.tableCapacity());
+      SimulatedHome home =
+          cluster.tasks.isBatch()
+              ? new BatchHome(names.get(i), cluster)
+              : new FifoHome(names.get(i), cluster.tasks, this::specOf);
+      nodes[i] =
+          new SimulatedNode(names.get(i), cluster.machines[i], home, settings.tableCapacity());
     }
     phases = Math.min(PHASES_MAX, count);
-    placement =
-        cluster.tasks.isBatch()
-            ? new BatchPlacement(cluster, random, this)
-            : new SimulatedPlacement(cluster, random, this);
+    schedulers = new SchedulerNetwork(cluster, this, Set.copyOf(names));
     clock = new StepClock(cluster, phases, skipsIdleTime, this);
     clock.start();
     if (count <= settings.tableCapacity() && count <= 2_048) {
       seedLoadTables();
     }
+    for (SimulatedNode node : nodes) {
+      node.scheduler = new SimulatedScheduler(node, cluster, this, schedulers);
+    }
+    schedulers.deliver();
+  }
+
+  private JobSpec specOf(int task) {
+    if (specCache.size() > CACHED_RESOURCES_MAX) {
+      specCache.clear();
+    }
+    return specCache.computeIfAbsent(
+        request(task),
+        request ->
+            PlainJob.of(
+                "true",
+                request,
+                0,
+                SimulatedCluster.LEASE_MILLIS,
+                MoveMode.CHECKPOINT,
+                NodeLoss.RESTART));
   }
 
   /** Gives every node a report from every other node, as in a long-running cluster. */
@@ -135,10 +165,13 @@ final class LiveDriver implements Driver, StepClock.Listener {
 
   @Override
   public void onStep(int phase, boolean isBalanceStep) {
+    gossipedAtMillis = cluster.nowMillis();
     SimulatedNode observer = nodes[phase];
     if (isBalanceStep && observer.machine.isUp) {
       // All nodes see about the same cluster-wide load, so one node observes it for all.
-      policy = policy.observe(states(observer).values(), cluster.nowMillis());
+      policy =
+          policy.observe(
+              observer.view().placementStates(cluster.nowMillis()).values(), cluster.nowMillis());
     }
     for (int i = phase; i < nodes.length; i += phases) {
       SimulatedNode node = nodes[i];
@@ -149,14 +182,15 @@ final class LiveDriver implements Driver, StepClock.Listener {
         node.sample(cluster.load(node.machine), cluster.nowMillis());
       }
       sendGossip(node);
-      placement.onGossipStep(node);
+      schedulers.onLoadsChanged();
+      node.scheduler.refreshIfDue();
       if (isBalanceStep) {
         balance(node);
       }
     }
   }
 
-  /** Called by the placer when a task has arrived, started, migrated or finished. */
+  /** Called after a task has arrived, started, migrated or finished. */
   void onActivity() {
     if (cluster.tasks.isBatch() && !clock.isRunning()) {
       // Real nodes also observe the tasks that run during skipped steps.
@@ -166,14 +200,27 @@ final class LiveDriver implements Driver, StepClock.Listener {
     clock.onActivity();
   }
 
-  /** Replaces the skipped gossip with a recent report from every node. */
+  /** Replaces the skipped gossip with a recent report from every node, and renews the offers. */
   @Override
   public void onResume() {
+    gossipedAtMillis = cluster.nowMillis();
     for (SimulatedNode sender : nodes) {
-      LoadReport latest = report(sender).aged(1_000);
+      LoadReport latest = report(sender).aged(CATCH_UP_MILLIS);
       for (SimulatedNode receiver : nodes) {
         receiver.table.merge(latest, cluster.nowMillis());
       }
+    }
+    schedulers.onLoadsChanged();
+    Stream.of(nodes).forEach(node -> node.scheduler.refreshIfDue());
+  }
+
+  /** Brings the nodes up to date before they place a task after skipped time. */
+  void catchUp() {
+    if (!clock.isRunning()
+        && cluster.checker.pendingCount() > 0
+        && cluster.nowMillis() - gossipedAtMillis >= CATCH_UP_MILLIS) {
+      onResume();
+      schedulers.deliver();
     }
   }
 
@@ -207,7 +254,7 @@ final class LiveDriver implements Driver, StepClock.Listener {
     return skipsIdleTime;
   }
 
-  NodeState currentState(SimulatedNode node) {
+  private NodeState currentState(SimulatedNode node) {
     return selfState(node, /* useLocalLoad= */ false);
   }
 
@@ -223,7 +270,7 @@ final class LiveDriver implements Driver, StepClock.Listener {
    * Returns the free resources. Only batch tasks reserve cores, and only declared memory is
    * reserved.
    */
-  private Resources freeResources(Machine machine) {
+  Resources freeResources(Machine machine) {
     return resources(
         cluster.tasks.isBatch() ? machine.freeCores() : UNLIMITED,
         cluster.scenario.isMemoryDeclared() ? Math.max(0, machine.freeMb()) : UNLIMITED);
@@ -270,6 +317,7 @@ final class LiveDriver implements Driver, StepClock.Listener {
         }
       }
     }
+    node.scheduler.setUnreachable(Set.copyOf(suspects));
     NodeName target = gossip.nextRecipient(node.lastGossipTarget, livePeers, suspects, random);
     node.lastGossipTarget = target;
     Network network = cluster.scenario.network();
@@ -286,29 +334,6 @@ final class LiveDriver implements Driver, StepClock.Listener {
         }
       }
     }
-  }
-
-  /** Returns the advertised states of all reachable nodes, which a home uses for placement. */
-  Map<NodeName, NodeState> states(SimulatedNode home) {
-    return states(home, /* useLocalLoad= */ false, /* ageMax= */ Long.MAX_VALUE);
-  }
-
-  /** Returns the states of this node and all reachable nodes, including in-flight load. */
-  private Map<NodeName, NodeState> states(SimulatedNode node, boolean useLocalLoad, long ageMax) {
-    long now = cluster.nowMillis();
-    int self = node.machine.number;
-    Map<NodeName, NodeState> states = HashMap.newHashMap(Math.min(node.table.size(), 1_024));
-    node.table.forEach(
-        ageMax,
-        now,
-        (report, knownMillis) -> {
-          NodeName name = report.host().node();
-          if (!name.equals(node.name) && (isFaultFree || appearsReachable(self, indexOf(name)))) {
-            states.put(name, NodeState.of(report, knownMillis));
-          }
-        });
-    states.put(node.name, selfState(node, useLocalLoad));
-    return node.inFlightLoad.applyTo(states, now);
   }
 
   /** Returns the node's own state, with either its advertised load or its local load estimate. */
@@ -337,7 +362,7 @@ final class LiveDriver implements Driver, StepClock.Listener {
     for (int i = 0; i < node.machine.runningCount(); i++) {
       candidates.add(candidate(node, node.machine.taskAt(i)));
     }
-    Map<NodeName, NodeState> states = states(node, /* useLocalLoad= */ true, 2 * reportAgeMax);
+    Map<NodeName, NodeState> states = node.view().migrationStates(now);
     NodeState localState = states.remove(node.name);
     BalanceInput input =
         new BalanceInput(
@@ -350,23 +375,28 @@ final class LiveDriver implements Driver, StepClock.Listener {
             node.audit.marginFactor());
     BalanceDecision decision = policy.decide(input, random);
     for (Departure departure : decision.departures()) {
-      startMigration(node, departure, now);
+      startMigration(node, departure, states.get(departure.target()).ageMillis(), now);
     }
   }
 
-  private void startMigration(SimulatedNode node, Departure departure, long now) {
+  private void startMigration(SimulatedNode node, Departure departure, long age, long now) {
     int task = (int) departure.id().job() - 1;
     int to = indexOf(departure.target());
-    long age = node.table.get(departure.target(), now).ageMillis();
+
     cluster.checker.checkDecision(
         task, cluster.residentMillis(task), residencyMillis, age, reportAgeMax, now);
     cluster.recorder.recordReportAge(age);
     if (canAdmit(departure.target(), task)
-        && placement.respectsReservation(nodes[to], task)
+        && nodes[to].scheduler.canBackfill(task)
         && cluster.startMigration(
             task, to, tunes.number(Tune.COST_SETUP), departure.gainSeconds())) {
       node.outgoingCount++;
-      node.inFlightLoad.add(task, departure.target(), departure.request(), now);
+      node.view().inFlight().add(task, departure.target(), departure.request(), now);
+      for (SimulatedNode end : List.of(node, nodes[to])) {
+        end.migratingTasks.add(task);
+        end.scheduler.publishGuests();
+      }
+      schedulers.onLoadsChanged();
     } else {
       node.backoffDeadlines.put(task, now + BACK_OFF_MILLIS);
     }
@@ -375,7 +405,7 @@ final class LiveDriver implements Driver, StepClock.Listener {
   private Candidate candidate(SimulatedNode node, int task) {
     long bytes = (long) cluster.tasks.memoryMb(task) << 20;
     return new Candidate(
-        new ProcessId(nodes[cluster.tasks.home(task)].name, task + 1, ProcessId.SINGLE),
+        idOf(task),
         request(task),
         cluster.residentMillis(task),
         cluster.isFirstAttempt(task),
@@ -393,31 +423,59 @@ final class LiveDriver implements Driver, StepClock.Listener {
         cluster.scenario.isMemoryDeclared() ? cluster.tasks.memoryMb(task) : 0);
   }
 
+  SimulatedNode homeOf(int task) {
+    return nodes[cluster.tasks.home(task)];
+  }
+
+  ProcessId idOf(int task) {
+    return new ProcessId(homeOf(task).name, task + 1, ProcessId.SINGLE);
+  }
+
   @Override
   public void onTaskArrived(int task) {
-    placement.onTaskArrived(task);
+    catchUp();
+    homeOf(task).home.add(task, request(task));
+    homeOf(task).scheduler.publishQueue();
+    schedulers.onTasksChanged();
   }
 
   @Override
   public void onTaskFinished(int task, Machine machine) {
-    placement.onTaskFinished(task, nodes[machine.number]);
+    catchUp();
+    SimulatedNode home = homeOf(task);
+    home.home.recordFinish(task);
+    nodes[machine.number].scheduler.publishGuests();
+    if (cluster.tasks.isBatch()) {
+      home.scheduler.publishQueue();
+    }
+    schedulers.onTasksChanged();
   }
 
   @Override
   public void onMigrationFinished(int task, int from, int to, boolean failed) {
     nodes[from].outgoingCount--;
-    placement.onMigrationFinished();
+    releaseFinishedMigrations(nodes[from]);
+    releaseFinishedMigrations(nodes[to]);
     if (failed) {
-      nodes[from].inFlightLoad.remove(task);
+      nodes[from].view().inFlight().remove(task);
       nodes[from].backoffDeadlines.put(task, cluster.nowMillis() + BACK_OFF_MILLIS);
+    }
+  }
+
+  private void releaseFinishedMigrations(SimulatedNode node) {
+    if (node.migratingTasks.removeIf(task -> !cluster.isMigrating(task))) {
+      node.scheduler.publishGuests();
+      schedulers.onTasksChanged();
     }
   }
 
   @Override
   public void onMachineStateChanged(Machine machine) {
+    Stream.of(nodes).forEach(this::releaseFinishedMigrations);
     SimulatedNode node = nodes[machine.number];
     node.reset();
     node.outgoingCount = 0;
+    node.scheduler = new SimulatedScheduler(node, cluster, this, schedulers);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.mosey.sim.cluster;
 
+import dev.mosey.policy.lease.ClockReading;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -162,6 +163,15 @@ final class SimulatedCluster {
 
   long nowMillis() {
     return nowMicros / 1_000;
+  }
+
+  /** The wall clock starts at 1, because the job records treat the time 0 as unset. */
+  ClockReading now() {
+    return new ClockReading(nowMillis() + 1, nowMillis());
+  }
+
+  boolean isMigrating(int task) {
+    return targetByTask[task] >= 0;
   }
 
   /** True once all tasks have been submitted. */

@@ -1,66 +1,58 @@
 package dev.mosey.sim.cluster;
 
-import dev.mosey.policy.balance.InFlightLoad;
 import dev.mosey.policy.balance.MoveAudit;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.load.SmoothedLoads;
-import dev.mosey.policy.place.BackfillReservation;
-import dev.mosey.policy.place.ReservationRequests;
+import dev.mosey.policy.schedule.ClusterView;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** The load monitor and scheduler state of one simulated node. */
 final class SimulatedNode {
-  /** Mirrors the daemon's {@code visible-after} setting. */
-  private static final long VISIBLE_AFTER_MILLIS = 1_500;
-
-  /** Mirrors the daemon's {@code move-patience} setting. */
-  private static final long MIGRATION_TIMEOUT_MILLIS = 600_000;
-
-  /** Mirrors the daemon's {@code invitation-age-max} setting. */
-  private static final long RESERVATION_TTL_MILLIS = 10_000;
-
-  private static final int IN_FLIGHT_MAX = 20_000;
 
   /** After this time, the smoothed loads are within 0.1% of a constant load. */
   private static final int CONVERGENCE_SECONDS = 60;
 
   final NodeName name;
   final Machine machine;
-  final InFlightLoad<Integer> inFlightLoad =
-      new InFlightLoad<>(VISIBLE_AFTER_MILLIS, MIGRATION_TIMEOUT_MILLIS, IN_FLIGHT_MAX);
-  final Deque<Integer> pendingTasks = new ArrayDeque<>();
   final Map<Integer, Long> backoffDeadlines = new HashMap<>();
   final Map<NodeName, Double> measuredBandwidths = new HashMap<>();
-  final BackfillReservation reservation = new BackfillReservation(RESERVATION_TTL_MILLIS);
-  ReservationRequests reservationRequests = new ReservationRequests();
 
-  /** The host that reserves capacity for this node's first blocked job, or null. */
-  NodeName reservationHost;
+  final SimulatedHome home;
 
+  /** The tasks that are migrating to or from this node. They hold capacity at both ends. */
+  final Set<Integer> migratingTasks = new TreeSet<>();
+
+  HostId host;
+  SimulatedScheduler scheduler;
   LoadTable table;
   MoveAudit audit = MoveAudit.INITIAL;
   NodeName lastGossipTarget;
   int outgoingCount;
   private final int tableCapacity;
   private SmoothedLoads loads = SmoothedLoads.NONE;
-  private HostId host;
+
   private long seq;
   private double lastLoad;
   private long sampledAtMillis;
 
-  SimulatedNode(NodeName name, Machine machine, int tableCapacity) {
+  SimulatedNode(NodeName name, Machine machine, SimulatedHome home, int tableCapacity) {
+    this.home = home;
     this.name = name;
     this.machine = machine;
     this.tableCapacity = tableCapacity;
     this.host = new HostId(name, 1);
     this.table = new LoadTable(tableCapacity, 8);
+  }
+
+  ClusterView view() {
+    return scheduler.loop.cluster();
   }
 
   /** Clears the volatile state, as a restart of the machine does. */
@@ -70,8 +62,6 @@ final class SimulatedNode {
     lastGossipTarget = null;
     host = new HostId(name, host.session() + 1);
     backoffDeadlines.clear();
-    reservationRequests = new ReservationRequests();
-    reservationHost = null;
   }
 
   /** Updates the smoothed loads. Called once per second. */
@@ -133,9 +123,9 @@ final class SimulatedNode {
         /* pressureMemory= */ -1,
         /* pressureIo= */ -1,
         "open",
-        pendingTasks.size(),
-        /* headPriority= */ 0,
-        /* headAgeMillis= */ 0,
+        home.pendingCount(),
+        PlainJob.PRIORITY,
+        /* headAgeMillis= */ Math.min(1, home.pendingCount()),
         /* machine= */ null,
         /* foreign= */ 0);
   }

@@ -113,7 +113,7 @@ public record Guest(
         || Reason.causeOf(why) == Cause.CANCELLED_ON_HOST;
   }
 
-  /** The lifecycle phase of a guest on its host. */
+  /** The lifecycle phase of a guest on its host. {@code GuestLifeCycle} lists the transitions. */
   public enum Phase {
     /**
      * Prefetched while the host was full. Uses no capacity, and returns to the home unless it

@@ -196,6 +196,12 @@ final class GuestTable {
   }
 
   void put(Guest guest) {
+    GuestLifeCycle.check(guest(guest.id(), guest.incarnation()), guest);
+    restore(guest);
+  }
+
+  /** Adds a guest of an earlier daemon, which may be in any phase. */
+  void restore(Guest guest) {
     NavigableMap<Integer, Guest> byIncarnation =
         guests.computeIfAbsent(guest.id(), id -> new TreeMap<>());
     Guest previous = byIncarnation.put(guest.incarnation(), guest);

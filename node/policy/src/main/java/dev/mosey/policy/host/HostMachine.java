@@ -57,7 +57,7 @@ public final class HostMachine {
     for (Guest guest : spooledGuests) {
       GuestBuilder builder = GuestBuilder.of(guest);
       builder.hasWorkload = false;
-      table.put(builder.build());
+      table.restore(builder.build());
       table.connection(guest.id().home());
     }
   }
@@ -77,7 +77,7 @@ public final class HostMachine {
     this(self, settings, rules, spooledGuests, booksIds);
     table.oldestGuestSession = handoverState.oldestSession();
     for (Guest guest : handoverState.guests()) {
-      table.put(guest);
+      table.restore(guest);
       table.connection(guest.id().home());
     }
   }

@@ -37,7 +37,7 @@ final class WorkloadEventHandler {
     if (guest == null) {
       return;
     }
-    if (guest.phase().isTerminal()) {
+    if (guest.phase().isTerminal() || guest.phase() == Guest.Phase.DRAINING) {
       transition.put(withoutWorkload(guest));
       return;
     }

@@ -234,6 +234,8 @@ public final class ProcessHost {
   private final HostDependencies dependencies;
   private final HostMachine machine;
   private final WorkloadFactory workloadFactory;
+  private final HostResources resources;
+  private final MigrationReceiver receiver;
   private final GuestProcess.Dependencies guestDependencies;
   private final Map<Key, ActorRef<ProcessCommand>> guestActors = new HashMap<>();
   private final Map<ProcessId, List<ActorRef<MoveOutcome>>> migrationWaiters = new HashMap<>();
@@ -264,8 +266,10 @@ public final class ProcessHost {
     this.timers = timers;
     this.batchTimers = new CoalescingTimers<>(context.getSelf(), timers);
     this.dependencies = dependencies;
-    this.workloadFactory =
-        new WorkloadFactory(dependencies, () -> context.getSelf().tell(new NotifyWatchers()));
+    this.workloadFactory = new WorkloadFactory(dependencies);
+    this.resources =
+        new HostResources(dependencies, () -> context.getSelf().tell(new NotifyWatchers()));
+    this.receiver = new MigrationReceiver(dependencies, workloadFactory, resources);
     this.machine =
         new HostMachine(
             dependencies.transport().self(),
@@ -391,7 +395,7 @@ public final class ProcessHost {
             case MemberChanged changed -> onMemberChanged(changed);
             case Watch watch -> {
               watchers.add(watch.watcher());
-              watch.watcher().tell(workloadFactory.view(machine));
+              watch.watcher().tell(resources.view(machine));
             }
             case BlobsInUse query -> query.replyTo().tell(blobsInUse());
             case ListGuests(var homes, var replyTo) ->
@@ -487,7 +491,7 @@ public final class ProcessHost {
         new HostInput.OfferReceived(source, offer, /* unsuitableReason= */ null);
     if (pendingOffers.put(offer.id(), input) == null) {
       context.pipeToSelf(
-          workloadFactory.examineOffer(source, offer),
+          receiver.examineOffer(source, offer),
           (refusal, failure) ->
               new OfferPrepared(
                   offer.id(), failure == null ? refusal.orElse(null) : ErrorMessages.of(failure)));
@@ -553,7 +557,7 @@ public final class ProcessHost {
               signal.incarnation(),
               new ProcessCommand.Signal(signal.signal(), signal.target(), signal.step()));
       case HostEffect.FetchImage fetch ->
-          workloadFactory
+          receiver
               .fetch(fetch)
               .thenAccept(input -> context.getSelf().tell(new MachineInput(input)));
       case HostEffect.SpoolPut put -> deferredSpool.put(put.guest(), monotonicMillis());
@@ -636,13 +640,13 @@ public final class ProcessHost {
     dependencies.keeper().heartbeat();
     if (ticks++ % TICKS_PER_USAGE == 0) {
       dependencies.keeper().requestUsage();
-      workloadFactory.updateSharedCpuWeight(
+      resources.updateSharedCpuWeight(
           machine.allGuests().stream().filter(Guest::bodyThere).count());
     }
-    workloadFactory.checkDiskSpace();
+    resources.checkDiskSpace();
     handle(new HostInput.Tick());
     outboxes.retain((id, incarnation) -> machine.guest(id, incarnation) != null);
-    workloadFactory.retainExpected(
+    receiver.retainExpected(
         id -> pendingOffers.containsKey(id) || machine.hasIncomingMigration(id));
     for (Guest guest : deferredSpool.takeDue(monotonicMillis())) {
       spool(guest);
@@ -701,7 +705,7 @@ public final class ProcessHost {
 
   private void notifyWatchers() {
     batchTimers.onReceived(new NotifyWatchers());
-    Guests view = workloadFactory.view(machine);
+    Guests view = resources.view(machine);
     watchers.forEach(watcher -> watcher.tell(view));
     completeShutdownIfIdle();
   }

@@ -117,7 +117,7 @@ public final class ProcessFixture implements AutoCloseable {
             JobFiles.LOCAL,
             null,
             null);
-    this.workloads = new WorkloadFactory(dependencies, () -> {});
+    this.workloads = new WorkloadFactory(dependencies);
     this.heartbeatThread = Thread.ofVirtual().start(this::sendHeartbeats);
   }
 

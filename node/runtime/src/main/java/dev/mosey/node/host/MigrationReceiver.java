@@ -1,0 +1,219 @@
+package dev.mosey.node.host;
+
+import dev.mosey.node.host.checkpoint.BaseImages;
+import dev.mosey.node.host.workload.ErrorMessages;
+import dev.mosey.node.host.workload.WorkloadEvent;
+import dev.mosey.node.stream.BaseCopy;
+import dev.mosey.node.user.Users;
+import dev.mosey.policy.host.HostEffect;
+import dev.mosey.policy.host.HostInput;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.wire.Offer;
+import dev.mosey.protocol.wire.Report.RefusalCode;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+
+/** Prepares this node for the tasks that migrate to it, and fetches their images. */
+final class MigrationReceiver {
+  private final HostDependencies dependencies;
+  private final WorkloadFactory workloads;
+  private final HostResources resources;
+  private final GuestBlobs blobs;
+  private final BaseImages baseImages;
+  private final Executor blockingExecutor = Executors.newVirtualThreadPerTaskExecutor();
+
+  MigrationReceiver(
+      HostDependencies dependencies, WorkloadFactory workloads, HostResources resources) {
+    this.dependencies = dependencies;
+    this.workloads = workloads;
+    this.resources = resources;
+    this.blobs = workloads.blobs();
+    this.baseImages = new BaseImages(dependencies.blobSource(), workloads.imagesDirectory());
+  }
+
+  /** Returns why this node cannot run the job, or null. Checked before accepting a migration. */
+  private String refusalReason(JobSpec spec) {
+    if (resources.isDiskFull()) {
+      return "the node's disk is full";
+    }
+    String reason = dependencies.users().refusalReason(spec.user());
+    if (reason != null) {
+      return reason;
+    }
+    return switch (spec.kind()) {
+      case COMMAND, JAVA ->
+          spec.staging() != null
+                  || spec.exports() != null
+                  || dependencies.users().hasDirectory(spec.user(), Path.of(spec.cwd()))
+              ? null
+              : "no such directory: " + spec.cwd();
+      case UNKNOWN -> "the node does not support this kind of job";
+    };
+  }
+
+  /**
+   * Mounts the job's files if necessary, and completes with the reason if the job cannot run on
+   * this node.
+   */
+  private CompletableFuture<Optional<String>> findObstacle(JobSpec spec) {
+    String refusalReason = refusalReason(spec);
+    if (refusalReason != null) {
+      return CompletableFuture.completedFuture(Optional.of(refusalReason));
+    }
+    return dependencies
+        .jobFiles()
+        .prepare(spec)
+        .thenApply(access -> Optional.ofNullable(access.failureReason()));
+  }
+
+  /** Prepares for an offered task in the background, and completes with a reason to refuse it. */
+  CompletableFuture<Optional<String>> examineOffer(NodeName source, Offer offer) {
+    CompletableFuture<Optional<String>> check =
+        CompletableFuture.completedFuture(offer.spec())
+            .thenComposeAsync(this::findObstacle, blockingExecutor);
+    return check
+        .thenComposeAsync(
+            obstacle ->
+                obstacle.isEmpty()
+                    ? prepareForOffer(source, offer)
+                    : CompletableFuture.<Void>completedFuture(null),
+            blockingExecutor)
+        .orTimeout(dependencies.guestSettings().offerTimeoutMillis() * 3 / 4, TimeUnit.MILLISECONDS)
+        .handle(
+            (_, failure) ->
+                check
+                    .getNow(Optional.of("the node is still checking the job's working directory"))
+                    .or(() -> Optional.ofNullable(missingBlobsReason(offer.spec(), failure))));
+  }
+
+  /**
+   * Prepares for an offered task in order to shorten its downtime: fetches its blobs, starts a
+   * worker and pre-copies the base image. The worker reads that image to load its classes and grow
+   * its heap, which makes reading the final image ten times faster. Completes when all steps have
+   * finished; see {@link #missingBlobsReason} for failures.
+   */
+  private CompletionStage<Void> prepareForOffer(NodeName source, Offer offer) {
+    if (offer.forFiles()) {
+      resources.recordReturnForFiles(offer.id());
+    }
+    boolean isLive = offer.spec().kind() == Kind.COMMAND && offer.spec().move() == MoveMode.LIVE;
+    if (isLive && offer.base() != null) {
+      return workloads
+          .prefetch(offer.id(), offer.spec())
+          .thenCombine(fetchBaseImage(source, offer.base()), (ignored, baseImage) -> null);
+    }
+    return workloads
+        .prefetch(offer.id(), offer.spec())
+        .thenCombine(baseImages.preCopy(source, offer), (worker, base) -> base)
+        .thenCompose(
+            base ->
+                base == null || dependencies.users() != Users.SINGLE_USER
+                    ? CompletableFuture.completedFuture(null)
+                    : workloads.readAhead(offer.id(), base));
+  }
+
+  /** Fetches the base of the incremental image that will follow. */
+  private CompletionStage<Blob> fetchBaseImage(NodeName source, Blob baseImage) {
+    return CompletableFuture.runAsync(() -> blobs.verifyIfChanged(baseImage), blockingExecutor)
+        .thenCompose(ignored -> dependencies.blobSource().fetch(List.of(source), baseImage));
+  }
+
+  /**
+   * Returns why an offer must be refused because the job's blobs are unavailable, or null. A
+   * timeout is not a reason, since the blobs may still arrive in time.
+   *
+   * @param failure the failure of {@link #prepareForOffer}, or null
+   */
+  private String missingBlobsReason(JobSpec spec, Throwable failure) {
+    boolean mayStillArrive =
+        failure == null || ErrorMessages.unwrap(failure) instanceof TimeoutException;
+    return mayStillArrive || blobs.missingBlobs(spec).isEmpty()
+        ? null
+        : "the node cannot fetch the job's input files: "
+            + ErrorMessages.of(ErrorMessages.unwrap(failure));
+  }
+
+  /** Discards the base images of tasks that are no longer expected. */
+  void retainExpected(Predicate<ProcessId> isExpected) {
+    for (BaseCopy copy : baseImages.takeUnexpected(isExpected)) {
+      blockingExecutor.execute(copy::close);
+    }
+  }
+
+  /**
+   * Fetches an image into the blob store, and returns the result as an input for {@code
+   * HostMachine}.
+   */
+  CompletionStage<HostInput> fetch(HostEffect.FetchImage request) {
+    return CompletableFuture.completedFuture(request)
+        .thenComposeAsync(this::fetchImage, blockingExecutor);
+  }
+
+  private CompletionStage<HostInput> fetchImage(HostEffect.FetchImage request) {
+    Image image = request.image();
+    String obstacle = workloads.restoreObstacle(image);
+    if (obstacle != null) {
+      return CompletableFuture.completedFuture(
+          new HostInput.ImageFetchFailed(
+              request.id(), request.incarnation(), RefusalCode.NOT_ABLE, obstacle));
+    }
+    return fetch(request.id(), request.from(), image, request.inline())
+        .handle(
+            (ignored, failure) -> {
+              if (failure != null) {
+                WorkloadEvent.Refused refusal = WorkloadEvent.Refused.ofPreparation(failure);
+                return new HostInput.ImageFetchFailed(
+                    request.id(), request.incarnation(), refusal.code(), refusal.reason());
+              }
+              workloads.readAhead(request.id(), image);
+              return new HostInput.ImageFetched(
+                  request.id(),
+                  request.incarnation(),
+                  new Image(
+                      image.blob(),
+                      image.format(),
+                      dependencies.transport().self().node(),
+                      image.stdout(),
+                      image.stderr(),
+                      image.takenAtMillis()));
+            });
+  }
+
+  private CompletionStage<Blob> fetch(
+      ProcessId id, NodeName sourceNode, Image image, byte[] inline) {
+    if (inline == null) {
+      boolean wasLocal = dependencies.blobs().has(image.blob().sha256());
+      BaseCopy base = baseImages.take(id);
+      CompletionStage<Blob> fetched =
+          base == null
+              ? dependencies.blobSource().fetch(List.of(sourceNode), image.blob())
+              : dependencies.blobSource().fetch(List.of(sourceNode), image.blob(), base);
+      return fetched.thenApply(blob -> wasLocal ? blob : blobs.markFresh(blob));
+    }
+    return CompletableFuture.supplyAsync(
+            () -> {
+              Blob stored = dependencies.blobs().put(inline);
+              if (stored.equals(image.blob())) {
+                return blobs.markFresh(stored);
+              }
+              throw new IllegalArgumentException(
+                  "the received checkpoint does not match its checksum");
+            },
+            blockingExecutor)
+        .thenCompose(stored -> dependencies.blobSource().fetch(List.of(sourceNode), stored));
+  }
+}

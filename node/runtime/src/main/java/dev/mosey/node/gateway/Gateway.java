@@ -31,6 +31,7 @@ import dev.mosey.node.gateway.nodes.FeaturesApi;
 import dev.mosey.node.gateway.nodes.ForgetNodeApi;
 import dev.mosey.node.gateway.nodes.LinksApi;
 import dev.mosey.node.gateway.nodes.LoadHistoryApi;
+import dev.mosey.node.gateway.nodes.NodeActionsApi;
 import dev.mosey.node.gateway.nodes.NodesApi;
 import dev.mosey.node.gateway.nodes.PartnersApi;
 import dev.mosey.node.gateway.nodes.TunesApi;
@@ -191,13 +192,7 @@ public final class Gateway {
     ForgetNodeApi forgetNodeApi =
         new ForgetNodeApi(queries, self, dependencies.cluster(), jobs, clusterQueries);
     forgetNodeApi.register(api);
-    this.nodes =
-        new NodesApi(
-            queries,
-            new NodesApi.Dependencies(self, dependencies.features(), dependencies.daemon()),
-            forgetNodeApi,
-            clusterQueries,
-            blockingExecutor);
+    this.nodes = new NodesApi(queries, self, dependencies.features(), clusterQueries);
     this.directories =
         new DirectoriesApi(
             clusterQueries,
@@ -213,6 +208,9 @@ public final class Gateway {
     createSubmitApi(dependencies, numbers).register(api);
     jobs.register(api);
     nodes.register(api);
+    new NodeActionsApi(
+            queries, self, dependencies.daemon(), forgetNodeApi, clusterQueries, blockingExecutor)
+        .register(api);
     registerStandaloneApis(dependencies);
     this.links =
         new LinksApi(
@@ -226,8 +224,7 @@ public final class Gateway {
     links.register(api);
     this.dependencyApi = new DependencyApi(queries, reader, clusterQueries);
     dependencyApi.register(api);
-    new UpdateApi(queries, jobs, numbers, clusterQueries, nodes, dependencies.clock())
-        .register(api);
+    new UpdateApi(queries, jobs, numbers, clusterQueries, dependencies.clock()).register(api);
 
     this.server =
         HttpRoutes.createServer(queries, dependencies, clusterQueries, jobs, api, blockingExecutor);
@@ -333,6 +330,7 @@ public final class Gateway {
   private SubmitApi createSubmitApi(Dependencies dependencies, JobNumbers numbers) {
     GatewaySettings settings = dependencies.settings();
     return new SubmitApi(
+        queries,
         dependencies.isHome(),
         new SubmitRules(
             settings.leaseShort(),
@@ -345,7 +343,6 @@ public final class Gateway {
         jobs,
         numbers,
         clusterQueries,
-        nodes,
         new SubmitDirectoryCheck(
             clusterQueries,
             directories.verifier(),

@@ -5,7 +5,7 @@ import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.jobs.JobsApi;
-import dev.mosey.node.gateway.nodes.NodesApi;
+import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobNumbers;
 import dev.mosey.node.gateway.query.NodeBlobs;
@@ -79,6 +79,7 @@ public final class SubmitApi {
 
   private static final Resources ONE_CORE = Resources.of(Map.of(Resources.CORES, 1.0));
 
+  private final ActorQueries queries;
   private final NodeName self;
   private final boolean isHome;
   private final SubmitRules rules;
@@ -87,7 +88,6 @@ public final class SubmitApi {
   private final JobsApi jobs;
   private final JobNumbers numbers;
   private final ClusterQueries clusterQueries;
-  private final NodesApi nodes;
   private final SubmitDirectoryCheck directoryCheck;
   private final AccountCheck accountCheck;
   private final NestedSubmissions nestedSubmissions;
@@ -95,6 +95,7 @@ public final class SubmitApi {
   private final Executor blockingExecutor;
 
   public SubmitApi(
+      ActorQueries queries,
       boolean isHome,
       SubmitRules rules,
       Supplier<CompletableFuture<Tunes>> tunes,
@@ -102,10 +103,11 @@ public final class SubmitApi {
       JobsApi jobs,
       JobNumbers numbers,
       ClusterQueries clusterQueries,
-      NodesApi nodes,
       SubmitDirectoryCheck directoryCheck,
       InstantSource clock,
       Executor blockingExecutor) {
+    this.queries = queries;
+
     this.self = clusterQueries.self();
     this.isHome = isHome;
     this.rules = rules;
@@ -114,7 +116,7 @@ public final class SubmitApi {
     this.jobs = jobs;
     this.numbers = numbers;
     this.clusterQueries = clusterQueries;
-    this.nodes = nodes;
+
     this.directoryCheck = directoryCheck;
     this.accountCheck = new AccountCheck(clusterQueries, directoryCheck.users(), blockingExecutor);
     this.nestedSubmissions = new NestedSubmissions(clusterQueries, blobs, blockingExecutor);
@@ -324,7 +326,7 @@ public final class SubmitApi {
   private CompletableFuture<ApiResponse> sendToHome(
       ApiRequest request, SubmitRequest submission, JobSpec spec) {
     if (request.flag("dry_run")) {
-      return nodes.previewPlacement(spec).thenApply(ApiResponse::ok);
+      return PlacementPreview.describe(queries, spec).thenApply(ApiResponse::ok);
     }
     for (Blob blob : blobsOf(spec)) {
       if (!blobs.has(blob)) {
@@ -433,8 +435,7 @@ public final class SubmitApi {
         spec.on().isEmpty() && spec.excludedNodes().isEmpty() && spec.resources().equals(ONE_CORE);
     return runsAnywhere
         ? CompletableFuture.completedFuture(Optional.empty())
-        : nodes
-            .unschedulableReason(spec)
+        : PlacementPreview.unschedulableReason(queries, spec)
             .thenApply(reason -> reason.map(text -> "no node can currently run this job: " + text))
             .exceptionally(failure -> Optional.empty()) // The job has been accepted regardless.
             .thenApply(warning -> joinNotes(warning, DirectoryRules.singleNodeNotice(spec)));

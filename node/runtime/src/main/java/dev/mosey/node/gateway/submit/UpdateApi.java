@@ -4,7 +4,6 @@ import static dev.mosey.policy.right.Permission.OWNER;
 
 import dev.mosey.node.gateway.jobs.ControlReplies;
 import dev.mosey.node.gateway.jobs.JobsApi;
-import dev.mosey.node.gateway.nodes.NodesApi;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobNumbers;
@@ -42,7 +41,6 @@ public final class UpdateApi {
   private final JobsApi jobs;
   private final JobNumbers numbers;
   private final ClusterQueries clusterQueries;
-  private final NodesApi nodes;
   private final InstantSource clock;
 
   public UpdateApi(
@@ -50,13 +48,12 @@ public final class UpdateApi {
       JobsApi jobs,
       JobNumbers numbers,
       ClusterQueries clusterQueries,
-      NodesApi nodes,
       InstantSource clock) {
     this.queries = queries;
     this.jobs = jobs;
     this.numbers = numbers;
     this.clusterQueries = clusterQueries;
-    this.nodes = nodes;
+
     this.clock = clock;
   }
 
@@ -217,8 +214,7 @@ public final class UpdateApi {
         base.on().equals(spec.on()) && base.not().equals(spec.not())
             ? null
             : NodeRequirements.unknownNodeWarning(spec, clusterQueries.nodeNames());
-    return nodes
-        .unschedulableReason(spec)
+    return PlacementPreview.unschedulableReason(queries, spec)
         .exceptionally(failure -> Optional.empty())
         .thenApply(
             reason ->

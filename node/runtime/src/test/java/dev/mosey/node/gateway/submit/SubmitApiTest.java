@@ -51,6 +51,7 @@ class SubmitApiTest {
 
   SubmitApiTest() {
     new SubmitApi(
+            null,
             false,
             new SubmitRules(
                 Duration.ofSeconds(10),
@@ -63,7 +64,6 @@ class SubmitApiTest {
             null,
             new JobNumbers(List::of, null, null),
             new ClusterQueries(BETA, this::cluster, peerGateways, null),
-            null,
             new SubmitDirectoryCheck(null, null, null, Users.SINGLE_USER, FilesMode.SHARED, false),
             InstantSource.fixed(Instant.EPOCH),
             Runnable::run)

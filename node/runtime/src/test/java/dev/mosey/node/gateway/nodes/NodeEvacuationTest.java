@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-class NodesApiTest {
+class NodeEvacuationTest {
   private static String describeRemaining(StayReason... reasons) {
     TreeMap<ProcessId, StayReason> remainingTasks = new TreeMap<>();
     for (StayReason reason : reasons) {
       remainingTasks.put(ProcessId.parse("alpha." + (remainingTasks.size() + 1)), reason);
     }
-    return NodesApi.describeRemaining(new EvacuationResult(List.of(), remainingTasks));
+    return NodeEvacuation.describeRemaining(new EvacuationResult(List.of(), remainingTasks));
   }
 
   @Test

@@ -1,0 +1,58 @@
+package dev.mosey.node.gateway.submit;
+
+import dev.mosey.node.gateway.query.ActorQueries;
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.files.DirectoryRules;
+import dev.mosey.policy.place.BestNodes;
+import dev.mosey.protocol.api.WhyView.Candidate;
+import dev.mosey.protocol.job.JobSpec;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Predicts the placement of a job that has not been submitted. */
+final class PlacementPreview {
+  private PlacementPreview() {}
+
+  /** Describes where a task would be placed now, for {@code --dry-run}. */
+  static CompletableFuture<Map<String, Object>> describe(ActorQueries queries, JobSpec spec) {
+    record Preview(
+        List<BestNodes.Choice> choices,
+        List<Candidate> candidates,
+        Optional<String> unschedulableReason) {}
+    return queries
+        .queryScheduler(
+            view ->
+                new Preview(
+                    view.bestNodes(spec.resources(), 1, Eligibility.of(spec)),
+                    view.candidates(/* job= */ null, spec, Map.of(), /* requirements= */ null),
+                    view.explainUnschedulable(spec)))
+        .thenApply(
+            preview -> {
+              Map<String, Object> body = new LinkedHashMap<>();
+              preview.choices().stream()
+                  .findFirst()
+                  .ifPresent(choice -> body.put("node", choice.node()));
+              body.put(
+                  "message",
+                  preview.choices().isEmpty()
+                      ? "the job would wait: "
+                          + preview.unschedulableReason().orElse("no node has free capacity")
+                      : "the job would start on " + preview.choices().getFirst().node());
+              DirectoryRules.singleNodeNotice(spec).ifPresent(note -> body.put("note", note));
+              body.put("nodes", preview.candidates());
+              return body;
+            });
+  }
+
+  /**
+   * Returns the reason why none of the current nodes could ever run the job, or empty if one could,
+   * now or later.
+   */
+  static CompletableFuture<Optional<String>> unschedulableReason(
+      ActorQueries queries, JobSpec spec) {
+    return queries.queryScheduler(view -> view.explainUnschedulable(spec));
+  }
+}

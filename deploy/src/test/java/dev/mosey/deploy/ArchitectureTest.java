@@ -71,7 +71,7 @@ class ArchitectureTest {
           String.join(
               "|",
               // These run when the daemon starts or stops.
-              "(ProcessHost|HomeActor)\\.(<init>|initialize|release)",
+              "(NodeGuardian|ProcessHost|HomeActor)\\.(<init>|initialize|release)",
               "(Scheduler|LoadMonitor|Membership)\\.(<init>|initialize|release)",
               "OutputReceiver.start|NativeKeeper.resumeAfterHandover|CriuCheckpointer.onAdopted",
               // These use only /proc and /sys.

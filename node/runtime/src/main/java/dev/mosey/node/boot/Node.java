@@ -1,19 +1,14 @@
 package dev.mosey.node.boot;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.ClusterTransport;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.cluster.PekkoConfig;
 import dev.mosey.node.cluster.Recipients;
-import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.cluster.address.ListenAddress;
-import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.MultiUserSettings;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.config.UnsafeSettings;
-import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.gateway.Gateway;
 import dev.mosey.node.gateway.events.Events;
@@ -21,32 +16,19 @@ import dev.mosey.node.gateway.nodes.DaemonControl;
 import dev.mosey.node.gateway.query.NodeActors;
 import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.home.Home;
-import dev.mosey.node.home.HomeDependencies;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.host.GuestDirectories;
-import dev.mosey.node.host.HostDependencies;
 import dev.mosey.node.host.LinkProbe;
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.state.DurableHostStateStore;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.keeper.Keeper;
-import dev.mosey.node.load.Calibration;
-import dev.mosey.node.load.LinuxMachine;
 import dev.mosey.node.load.LoadMonitor;
-import dev.mosey.node.load.LoadStateFiles;
-import dev.mosey.node.load.UserActivityMonitor;
-import dev.mosey.node.load.UserActivityProbe;
 import dev.mosey.node.login.LocalLogin;
-import dev.mosey.node.schedule.MigrationCostFile;
-import dev.mosey.node.schedule.MoveLedger;
-import dev.mosey.node.schedule.NodeModeFile;
 import dev.mosey.node.schedule.Scheduler;
-import dev.mosey.node.schedule.SchedulerDependencies;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.blob.BlobStore;
-import dev.mosey.node.store.disk.DataDirectory;
 import dev.mosey.node.store.journal.StoreSetup;
 import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.stream.Attachments;
@@ -54,14 +36,12 @@ import dev.mosey.node.stream.BlobFetcher;
 import dev.mosey.node.stream.BlobServer;
 import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.node.user.Users;
-import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.UserName;
-import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -70,8 +50,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -86,28 +64,23 @@ import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContext;
 
 /**
- * Creates this node's actors and connects them to each other. The daemon creates the node before
- * joining a cluster, so that the job records and ports are open by the time peers learn of it.
+ * Starts and stops this node's services, and its actors through {@link NodeGuardian}. The daemon
+ * creates the node before joining a cluster, so that the job records and ports are open by the time
+ * peers learn of it.
  */
 final class Node {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration TASK_STOP_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration OPEN_TIMEOUT = Duration.ofMinutes(5);
-  private static final String DEVICES_SETTING = "mosd.guests.devices";
   private final Dependencies dependencies;
-  private final Transport transport;
   private final Users users;
-  private final CrashInjector crashInjector;
   private final Events events;
   private final ActorSystem<Void> system;
   private final ExecutorService blockingExecutor = Executors.newVirtualThreadPerTaskExecutor();
@@ -118,11 +91,9 @@ final class Node {
   private final ActorRef<ProcessHost.Command> host;
   private final ActorRef<Scheduler.Command> scheduler;
   private final ActorRef<LoadMonitor.Command> loadMonitor;
-  private final CompletableFuture<ActorRef<LoadMonitor.Command>> loadMonitorFuture =
-      new CompletableFuture<>();
   private final FileService files;
-  private final CompletableFuture<JobFiles> jobFiles = new CompletableFuture<>();
   private final Gateway gateway;
+  private final CompletableFuture<Gateway> gatewayFuture = new CompletableFuture<>();
   private final PlacementGate placementGate;
   private final HttpPort httpPort;
   private final Optional<LocalLogin> login;
@@ -169,13 +140,12 @@ final class Node {
 
   private Node(Dependencies dependencies) {
     this.dependencies = dependencies;
-    UnsafeSettings unsafe = dependencies.settings().unsafe();
+
     this.users =
         NodeUsers.of(
             dependencies.settings().users(),
             dependencies.deputy() ? null : dependencies.store().directory().path());
-    this.transport = FaultInjectingTransport.wrapIfEnabled(dependencies.transport(), unsafe);
-    this.crashInjector = new CrashInjector(unsafe.haltAt(), unsafe.haltCount());
+
     this.lastMembership =
         new MembershipView(dependencies.self().node(), /* member= */ false, Map.of());
     this.events =
@@ -184,13 +154,7 @@ final class Node {
             dependencies.settings().gateway().eventLogCapacity(),
             Clock.systemUTC());
     NodeStore store = dependencies.store();
-    this.system =
-        ActorSystem.create(
-            Behaviors.empty(),
-            PekkoConfig.WORK_SYSTEM,
-            ActorSystemSetup.create(
-                BootstrapSetup.create(PekkoConfig.forWorkSystem(dependencies.settings())),
-                new StoreSetup(store.books())));
+
     StreamSettings streams = StreamSettings.from(dependencies.settings().effectiveConfig());
     this.blobServer = createBlobServer(store, streams);
     this.fetcher = createFetcher(store.home().guestBlobs(), streams);
@@ -200,22 +164,21 @@ final class Node {
         .fatalError()
         .thenAccept(error -> dependencies.onFatalError().accept(error.getMessage()));
     this.files = createFileService();
-    this.host = spawn(ProcessHost.create(hostDependencies()), "host");
-    this.home = spawn(Home.create(homeDependencies()), "home");
-    home.tell(new Home.Joined(/* hasJoined= */ false));
-    this.scheduler = spawn(Scheduler.create(schedulerDependencies()), "scheduler");
-    this.loadMonitor = spawn(LoadMonitor.create(loadMonitorDependencies()), "loads");
-    loadMonitorFuture.complete(loadMonitor);
-    startUserActivityMonitor();
+    IdleMemoryTrimmer trimmer = new IdleMemoryTrimmer(this::countUnfinishedTasks, this::freeMemory);
+    CompletableFuture<NodeActors> started = new CompletableFuture<>();
+    this.system = startGuardian(trimmer, started);
+    NodeActors actors = awaitActors(started);
+    this.host = actors.host();
+    this.home = actors.home();
+    this.scheduler = actors.scheduler();
+    this.loadMonitor = actors.loadMonitor();
     if (!dependencies.deputy()) {
       new PowerEvents(scheduler, () -> isLeaving).start();
     }
-    spawn(
-        ActorWatchdog.create(essentialActors(), () -> isShuttingDown, dependencies.onFatalError()),
-        "vitals");
-    this.gateway = createGateway();
-    jobFiles.complete(gateway.jobFiles());
-    connectActors();
+    this.gateway = createGateway(actors);
+    gatewayFuture.complete(gateway);
+    scheduleChecks(trimmer);
+    routeMessages();
     this.placementGate =
         new PlacementGate(
             store.directory(), () -> home.tell(new Home.SubscribeToQueue(this::onQueueChanged)));
@@ -228,6 +191,38 @@ final class Node {
             gateway, dependencies.settings().network(), dependencies.address(), dependencies.key());
     this.login = openLocalLogin();
     gateway.onOpened(httpUrls().url(), booksId);
+  }
+
+  private ActorSystem<Void> startGuardian(
+      IdleMemoryTrimmer trimmer, CompletableFuture<NodeActors> started) {
+    NodeGuardian.Services services =
+        new NodeGuardian.Services(
+            users,
+            events,
+            blobServer,
+            fetcher,
+            homeFetcher,
+            files,
+            blockingExecutor,
+            trimmer,
+            gatewayFuture,
+            () -> isLeaving,
+            () -> isShuttingDown);
+    return ActorSystem.create(
+        NodeGuardian.create(dependencies, services, started),
+        PekkoConfig.WORK_SYSTEM,
+        ActorSystemSetup.create(
+            BootstrapSetup.create(PekkoConfig.forWorkSystem(dependencies.settings())),
+            new StoreSetup(dependencies.store().books())));
+  }
+
+  /** Rethrows the guardian's failure as it is, because it may have a message for the user. */
+  private static NodeActors awaitActors(CompletableFuture<NodeActors> started) {
+    try {
+      return started.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
   }
 
   private BlobFetcher createFetcher(BlobStore blobs, StreamSettings streams) {
@@ -245,21 +240,6 @@ final class Node {
             dependencies.inheritedState() == null
                 ? List.of()
                 : dependencies.inheritedState().streams()));
-  }
-
-  private void startUserActivityMonitor() {
-    if (!dependencies.settings().schedule().admission().isAlwaysOpen()) {
-      UserActivityProbe activityProbe =
-          new UserActivityProbe(
-              Path.of(dependencies.settings().effectiveConfig().getString(DEVICES_SETTING)));
-      boolean watchesInput = dependencies.settings().schedule().admission().idleMillis() > 0;
-      spawn(
-          UserActivityMonitor.create(
-              watchesInput ? activityProbe::idleMillis : () -> Long.MAX_VALUE,
-              blockingExecutor,
-              this::onUserActivity),
-          "keyboard");
-    }
   }
 
   /**
@@ -299,17 +279,6 @@ final class Node {
     return new Node(dependencies);
   }
 
-  /** The actors do not share the threads of the HTTP API, whose requests may wait for a disk. */
-  private <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
-    return system.systemActorOf(
-        behavior, name, DispatcherSelector.fromConfig("mosd-urgent-dispatcher"));
-  }
-
-  /** Returns the actors whose failure shuts the node down, by their user-facing names. */
-  private Map<String, ActorRef<?>> essentialActors() {
-    return Map.of("host", host, "home", home, "scheduler", scheduler, "load monitor", loadMonitor);
-  }
-
   private FileService createFileService() {
     Path data = dependencies.store().directory().path();
     return new FileService(
@@ -322,139 +291,8 @@ final class Node {
         blockingExecutor);
   }
 
-  private HomeDependencies homeDependencies() {
-    NodeStore store = dependencies.store();
-    return new HomeDependencies(
-        new FencedTransport(transport, store.books()),
-        HomeDependencies.Storage.of(
-            store,
-            dependencies.settings().unsafe().truncateOutput()
-                ? store.output()
-                : new NonTruncatingOutputStore(store.output()),
-            this::guestBlobsInUse),
-        new HomeDependencies.Peers(
-            homeFetcher,
-            id -> this.gateway.dependencyApi().fetchOutcome(id),
-            check -> this.gateway.dependencyApi().fetchClaims(check),
-            (id, user, after) -> this.gateway.fetchFinishedResults(id, user, after)),
-        dependencies.settings().home(),
-        new HomeDependencies.Rules(
-            dependencies.settings().policy().books(),
-            dependencies.settings().policy().lease(),
-            dependencies.settings().unsafe().rules()),
-        crashInjector,
-        Clock.systemUTC(),
-        BootClock.system(),
-        dependencies.onFatalError(),
-        users);
-  }
+  private void routeMessages() {
 
-  private HostDependencies hostDependencies() {
-    NodeStore store = dependencies.store();
-    return new HostDependencies(
-        dependencies.deputy() ? new MutedTransport(transport) : transport,
-        store.directory().instanceId(),
-        dependencies.keeper(),
-        store.home().guestBlobs(),
-        fetcher,
-        blobServer.attachments(),
-        new DurableHostStateStore(
-            store.spool(), store.directory().file("guests"), (JsonMapper) Json.MAPPER),
-        BootClock.system(),
-        Clock.systemUTC(),
-        GuestDirectories.root(store.directory().path(), users),
-        NodeCapacity.from(dependencies.settings()),
-        HostSettings.from(dependencies.settings().effectiveConfig()),
-        dependencies.settings().policy().guests(),
-        dependencies.settings().unsafe().rules(),
-        crashInjector,
-        dependencies.inheritedState(),
-        dependencies.cluster()::peerCompatibilities,
-        users,
-        spec -> jobFiles.thenCompose(service -> service.prepare(spec)),
-        files.mounts(),
-        resumption -> this.gateway.rollBack(resumption));
-  }
-
-  private SchedulerDependencies schedulerDependencies() {
-    DataDirectory directory = dependencies.store().directory();
-    return new SchedulerDependencies(
-        dependencies.settings().schedule(),
-        transport,
-        new MoveLedger(
-                directory.path(),
-                dependencies.settings().schedule().ledgerBytes(),
-                dependencies.settings().schedule().ledgerLines())
-            .observedBy(events::publishMove),
-        new NodeModeFile(directory.path()),
-        new MigrationCostFile(directory.path()),
-        BootClock.system(),
-        Clock.systemUTC(),
-        new SplittableRandom(),
-        update -> home.tell(new Home.InternalCommand(update)),
-        host::tell,
-        mode ->
-            loadMonitorFuture.thenAccept(
-                monitor -> monitor.tell(new LoadMonitor.ModeChanged(mode))),
-        next ->
-            loadMonitorFuture.thenAccept(
-                monitor -> monitor.tell(new LoadMonitor.NextJobChanged(next))),
-        id -> this.gateway.findOutcome(id),
-        dependencies.cluster()::resourcesOf);
-  }
-
-  private LoadMonitor.Dependencies loadMonitorDependencies() {
-    return new LoadMonitor.Dependencies(
-        dependencies.settings().load(),
-        transport,
-        new LinuxMachine(),
-        new LoadStateFiles(
-            dependencies.store().directory().path(),
-            dependencies.settings().keyDirectory(),
-            LinuxMachine.hostName()),
-        dependencies.settings().machine().speed(),
-        Calibration::measure,
-        BootClock.system(),
-        Clock.systemUTC(),
-        new SplittableRandom(),
-        table -> scheduler.tell(new Scheduler.LoadsChanged(table)),
-        tunes -> scheduler.tell(new Scheduler.TunesChanged(tunes)),
-        (usage, userLoads) -> home.tell(new Home.SharesChanged(usage, userLoads)));
-  }
-
-  private Set<String> guestBlobsInUse() {
-    return AskPattern.<ProcessHost.Command, Set<String>>ask(
-            host, ProcessHost.BlobsInUse::new, SHUTDOWN_TIMEOUT, system.scheduler())
-        .toCompletableFuture()
-        .join();
-  }
-
-  /**
-   * Subscribes the actors to each other's updates, and routes incoming messages to their
-   * recipients.
-   */
-  private void connectActors() {
-    IdleMemoryTrimmer trimmer = startMemoryTrimmer();
-    Behavior<Guests> fanOut =
-        Behaviors.receiveMessage(
-            guests -> {
-              scheduler.tell(new Scheduler.GuestsChanged(guests));
-              loadMonitor.tell(new LoadMonitor.GuestsChanged(guests));
-              trimmer.onTaskUpdates(guests.guests().size());
-              return Behaviors.same();
-            });
-    host.tell(new ProcessHost.Watch(spawn(fanOut, "guests")));
-    home.tell(
-        new Home.SubscribeToEvents(
-            batch -> {
-              events.publish(batch);
-              trimmer.onTaskUpdates(batch.size());
-            }));
-    // A deputy has the home's name but not its disks, so it cannot export files.
-    if (!dependencies.deputy()) {
-      home.tell(new Home.WatchPlacements(files.exports()));
-      blobServer.serveFiles(files.exports()::serve);
-    }
     dependencies
         .transport()
         .deliverTo(
@@ -470,14 +308,12 @@ final class Node {
                 envelope -> gateway.onMessage(envelope)));
   }
 
-  private IdleMemoryTrimmer startMemoryTrimmer() {
-    IdleMemoryTrimmer trimmer =
-        new IdleMemoryTrimmer(
-            this::countUnfinishedTasks,
-            () -> {
-              dependencies.store().releaseMemory();
-              System.gc();
-            });
+  private void freeMemory() {
+    dependencies.store().releaseMemory();
+    System.gc();
+  }
+
+  private void scheduleChecks(IdleMemoryTrimmer trimmer) {
     system
         .scheduler()
         .scheduleWithFixedDelay(
@@ -489,7 +325,6 @@ final class Node {
               }
             },
             ExecutionContext.fromExecutor(blockingExecutor));
-    return trimmer;
   }
 
   private long countUnfinishedTasks() {
@@ -591,12 +426,6 @@ final class Node {
         .forEach(node -> host.tell(new ProcessHost.MemberChanged(node.name(), node.reachable())));
   }
 
-  private void onUserActivity(long idleMillis) {
-    if (!isLeaving) {
-      scheduler.tell(new Scheduler.IdleTimeSampled(idleMillis));
-    }
-  }
-
   /**
    * Migrates the local tasks away, then checkpoints and terminates those that remain.
    *
@@ -676,10 +505,10 @@ final class Node {
     blockingExecutor.shutdownNow();
   }
 
-  private Gateway createGateway() {
+  private Gateway createGateway(NodeActors actors) {
     Gateway.Dependencies gatewayDependencies =
         new Gateway.Dependencies(
-            new NodeActors(home, scheduler, loadMonitor, host),
+            actors,
             dependencies.transport(),
             dependencies.cluster(),
             events,

@@ -28,6 +28,8 @@
     <mosey.root>${maven.multiModuleProjectDirectory}</mosey.root>
 
     <skipTests>false</skipTests>
+    <!-- A module that uses @RecordBuilder sets this to full. -->
+    <annotation.processing>none</annotation.processing>
     <!-- Whether to skip the format check, Checkstyle and the link check. -->
     <tidy.skip>true</tidy.skip>
     <!-- A compiler warning fails the build. These Error Prone checks are disabled because they flag intentional code. -->
@@ -93,6 +95,7 @@
     <checkstyle.version>12.3.1</checkstyle.version>
     <errorprone.version>2.45.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
+    <record-builder.version>52</record-builder.version>
     <jspecify.version>1.0.1</jspecify.version>
     <google-java-format.version>1.33.0</google-java-format.version>
   </properties>
@@ -155,6 +158,7 @@
   </dependencyManagement>
 
   <dependencies>
+    <dependency><groupId>io.soabase.record-builder</groupId><artifactId>record-builder-core</artifactId><version>${record-builder.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
@@ -359,7 +363,10 @@
         <configuration>
           <fork>true</fork>
           <parameters>true</parameters>
-          <proc>none</proc>
+          <proc>${annotation.processing}</proc>
+          <annotationProcessorPaths>
+            <path><groupId>io.soabase.record-builder</groupId><artifactId>record-builder-processor</artifactId><version>${record-builder.version}</version></path>
+          </annotationProcessorPaths>
           <showWarnings>true</showWarnings>
           <compilerArgs>
             <!-- classfile: Scala's class files name annotations that are not on our class path. -->
@@ -402,7 +409,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <annotationProcessorPaths>
+              <annotationProcessorPaths combine.children="append">
                 <path>
                   <groupId>com.google.errorprone</groupId>
                   <artifactId>error_prone_core</artifactId>

@@ -14,6 +14,7 @@
 
   <properties>
     <test.parallel>true</test.parallel>
+    <annotation.processing>full</annotation.processing>
   </properties>
 
   <dependencies>
@@ -63,6 +64,7 @@
                     <include>com.fasterxml.jackson.datatype</include>
                     <include>com.fasterxml.jackson.dataformat</include>
                     <include>org.jspecify</include>
+                    <include>io.soabase.record-builder</include>
                   </includes>
                 </bannedDependencies>
               </rules>

@@ -14,6 +14,7 @@
 
   <properties>
     <test.parallel>true</test.parallel>
+    <annotation.processing>full</annotation.processing>
     <!-- These tests are CPU-bound, so they benefit from the C2 compiler. -->
     <test.compiler>${test.second.compiler}</test.compiler>
   </properties>

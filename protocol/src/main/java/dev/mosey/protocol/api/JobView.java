@@ -6,6 +6,7 @@ import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.SlurmSpec;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -86,6 +87,8 @@ import java.util.Map;
  * @param completing how many of the running tasks have exited and await the delivery of their files
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
+@RecordBuilder
+@RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
 public record JobView(
     String id,
     String job,
@@ -346,36 +349,32 @@ public record JobView(
    * Returns a copy with a finished job's note, undelivered result files and unsent notification.
    */
   public JobView left(String newNote, Blob resultFiles, String pendingNotice) {
-    Copy copy = new Copy();
-    copy.newNote = newNote;
-    copy.newFiles = resultFiles;
-    copy.newNotice = pendingNotice;
-    return copy.build();
+    return JobViewBuilder.builder(this)
+        .note(newNote)
+        .files(resultFiles)
+        .notice(pendingNotice)
+        .build();
   }
 
   /** Returns a copy with the given reason why the task cannot migrate. */
   public JobView fixed(String cantMoveReason) {
-    Copy copy = new Copy();
-    copy.newCantMove = cantMoveReason;
-    return copy.build();
+    return JobViewBuilder.builder(this).cantMove(cantMoveReason).build();
   }
 
   /** Returns a copy with the given estimated start time. */
   public JobView starting(Instant estimatedStart) {
-    Copy copy = new Copy();
-    copy.newStarts = estimatedStart;
-    return copy.build();
+    return JobViewBuilder.builder(this).starts(estimatedStart).build();
   }
 
   /** Returns a copy of an array's view with the totals of its tasks. */
   public JobView withUsage(
       Instant firstStart, Double elapsedSeconds, Double totalCpuSeconds, Long peakRssBytes) {
-    Copy copy = new Copy();
-    copy.newStarted = firstStart;
-    copy.newRunSeconds = elapsedSeconds;
-    copy.newCpuSeconds = totalCpuSeconds;
-    copy.newRssBytes = peakRssBytes;
-    return copy.build();
+    return JobViewBuilder.builder(this)
+        .started(firstStart)
+        .runSeconds(elapsedSeconds)
+        .cpuSeconds(totalCpuSeconds)
+        .rssBytes(peakRssBytes)
+        .build();
   }
 
   /**
@@ -383,148 +382,34 @@ public record JobView(
    * the job has a name.
    */
   public JobView brief() {
-    return new JobView(
-        id,
-        job,
-        task,
-        name,
-        /* kind= */ null,
-        name == null || name.isEmpty() ? command : null,
-        state,
-        reason,
-        user,
-        priority,
-        resources,
-        home,
-        host,
-        incarnation,
-        /* leaseSeconds= */ null,
-        submitted,
-        started,
-        ended,
-        exit,
-        /* restarts= */ null,
-        cpuSeconds,
-        rssBytes,
-        move,
-        /* moves= */ null,
-        array,
-        tasks,
-        progress,
-        /* cwd= */ null,
-        className,
-        note,
-        frozen,
-        /* checkpoint= */ null,
-        /* where= */ null,
-        cantMove,
-        /* files= */ null,
-        /* notice= */ null,
-        /* recoverySeconds= */ null,
-        /* after= */ null,
-        starts,
-        /* out= */ null,
-        quietSeconds,
-        /* expectedMemoryMb= */ null,
-        /* timeLimitSeconds= */ null,
-        /* partition= */ null,
-        /* attempts= */ null,
-        /* exports= */ null,
-        cause,
-        number,
-        jobNumber,
-        runSeconds,
-        /* slurm= */ null,
-        /* stdoutFile= */ null,
-        /* stderrFile= */ null,
-        /* begin= */ null,
-        /* dependencies= */ null,
-        /* singleton= */ null,
-        exclusive,
-        /* gpuType= */ null,
-        on,
-        not,
-        /* nodeLoss= */ null,
-        completing);
-  }
-
-  /** A copy under construction, with the components that can be replaced. */
-  private final class Copy {
-    private String newNote = note;
-    private String newCantMove = cantMove;
-    private Blob newFiles = files;
-    private String newNotice = notice;
-    private Instant newStarts = starts;
-    private Instant newStarted = started;
-    private Double newCpuSeconds = cpuSeconds;
-    private Long newRssBytes = rssBytes;
-    private Double newRunSeconds = runSeconds;
-
-    JobView build() {
-      return new JobView(
-          id,
-          job,
-          task,
-          name,
-          kind,
-          command,
-          state,
-          reason,
-          user,
-          priority,
-          resources,
-          home,
-          host,
-          incarnation,
-          leaseSeconds,
-          submitted,
-          newStarted,
-          ended,
-          exit,
-          restarts,
-          newCpuSeconds,
-          newRssBytes,
-          move,
-          moves,
-          array,
-          tasks,
-          progress,
-          cwd,
-          className,
-          newNote,
-          frozen,
-          checkpoint,
-          where,
-          newCantMove,
-          newFiles,
-          newNotice,
-          recoverySeconds,
-          after,
-          newStarts,
-          out,
-          quietSeconds,
-          expectedMemoryMb,
-          timeLimitSeconds,
-          partition,
-          attempts,
-          exports,
-          cause,
-          number,
-          jobNumber,
-          newRunSeconds,
-          slurm,
-          stdoutFile,
-          stderrFile,
-          begin,
-          dependencies,
-          singleton,
-          exclusive,
-          gpuType,
-          on,
-          not,
-          nodeLoss,
-          completing);
-    }
+    return JobViewBuilder.builder(this)
+        .kind(null)
+        .command(name == null || name.isEmpty() ? command : null)
+        .leaseSeconds(null)
+        .restarts(null)
+        .moves(null)
+        .cwd(null)
+        .checkpoint(null)
+        .where(null)
+        .files(null)
+        .notice(null)
+        .recoverySeconds(null)
+        .after(null)
+        .out(null)
+        .expectedMemoryMb(null)
+        .timeLimitSeconds(null)
+        .partition(null)
+        .attempts(null)
+        .exports(null)
+        .slurm(null)
+        .stdoutFile(null)
+        .stderrFile(null)
+        .begin(null)
+        .dependencies(null)
+        .singleton(null)
+        .gpuType(null)
+        .nodeLoss(null)
+        .build();
   }
 
   /** The states of a task. The {@code state} field holds their names in lower case. */

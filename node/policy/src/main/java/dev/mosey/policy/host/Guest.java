@@ -16,6 +16,7 @@ import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import dev.mosey.protocol.wire.Report.RefusalCode;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Map;
 
@@ -55,6 +56,8 @@ import java.util.Map;
  * @param wroteAtMillis when the task last produced output here, in epoch milliseconds, or 0
  * @param checkpointFailure the last checkpoint failure, or null
  */
+@RecordBuilder
+@RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
 public record Guest(
     ProcessId id,
     int incarnation,
@@ -89,6 +92,20 @@ public record Guest(
   /** Replaces an absent device map with an empty one. */
   public Guest {
     devices = devices == null ? Map.of() : devices;
+  }
+
+  static GuestBuilder arriving(ProcessId id, int incarnation, long epochMillis) {
+    return GuestBuilder.builder()
+        .id(id)
+        .incarnation(incarnation)
+        .arrivedAtMillis(epochMillis)
+        .phase(Phase.PREPARING)
+        .lease(Lease.NONE)
+        .ends(OutputEnds.NONE);
+  }
+
+  GuestBuilder toBuilder() {
+    return GuestBuilder.builder(this);
   }
 
   /**

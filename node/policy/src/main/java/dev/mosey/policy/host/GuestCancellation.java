@@ -24,21 +24,18 @@ final class GuestCancellation {
     }
     Reason reason = InterruptionReasons.cancelledOnHost(request.user(), guest.id().home());
     transition.abandonMigration(guest, reason.text());
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.evictionReason = reason;
-    builder.image = null;
-    builder.move = null;
+    GuestBuilder builder = guest.toBuilder().leaving(reason).image(null).move(null);
     if (!guest.bodyThere()
         || guest.phase().isTerminal()
         || !guest.lease().isValidAt(transition.now.bootMillis())) {
-      builder.endedAtMillis = transition.now.epochMillis();
+      builder.endedAtMillis(transition.now.epochMillis());
       transition.evict(builder.build(), reason);
       return;
     }
     new ShutdownDrain(transition).stop(builder.build(), reason);
     // The cancellation must survive a crash during the grace period.
-    builder.phase = Guest.Phase.LEFT;
-    builder.reason = reason;
+    builder.phase(Guest.Phase.LEFT);
+    builder.why(reason);
     transition.addEffect(new HostEffect.SpoolPut(builder.build()));
   }
 }

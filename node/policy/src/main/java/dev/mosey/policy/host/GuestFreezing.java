@@ -72,7 +72,7 @@ final class GuestFreezing {
         transition.scheduleReport(guest.id().home());
       } else if (isOwnerActive && guest.phase().awaitsStart() && guest.startImage() == null) {
         String reason = transition.table.self.node() + " is needed by its owner";
-        transition.refuse(GuestBuilder.of(guest), RefusalCode.BLOCKED, reason);
+        transition.refuse(guest.toBuilder(), RefusalCode.BLOCKED, reason);
       }
     }
     transition.markChanged();
@@ -84,8 +84,7 @@ final class GuestFreezing {
     }
     switch (guest.phase()) {
       case QUEUED, PREPARING ->
-          transition.refuse(
-              GuestBuilder.of(guest), RefusalCode.STOPPED, "the task is being frozen");
+          transition.refuse(guest.toBuilder(), RefusalCode.STOPPED, "the task is being frozen");
       case RUNNING, OFFERING -> {
         markPausing(guest, frozenBy);
         transition.addEffect(new HostEffect.PauseWorkload(guest.id(), guest.incarnation()));
@@ -93,9 +92,7 @@ final class GuestFreezing {
       case PAUSING -> markPausing(guest, frozenBy);
       case PACKED, PARKED -> {
         transition.abandonMigration(guest, "the task is being frozen");
-        GuestBuilder builder = GuestBuilder.of(guest);
-        builder.move = null;
-        builder.frozenBy = frozenBy;
+        GuestBuilder builder = guest.toBuilder().move(null).frozen(frozenBy);
         completeFreeze(builder);
       }
       // A starting workload cannot pause, and only the home resolves a commit request. The order
@@ -107,11 +104,7 @@ final class GuestFreezing {
 
   private void markPausing(Guest guest, FrozenBy frozenBy) {
     transition.abandonMigration(guest, "the task is being frozen");
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.phase = Guest.Phase.PAUSING;
-    builder.move = null;
-    builder.frozenBy = frozenBy;
-    transition.put(builder);
+    transition.put(guest.toBuilder().phase(Guest.Phase.PAUSING).move(null).frozen(frozenBy));
   }
 
   /**
@@ -119,12 +112,12 @@ final class GuestFreezing {
    * it stays suspended if the freeze was manual, and resumes otherwise.
    */
   void completeFreeze(GuestBuilder builder) {
-    if (builder.image != null) {
+    if (builder.image() != null) {
       transition.evict(
           builder.build(),
-          InterruptionReasons.frozen(builder.frozenBy, transition.table.self.node()));
-    } else if (builder.frozenBy == FrozenBy.HAND) {
-      builder.phase = Guest.Phase.FROZEN;
+          InterruptionReasons.frozen(builder.frozen(), transition.table.self.node()));
+    } else if (builder.frozen() == FrozenBy.HAND) {
+      builder.phase(Guest.Phase.FROZEN);
       transition.put(builder);
     } else {
       transition.resume(builder.build());
@@ -132,8 +125,7 @@ final class GuestFreezing {
   }
 
   private void thaw(Guest guest) {
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.frozenBy = null;
+    GuestBuilder builder = guest.toBuilder().frozen(null);
     if (guest.phase() == Guest.Phase.FROZEN) {
       boolean isSuspended = transition.table.isSuspendedForOwner(guest);
       transition.addEffect(

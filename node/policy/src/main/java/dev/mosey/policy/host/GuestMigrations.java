@@ -34,10 +34,8 @@ final class GuestMigrations {
       return;
     }
     int moveNumber = guest.lastMove() + 1;
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.phase = Guest.Phase.OFFERING;
-    builder.lastMove = moveNumber;
-    builder.move =
+    GuestBuilder builder = guest.toBuilder().phase(Guest.Phase.OFFERING).lastMove(moveNumber);
+    builder.move(
         new Guest.Move(
             moveNumber,
             request.target(),
@@ -47,7 +45,7 @@ final class GuestMigrations {
             transition.now.bootMillis()
                 + preCopyWaitMillis(guest)
                 + table.settings.offerTimeoutMillis(),
-            /* pausedAtMillis= */ 0);
+            /* pausedAtMillis= */ 0));
     table.put(builder.build());
     transition.markChanged();
     if (needsPreCopyCheckpoint(guest)) {
@@ -94,9 +92,9 @@ final class GuestMigrations {
   /** Sends the offer at once, because the pre-copy checkpoint has failed. */
   void onCheckpointFailed(Guest guest) {
     if (needsPreCopyCheckpoint(guest)) {
-      GuestBuilder builder = GuestBuilder.of(guest);
+      GuestBuilder builder = guest.toBuilder();
       long deadlineMillis = transition.now.bootMillis() + table.settings.offerTimeoutMillis();
-      builder.move = guest.move().withPauseTime(guest.move().pausedAtMillis(), deadlineMillis);
+      builder.move(guest.move().withPauseTime(guest.move().pausedAtMillis(), deadlineMillis));
       sendOffer(transition.put(builder));
     }
   }
@@ -175,17 +173,17 @@ final class GuestMigrations {
     if (!isCurrentMigration(guest, Guest.Phase.OFFERING, reply.move(), reply.target().node())) {
       return;
     }
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.move = guest.move().withTarget(reply.target(), Long.MAX_VALUE);
+    GuestBuilder builder =
+        guest.toBuilder().move(guest.move().withTarget(reply.target(), Long.MAX_VALUE));
     if (transition.isSuspendedForHome(guest)) {
       return; // The next tick abandons the migration.
     }
     if (reply.declined() != null) {
-      transition.reportMigrationResult(guest, builder.move, reply.declined());
+      transition.reportMigrationResult(guest, builder.move(), reply.declined());
       transition.markRunning(guest);
       return;
     }
-    builder.phase = Guest.Phase.PAUSING;
+    builder.phase(Guest.Phase.PAUSING);
     table.put(builder.build());
     transition.markChanged();
     transition.addEffect(new HostEffect.PauseWorkload(guest.id(), guest.incarnation()));
@@ -203,14 +201,13 @@ final class GuestMigrations {
       transition.resume(guest);
       return;
     }
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.phase = Guest.Phase.ASKING;
+    GuestBuilder builder = guest.toBuilder().phase(Guest.Phase.ASKING);
     // From here on, only the home can end the migration. No timeout applies.
     long deadlineMillis =
         table.rules.sourceAwaitsCommit()
             ? Long.MAX_VALUE
             : transition.now.bootMillis() + table.settings.transferTimeoutMillis();
-    builder.move = guest.move().withPauseTime(guest.move().pausedAtMillis(), deadlineMillis);
+    builder.move(guest.move().withPauseTime(guest.move().pausedAtMillis(), deadlineMillis));
     if (!transition.put(builder).isRequestingCommit()) {
       Reason reason = InterruptionReasons.migrated(guest.move().node());
       transition.addEffect(new HostEffect.KillWorkload(guest.id(), guest.incarnation(), reason));
@@ -219,17 +216,17 @@ final class GuestMigrations {
 
   /** Asks the target to fetch the image of a guest that is now paused and checkpointed. */
   void onPaused(Guest guest, long epochMillis) {
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.phase = Guest.Phase.PACKED;
-    builder.move =
+    GuestBuilder builder = guest.toBuilder().phase(Guest.Phase.PACKED);
+    builder.move(
         guest
             .move()
             .withPauseTime(
                 epochMillis,
-                transition.now.bootMillis() + table.settings.transferTimeoutMillis(builder.image));
+                transition.now.bootMillis()
+                    + table.settings.transferTimeoutMillis(builder.image())));
     table.put(builder.build());
     transition.markChanged();
-    sendImage(builder.build(), builder.image);
+    sendImage(builder.build(), builder.image());
   }
 
   void onNodeUnreachable(NodeName node) {
@@ -355,10 +352,8 @@ final class GuestMigrations {
   void onImageFetched(HostInput.ImageFetched event) {
     Guest guest = table.guest(event.id(), event.incarnation());
     if (guest != null && guest.phase().awaitsStart() && !guest.imageReady()) {
-      GuestBuilder builder = GuestBuilder.of(guest);
-      builder.startImage = event.image();
-      builder.imageReady = true;
-      transition.tryStart(transition.put(builder));
+      transition.tryStart(
+          transition.put(guest.toBuilder().startImage(event.image()).imageReady(true)));
       return;
     }
     IncomingMigration incoming = table.incomingMigration(event.id());
@@ -375,7 +370,7 @@ final class GuestMigrations {
   void onImageFetchFailed(HostInput.ImageFetchFailed failure) {
     Guest guest = table.guest(failure.id(), failure.incarnation());
     if (guest != null && guest.phase().awaitsStart() && !guest.imageReady()) {
-      transition.refuse(GuestBuilder.of(guest), failure.code(), failure.reason());
+      transition.refuse(guest.toBuilder(), failure.code(), failure.reason());
       return;
     }
     IncomingMigration incoming = table.incomingMigration(failure.id());

@@ -55,8 +55,7 @@ public final class HostMachine {
     table = new GuestTable(self, settings, rules);
     booksIds.forEach(table::restoreConnection);
     for (Guest guest : spooledGuests) {
-      GuestBuilder builder = GuestBuilder.of(guest);
-      builder.hasWorkload = false;
+      GuestBuilder builder = guest.toBuilder().bodyThere(false);
       table.restore(builder.build());
       table.connection(guest.id().home());
     }

@@ -69,7 +69,7 @@ final class HostTimeouts {
         if (table.prefetchQueue.hasTimedOut(guest, transition)) {
           table.prefetchQueue.resetEstimate();
           transition.refuse(
-              GuestBuilder.of(guest),
+              guest.toBuilder(),
               RefusalCode.FULL,
               table.self.node() + " no longer has free capacity");
         }
@@ -78,7 +78,7 @@ final class HostTimeouts {
         long waitedMillis = transition.now.epochMillis() - guest.arrivedAtMillis();
         if (!isLeaseValid && waitedMillis > table.settings.reservationMillis()) {
           transition.refuse(
-              GuestBuilder.of(guest),
+              guest.toBuilder(),
               RefusalCode.STALE,
               "timed out waiting for a lease from the home node");
         } else {
@@ -107,9 +107,7 @@ final class HostTimeouts {
     } else if (guest.phase() == Guest.Phase.PACKED || guest.phase() == Guest.Phase.PARKED) {
       transition.resume(guest);
     } else if (guest.move() != null) {
-      GuestBuilder builder = GuestBuilder.of(guest);
-      builder.move = null;
-      transition.put(builder);
+      transition.put(guest.toBuilder().move(null));
     }
   }
 
@@ -134,9 +132,7 @@ final class HostTimeouts {
   private void abandonStuckWorkload(Guest guest) {
     long nowMillis = transition.now.bootMillis();
     if (guest.bodyThere() && !guest.lease().isValidAt(nowMillis - KILL_TIMEOUT_MILLIS)) {
-      GuestBuilder builder = GuestBuilder.of(guest);
-      builder.hasWorkload = false;
-      transition.put(builder);
+      transition.put(guest.toBuilder().bodyThere(false));
     }
   }
 
@@ -145,10 +141,11 @@ final class HostTimeouts {
         && supportsCheckpoints(guest.spec())
         && (isLeaseExpiring(guest, transition) && isSavedBeforeExpiry(guest.spec())
             || !table.isSuspendedForOwner(guest) && isCheckpointDue(guest))) {
-      GuestBuilder builder = GuestBuilder.of(guest);
-      builder.phase = Guest.Phase.PAUSING;
-      builder.lastCheckpointMillis = transition.now.bootMillis();
-      table.put(builder.build());
+      table.put(
+          guest.toBuilder()
+              .phase(Guest.Phase.PAUSING)
+              .savedAtMillis(transition.now.bootMillis())
+              .build());
       transition.addEffect(new HostEffect.PauseWorkload(guest.id(), guest.incarnation()));
       return;
     }

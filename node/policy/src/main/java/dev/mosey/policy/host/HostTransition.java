@@ -85,17 +85,17 @@ final class HostTransition {
 
   /** Marks an attempt as no longer running. The guest is retained until its home drops it. */
   void finishAttempt(GuestBuilder builder, Guest.Phase phase, Reason reason) {
-    builder.phase = phase;
-    builder.reason = reason;
-    builder.move = null;
-    if (Reason.causeOf(builder.evictionReason) == Cause.CANCELLED_ON_HOST) {
+    builder.phase(phase);
+    builder.why(reason);
+    builder.move(null);
+    if (Reason.causeOf(builder.leaving()) == Cause.CANCELLED_ON_HOST) {
       applyCancellation(builder);
     }
-    long deadline = builder.lease.deadlineMillis();
+    long deadline = builder.lease().deadlineMillis();
     boolean isLeaseExpired =
-        builder.lease.isBounded() && !builder.lease.isValidAt(now.bootMillis());
-    builder.wasPartitioned =
-        phase == Guest.Phase.LEFT && isLeaseExpired && table.awakeSinceMillis < deadline;
+        builder.lease().isBounded() && !builder.lease().isValidAt(now.bootMillis());
+    builder.cutOff(
+        phase == Guest.Phase.LEFT && isLeaseExpired && table.awakeSinceMillis < deadline);
     Guest guest = put(builder);
     if (guest.phase() != Guest.Phase.REFUSED) {
       effects.add(new HostEffect.SpoolPut(guest));
@@ -104,18 +104,18 @@ final class HostTransition {
 
   /** A cancellation on this host takes precedence over however the attempt actually stopped. */
   private static void applyCancellation(GuestBuilder builder) {
-    builder.reason = builder.evictionReason;
-    if (builder.exit != null) {
-      builder.exit = builder.exit.withReason(builder.reason);
+    builder.why(builder.leaving());
+    if (builder.exit() != null) {
+      builder.exit(builder.exit().withReason(builder.why()));
     } else {
-      builder.phase = Guest.Phase.LEFT;
-      builder.image = null;
+      builder.phase(Guest.Phase.LEFT);
+      builder.image(null);
     }
   }
 
   void refuse(GuestBuilder builder, RefusalCode code, String reason) {
-    builder.refusal = code;
-    builder.hasWorkload = false;
+    builder.refusal(code);
+    builder.bodyThere(false);
     finishAttempt(builder, Guest.Phase.REFUSED, NodeReasons.refused(code, reason));
   }
 
@@ -127,10 +127,10 @@ final class HostTransition {
     if (guest.bodyThere()) {
       effects.add(new HostEffect.KillWorkload(guest.id(), guest.incarnation(), reason));
     }
-    GuestBuilder builder = GuestBuilder.of(guest);
+    GuestBuilder builder = guest.toBuilder();
     if (isSuspendedForHome(guest)) {
       // The timeout for the kill counts from the deadline, which may be days ago.
-      builder.lease = new Lease(now.bootMillis());
+      builder.lease(new Lease(now.bootMillis()));
     }
     finishAttempt(builder, Guest.Phase.LEFT, reason);
   }
@@ -153,10 +153,8 @@ final class HostTransition {
     if (devices == null) {
       return; // Retried when the workloads that hold the devices have exited.
     }
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.phase = Guest.Phase.STARTING;
-    builder.hasWorkload = true;
-    builder.devices = devices;
+    GuestBuilder builder =
+        guest.toBuilder().phase(Guest.Phase.STARTING).bodyThere(true).devices(devices);
     effects.add(HostEffect.StartWorkload.of(put(builder)));
     if (table.isSuspendedForOwner(guest)) {
       effects.add(
@@ -231,11 +229,7 @@ final class HostTransition {
   }
 
   void markRunning(Guest guest) {
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.phase = Guest.Phase.RUNNING;
-    builder.move = null;
-    builder.frozenBy = null;
-    put(builder);
+    put(guest.toBuilder().phase(Guest.Phase.RUNNING).move(null).frozen(null));
   }
 
   /** Sends a home a report of its guests on this host. */

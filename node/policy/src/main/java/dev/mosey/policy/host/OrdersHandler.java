@@ -131,10 +131,11 @@ final class OrdersHandler {
             && guest.spec().move().saves()
             && !transition.isSuspendedForHome(guest);
     if (canCheckpoint && table.markRequestSeen(save.request(), guest.id())) {
-      GuestBuilder builder = GuestBuilder.of(guest);
-      builder.phase = Guest.Phase.PAUSING;
-      builder.lastCheckpointMillis = transition.now.bootMillis();
-      table.put(builder.build());
+      table.put(
+          guest.toBuilder()
+              .phase(Guest.Phase.PAUSING)
+              .savedAtMillis(transition.now.bootMillis())
+              .build());
       transition.addEffect(new HostEffect.PauseWorkload(guest.id(), guest.incarnation()));
     }
   }
@@ -143,9 +144,7 @@ final class OrdersHandler {
   private void startIfImmediate(Order.Start start) {
     Guest guest = table.guest(start.id(), start.incarnation());
     if (guest != null && guest.phase() == Guest.Phase.QUEUED && ignoresLoad(start, guest.spec())) {
-      GuestBuilder builder = GuestBuilder.of(guest);
-      builder.phase = Guest.Phase.PREPARING;
-      transition.tryStart(transition.put(builder));
+      transition.tryStart(transition.put(guest.toBuilder().phase(Guest.Phase.PREPARING)));
     }
   }
 
@@ -160,8 +159,12 @@ final class OrdersHandler {
       return;
     }
     GuestBuilder builder =
-        GuestBuilder.forStart(
-            start, spec.sizedFor(table.capacity.resources()), lease, transition.now.epochMillis());
+        Guest.arriving(start.id(), start.incarnation(), transition.now.epochMillis())
+            .spec(spec.sizedFor(table.capacity.resources()))
+            .entry(start.entry())
+            .lease(lease)
+            .lastMove(start.move())
+            .startImage(start.image());
     IncomingMigration incoming = table.incomingMigration(start.id());
     boolean isMigration = incoming != null && incoming.incarnation() < start.incarnation();
     if (isMigration) {
@@ -175,7 +178,7 @@ final class OrdersHandler {
       transition.refuse(builder, RefusalCode.FULL, table.unsuitableReason(spec));
       return;
     } else if (!ignoresLoad(start, spec)
-        && !builder.spec.resources().consumable().fits(table.capacity.resources())) {
+        && !builder.spec().resources().consumable().fits(table.capacity.resources())) {
       // An update has enlarged the job since the scheduler chose this node.
       transition.refuse(builder, RefusalCode.FULL, table.self.node() + " is too small for the job");
       return;
@@ -186,7 +189,7 @@ final class OrdersHandler {
             builder, RefusalCode.FULL, table.self.node() + " no longer has free capacity");
         return;
       }
-      builder.phase = Guest.Phase.QUEUED;
+      builder.phase(Guest.Phase.QUEUED);
     }
     table.recordAccepted(start.id().home());
     killOlderAttempts(start);
@@ -195,18 +198,18 @@ final class OrdersHandler {
             && incoming.image() != null
             && start.image() != null
             && incoming.image().blob().equals(start.image().blob());
-    builder.imageReady =
+    builder.imageReady(
         start.image() == null
             || hasTransferredImage
-            || start.image().at().equals(table.self.node());
+            || start.image().at().equals(table.self.node()));
     if (hasTransferredImage) {
-      builder.startImage = incoming.image();
+      builder.startImage(incoming.image());
     }
     Guest guest = transition.put(builder);
     if (guest.phase() == Guest.Phase.QUEUED) {
       table.prefetchQueue.add(guest);
     }
-    if (!builder.imageReady) {
+    if (!builder.imageReady()) {
       transition.addEffect(
           new HostEffect.FetchImage(
               guest.id(),
@@ -245,9 +248,7 @@ final class OrdersHandler {
     }
     Lease extendedLease = guest.lease().max(lease);
     if (!extendedLease.equals(guest.lease())) {
-      GuestBuilder builder = GuestBuilder.of(guest);
-      builder.lease = extendedLease;
-      guest = builder.build();
+      guest = guest.toBuilder().lease(extendedLease).build();
       table.put(guest);
       if (guest.bodyThere()) {
         transition.addEffect(
@@ -264,20 +265,18 @@ final class OrdersHandler {
 
   private void onStop(Order.Stop stop, Guest guest) {
     if (guest == null) {
-      GuestBuilder builder = GuestBuilder.forStopBeforeStart(stop, transition.now.epochMillis());
+      GuestBuilder builder =
+          Guest.arriving(stop.id(), stop.incarnation(), transition.now.epochMillis());
       transition.refuse(builder, RefusalCode.STOPPED, stop.why());
       return;
     }
     switch (guest.phase()) {
       case QUEUED, PREPARING ->
-          transition.refuse(GuestBuilder.of(guest), RefusalCode.STOPPED, stop.why());
+          transition.refuse(guest.toBuilder(), RefusalCode.STOPPED, stop.why());
       case STARTING, RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, FROZEN -> {
         transition.abortMigration(guest, stop.why());
         if (guest.bodyThere() && !transition.isSuspendedForHome(guest)) {
-          GuestBuilder builder = GuestBuilder.of(guest);
-          builder.phase = Guest.Phase.STOPPING;
-          builder.move = null;
-          transition.put(builder);
+          transition.put(guest.toBuilder().phase(Guest.Phase.STOPPING).move(null));
           transition.addEffect(stopEffect(guest, stop));
         } else {
           transition.evict(guest, stop.reason());
@@ -325,7 +324,7 @@ final class OrdersHandler {
       } else {
         // The workload was killed for the aborted migration, so the task restarts, as it would have
         // on the target.
-        transition.refuse(GuestBuilder.of(guest), RefusalCode.STOPPED, aborted.why());
+        transition.refuse(guest.toBuilder(), RefusalCode.STOPPED, aborted.why());
       }
     }
   }

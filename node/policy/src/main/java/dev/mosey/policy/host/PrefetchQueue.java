@@ -112,14 +112,12 @@ final class PrefetchQueue {
       } else if (!table.admits(guest.id().home())) {
         iterator.remove();
         String reason = table.self.node() + " is not accepting guests";
-        transition.refuse(GuestBuilder.of(guest), RefusalCode.BLOCKED, reason);
+        transition.refuse(guest.toBuilder(), RefusalCode.BLOCKED, reason);
       } else if (!table.hasCapacity(guest.spec())) {
         return;
       } else {
         iterator.remove();
-        GuestBuilder builder = GuestBuilder.of(guest);
-        builder.phase = Guest.Phase.PREPARING;
-        transition.tryStart(transition.put(builder));
+        transition.tryStart(transition.put(guest.toBuilder().phase(Guest.Phase.PREPARING)));
       }
     }
   }

@@ -43,9 +43,7 @@ final class ShutdownDrain {
       }
       case PAUSING -> {
         transition.abandonMigration(guest, reason.text());
-        GuestBuilder builder = GuestBuilder.of(guest);
-        builder.move = null;
-        transition.put(builder);
+        transition.put(guest.toBuilder().move(null));
       }
       case PACKED -> {
         transition.abandonMigration(guest, reason.text());
@@ -104,7 +102,7 @@ final class ShutdownDrain {
     }
     switch (guest.phase()) {
       case QUEUED, PREPARING ->
-          transition.refuse(GuestBuilder.of(guest), RefusalCode.BLOCKED, reason.text());
+          transition.refuse(guest.toBuilder(), RefusalCode.BLOCKED, reason.text());
       case RUNNING, OFFERING -> {
         transition.abandonMigration(guest, reason.text());
         if (HostTimeouts.supportsCheckpoints(guest.spec())) {
@@ -137,10 +135,6 @@ final class ShutdownDrain {
   }
 
   private static GuestBuilder markForEviction(Guest guest, Guest.Phase phase, Reason reason) {
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.phase = phase;
-    builder.move = null;
-    builder.evictionReason = reason;
-    return builder;
+    return guest.toBuilder().phase(phase).move(null).leaving(reason);
   }
 }

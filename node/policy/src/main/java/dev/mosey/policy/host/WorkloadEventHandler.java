@@ -23,11 +23,12 @@ final class WorkloadEventHandler {
     if (guest == null || guest.phase().isTerminal()) {
       return;
     }
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.startedAtMillis = event.epochMillis();
-    builder.lastCheckpointMillis = transition.now.bootMillis();
+    GuestBuilder builder =
+        guest.toBuilder()
+            .startedAtMillis(event.epochMillis())
+            .savedAtMillis(transition.now.bootMillis());
     if (guest.phase() == Guest.Phase.STARTING) {
-      builder.phase = Guest.Phase.RUNNING;
+      builder.phase(Guest.Phase.RUNNING);
     }
     transition.put(builder);
   }
@@ -44,7 +45,7 @@ final class WorkloadEventHandler {
     transition.abandonMigration(guest, event.reason());
     boolean wasStopping = guest.phase() == Guest.Phase.STOPPING;
     transition.refuse(
-        GuestBuilder.of(guest),
+        guest.toBuilder(),
         wasStopping ? RefusalCode.STOPPED : event.code(),
         wasStopping ? "the task was stopped before it started" : event.reason());
     startBlockedGuests(guest);
@@ -55,9 +56,7 @@ final class WorkloadEventHandler {
     if (guest == null || guest.phase() != Guest.Phase.PAUSING) {
       return;
     }
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.image = event.image();
-    builder.outputEnds = event.outputEnds();
+    GuestBuilder builder = guest.toBuilder().image(event.image()).ends(event.outputEnds());
     if (guest.move() != null) {
       new GuestMigrations(transition).onPaused(builder.build(), event.epochMillis());
       return;
@@ -70,7 +69,7 @@ final class WorkloadEventHandler {
       new GuestFreezing(transition).completeFreeze(builder);
       return;
     }
-    builder.phase = Guest.Phase.PARKED;
+    builder.phase(Guest.Phase.PARKED);
     Guest parkedGuest = transition.put(builder);
     if (!HostTimeouts.isLeaseExpiring(parkedGuest, transition)) {
       transition.resume(parkedGuest);
@@ -98,10 +97,10 @@ final class WorkloadEventHandler {
       return;
     }
     int count = guest.checkpointFailure() == null ? 1 : guest.checkpointFailure().count() + 1;
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.checkpointFailure =
-        new Report.CheckpointFailure(count, transition.now.epochMillis(), event.reason());
-    transition.put(builder);
+    transition.put(
+        guest.toBuilder()
+            .checkpointFailure(
+                new Report.CheckpointFailure(count, transition.now.epochMillis(), event.reason())));
   }
 
   void onCheckpointed(HostInput.WorkloadCheckpointed event) {
@@ -111,8 +110,7 @@ final class WorkloadEventHandler {
     }
     switch (guest.phase()) {
       case STARTING, RUNNING, OFFERING, PAUSING, STOPPING -> {
-        GuestBuilder builder = GuestBuilder.of(guest);
-        builder.image = event.image();
+        GuestBuilder builder = guest.toBuilder().image(event.image());
         new GuestMigrations(transition).onCheckpointed(transition.put(builder));
       }
       // A paused workload already has a newer image, and a finished one needs none.
@@ -164,17 +162,17 @@ final class WorkloadEventHandler {
     GuestBuilder builder = withoutWorkload(guest);
     boolean isLeaseExpired =
         exit.signal() != null && !guest.lease().isValidAt(transition.now.bootMillis());
-    builder.outputEnds = event.outputEnds();
+    builder.ends(event.outputEnds());
     if (isLeaseExpired) {
       transition.finishAttempt(builder, Guest.Phase.LEFT, InterruptionReasons.LEASE_NOT_RENEWED);
     } else if (wasEvicted(guest, exit)) {
       transition.finishAttempt(builder, Guest.Phase.LEFT, guest.leaving());
     } else {
-      builder.exit = exit;
+      builder.exit(exit);
       // The result files replace the last checkpoint, which is no longer needed.
-      builder.image = event.files();
-      builder.outputAcknowledged = event.outputAcknowledged();
-      builder.endedAtMillis = event.epochMillis();
+      builder.image(event.files());
+      builder.outputTaken(event.outputAcknowledged());
+      builder.endedAtMillis(event.epochMillis());
       if (guest.startedAtMillis() > 0) {
         table.prefetchQueue.recordRunTime(guest.startedAtMillis(), event.epochMillis());
       }
@@ -198,9 +196,7 @@ final class WorkloadEventHandler {
   }
 
   private static GuestBuilder withoutWorkload(Guest guest) {
-    GuestBuilder builder = GuestBuilder.of(guest);
-    builder.hasWorkload = false;
-    return builder;
+    return guest.toBuilder().bodyThere(false);
   }
 
   void onLost(HostInput.WorkloadLost event) {
@@ -211,8 +207,7 @@ final class WorkloadEventHandler {
     switch (guest.phase()) {
       case STARTING, RUNNING, OFFERING, PAUSING, PACKED, PARKED, FROZEN, STOPPING -> {
         transition.abandonMigration(guest, event.reason().text());
-        GuestBuilder builder = withoutWorkload(guest);
-        builder.outputEnds = event.outputEnds();
+        GuestBuilder builder = withoutWorkload(guest).ends(event.outputEnds());
         transition.finishAttempt(builder, Guest.Phase.LEFT, event.reason());
       }
       case QUEUED, PREPARING, ASKING, DRAINING, ENDED, LEFT, REFUSED ->
@@ -233,8 +228,7 @@ final class WorkloadEventHandler {
   void onOutputAcknowledged(HostInput.OutputAcknowledged event) {
     Guest guest = table.guest(event.id(), event.incarnation());
     if (guest != null && guest.phase() == Guest.Phase.DRAINING) {
-      GuestBuilder builder = GuestBuilder.of(guest);
-      builder.outputAcknowledged = true;
+      GuestBuilder builder = guest.toBuilder().outputTaken(true);
       transition.finishAttempt(builder, Guest.Phase.ENDED, guest.why());
     }
   }
@@ -242,12 +236,13 @@ final class WorkloadEventHandler {
   void onUsageSampled(HostInput.UsageSampled event) {
     Guest guest = table.guest(event.id(), event.incarnation());
     if (guest != null) {
-      GuestBuilder builder = GuestBuilder.of(guest);
-      builder.cpuMillis = event.cpuMillis();
-      builder.rssBytes = event.rssBytes();
-      builder.progress = event.progress();
-      builder.lastOutputMillis = event.lastOutputMillis();
-      table.put(builder.build());
+      table.put(
+          guest.toBuilder()
+              .cpuMillis(event.cpuMillis())
+              .rssBytes(event.rssBytes())
+              .progress(event.progress())
+              .wroteAtMillis(event.lastOutputMillis())
+              .build());
     }
   }
 }

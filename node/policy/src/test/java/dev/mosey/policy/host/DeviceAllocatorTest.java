@@ -42,9 +42,8 @@ class DeviceAllocatorTest {
       return null;
     }
     ProcessId id = new ProcessId(HOME, guests.size() + 1, ProcessId.SINGLE);
-    GuestBuilder builder = new GuestBuilder(id, 1, spec(gpus), null, 0);
-    builder.hasWorkload = true;
-    builder.devices = allocation;
+    GuestBuilder builder =
+        Guest.arriving(id, 1, 0).spec(spec(gpus)).bodyThere(true).devices(allocation);
     guests.add(builder.build());
     return allocation.get("gpu");
   }

@@ -23,9 +23,7 @@ class GuestLifeCycleTest {
           new HostId(NodeName.of("beta"), 1), HostPolicySettings.DEFAULTS, SafetyRules.SAFE);
 
   private static Guest guest(Phase phase) {
-    GuestBuilder builder = new GuestBuilder(ID, 1, /* spec= */ null, /* entry= */ null, 0);
-    builder.phase = phase;
-    return builder.build();
+    return Guest.arriving(ID, 1, 0).phase(phase).build();
   }
 
   private static Set<Phase> reachableFrom(Phase start) {

@@ -14,6 +14,7 @@ import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Witnesses;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -57,6 +58,8 @@ import java.util.function.UnaryOperator;
  * @param cause the code for {@code why}
  * @param witnesses the latest attempt's witnesses, or null if its host may not extend the lease
  */
+@RecordBuilder
+@RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
 public record TaskState(
     int position,
     Phase phase,
@@ -196,11 +199,12 @@ public record TaskState(
 
   /** Creates the state of a pending task whose last attempt number was {@code incarnation}. */
   static TaskState waiting(int position, int incarnation, long atMillis) {
-    Builder builder = new Builder(position);
-    builder.phase = Phase.WAITING;
-    builder.incarnation = incarnation;
-    builder.sinceMillis = atMillis;
-    return builder.build();
+    return TaskStateBuilder.builder()
+        .position(position)
+        .phase(Phase.WAITING)
+        .incarnation(incarnation)
+        .sinceMillis(atMillis)
+        .build();
   }
 
   /** True if the task is pending with a retry delay. */
@@ -227,19 +231,21 @@ public record TaskState(
   }
 
   TaskState placed(HostId newHost, int newIncarnation, long atMillis, Witnesses newWitnesses) {
-    Builder builder = new Builder(this);
-    builder.witnesses = newWitnesses;
-    builder.phase = Phase.PLACED;
-    builder.incarnation = newIncarnation;
-    builder.host = newHost;
+    TaskStateBuilder builder =
+        toBuilder()
+            .witnesses(newWitnesses)
+            .phase(Phase.PLACED)
+            .incarnation(newIncarnation)
+            .host(newHost);
     // The list of attempts keeps the reason for the requeue.
-    builder.reason = null;
-    builder.cause = null;
-    builder.leaseExpired = false;
-    builder.notBeforeMillis = 0;
-    builder.frozenBy = null;
-    builder.sinceMillis = atMillis;
-    builder.changeLastAttempt(
+    builder.why(null);
+    builder.cause(null);
+    builder.lapsed(false);
+    builder.notBeforeMillis(0);
+    builder.frozen(null);
+    builder.sinceMillis(atMillis);
+    changeLastAttempt(
+        builder,
         lastAttempt ->
             lastAttempt.withResumption(
                 lastAttempt.why(), image == null ? 0 : image.takenAtMillis()));
@@ -263,17 +269,17 @@ public record TaskState(
   }
 
   TaskState moved(MoveRecord moveRecord, int newIncarnation, int moveNumber, Image resumeImage) {
-    Builder builder = new Builder(this);
-    builder.phase = Phase.PLACED;
-    builder.incarnation = newIncarnation;
-    builder.host = moveRecord.to();
-    builder.witnesses = null;
-    builder.image = resumeImage;
-    builder.moveNumber = moveNumber;
-    builder.movesCount++;
-    builder.moves = appendBounded(moves, moveRecord, MOVE_HISTORY_MAX);
-    builder.leaseExpired = false;
-    return builder.build();
+    return toBuilder()
+        .phase(Phase.PLACED)
+        .incarnation(newIncarnation)
+        .host(moveRecord.to())
+        .witnesses(null)
+        .image(resumeImage)
+        .move(moveNumber)
+        .movesCount(movesCount + 1)
+        .moves(appendBounded(moves, moveRecord, MOVE_HISTORY_MAX))
+        .lapsed(false)
+        .build();
   }
 
   private static <T> List<T> appendBounded(List<T> items, T item, int limit) {
@@ -288,25 +294,25 @@ public record TaskState(
   }
 
   TaskState moveAborted(int moveNumber, String reason) {
-    Builder builder = new Builder(this);
-    builder.moveNumber = Math.max(move, moveNumber);
-    builder.reason = reason;
-    builder.cause = Cause.MIGRATION_FAILED;
-    return builder.build();
+    return toBuilder()
+        .move(Math.max(move, moveNumber))
+        .why(reason)
+        .cause(Cause.MIGRATION_FAILED)
+        .build();
   }
 
   TaskState requeued(BooksEvent.Requeued e) {
-    Builder builder = new Builder(this);
+    TaskStateBuilder builder = toBuilder();
     boolean hasRun = phase == Phase.PLACED && e.proof() != Proof.REFUSED;
-    builder.phase = Phase.WAITING;
-    builder.image = e.image();
+    builder.phase(Phase.WAITING);
+    builder.image(e.image());
     if (e.image() == null) {
-      builder.clearCheckpoints();
+      clearCheckpoints(builder);
     } else if (e.image().equals(earlier) && !e.image().equals(checkpoint)) {
-      builder.revertToPreviousCheckpoint();
+      revertToPreviousCheckpoint(builder);
     }
-    builder.failures += e.countsAsFailure() ? 1 : 0;
-    builder.restarts += hasRun && e.frozen() == null ? 1 : 0;
+    builder.failures(failures + (e.countsAsFailure() ? 1 : 0));
+    builder.restarts(restarts + (hasRun && e.frozen() == null ? 1 : 0));
     if (hasRun && host != null) {
       Attempt attempt =
           new Attempt(
@@ -318,7 +324,7 @@ public record TaskState(
               interruption(e),
               /* resumedFromMillis= */ null,
               e.cause());
-      builder.attempts = appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX);
+      builder.attempts(appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX));
     } else if (arrivedByMigration()) {
       // The target never ran the task, so the history records an interruption instead of a
       // migration.
@@ -333,32 +339,32 @@ public record TaskState(
               Interruption.SAVED,
               /* resumedFromMillis= */ null,
               failure.cause());
-      builder.attempts = appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX);
-      builder.moves = moves.subList(0, moves.size() - 1);
-      builder.movesCount--;
+      builder.attempts(appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX));
+      builder.moves(moves.subList(0, moves.size() - 1));
+      builder.movesCount(movesCount - 1);
     } else if (phase == Phase.PLACED && image != null && e.image() == null) {
-      builder.changeLastAttempt(
+      changeLastAttempt(
+          builder,
           lastAttempt -> lastAttempt.withResumption(lastAttempt.why() + "; " + e.why(), null));
     }
-    builder.frozenBy = hasFreezeRequest() ? frozen : e.frozen();
-    builder.freezes += builder.frozenBy == null || hasFreezeRequest() ? 0 : 1;
+    builder.frozen(hasFreezeRequest() ? frozen : e.frozen());
+    builder.freezes(freezes + (builder.frozen() == null || hasFreezeRequest() ? 0 : 1));
     // Ignore any late result of an attempt that the user has restarted.
-    builder.leaseExpired =
-        !again && (e.proof() == Proof.LEASE_LAPSED || e.proof() == Proof.FORGOTTEN);
-    builder.cancelled &= !again;
-    builder.restartRequested = false;
-    builder.sinceMillis = e.at();
-    builder.reason = e.why();
-    builder.cause = e.cause();
-    builder.notBeforeMillis = e.notBefore();
+    builder.lapsed(!again && (e.proof() == Proof.LEASE_LAPSED || e.proof() == Proof.FORGOTTEN));
+    builder.cancelled(cancelled && !again);
+    builder.again(false);
+    builder.sinceMillis(e.at());
+    builder.why(e.why());
+    builder.cause(e.cause());
+    builder.notBeforeMillis(e.notBefore());
     if (e.countsAsFailure() && host != null) {
       List<NodeName> otherNodes =
           failedOn.stream().filter(node -> !node.equals(host.node())).toList();
-      builder.failedNodes = appendBounded(otherNodes, host.node(), FAILED_NODES_MAX);
+      builder.failedOn(appendBounded(otherNodes, host.node(), FAILED_NODES_MAX));
     }
     if (e.hostLostAt() > 0 && host != null) {
       NodeLoss loss = new NodeLoss(host.node(), incarnation, e.hostLostAt());
-      builder.losses = appendBounded(losses, loss, LOSS_HISTORY_MAX);
+      builder.losses(appendBounded(losses, loss, LOSS_HISTORY_MAX));
     }
     return builder.build();
   }
@@ -381,18 +387,18 @@ public record TaskState(
     if (!isNewer) {
       return this;
     }
-    Builder builder = new Builder(this);
+    TaskStateBuilder builder = toBuilder();
     // Prefer the home's copy of the same image, because the host may fail. Also prefer a checkpoint
     // that arrived after the lease expired, because it is newer.
     boolean isSameBlob = image != null && image.blob().equals(newCheckpoint.blob());
     boolean isLateCheckpoint = phase == Phase.WAITING && lapsed && imageIncarnation == incarnation;
-    builder.image = isSameBlob || isLateCheckpoint ? newCheckpoint : image;
+    builder.image(isSameBlob || isLateCheckpoint ? newCheckpoint : image);
     if (checkpoint != null && !checkpoint.blob().equals(newCheckpoint.blob())) {
-      builder.previousCheckpoint = checkpoint;
-      builder.previousCheckpointIncarnation = checkpointOf;
+      builder.earlier(checkpoint);
+      builder.earlierOf(checkpointOf);
     }
-    builder.checkpoint = newCheckpoint;
-    builder.checkpointIncarnation = imageIncarnation;
+    builder.checkpoint(newCheckpoint);
+    builder.checkpointOf(imageIncarnation);
     return builder.build();
   }
 
@@ -401,28 +407,29 @@ public record TaskState(
    * is one.
    */
   TaskState imageLost(Blob blob, String reason) {
-    Builder builder = new Builder(this);
+    TaskStateBuilder builder = toBuilder();
     if (earlier != null && earlier.blob().equals(blob)) {
-      builder.previousCheckpoint = null;
-      builder.previousCheckpointIncarnation = 0;
+      builder.earlier(null);
+      builder.earlierOf(0);
     }
     if (checkpoint != null && checkpoint.blob().equals(blob)) {
-      builder.revertToPreviousCheckpoint();
+      revertToPreviousCheckpoint(builder);
     }
     if (phase == Phase.WAITING && image != null && image.blob().equals(blob)) {
-      builder.image = builder.checkpoint;
-      if (builder.image == null) {
-        builder.changeLastAttempt(
+      builder.image(builder.checkpoint());
+      if (builder.image() == null) {
+        changeLastAttempt(
+            builder,
             lastAttempt -> lastAttempt.withResumption(lastAttempt.why() + "; " + reason, null));
       }
     }
-    builder.reason = reason;
-    builder.cause = Cause.CHECKPOINT_LOST;
+    builder.why(reason);
+    builder.cause(Cause.CHECKPOINT_LOST);
     return builder.build();
   }
 
   TaskState withAttempts(List<BooksEvent.PastAttempt> pastAttempts) {
-    Builder builder = new Builder(this);
+    TaskStateBuilder builder = toBuilder();
     for (BooksEvent.PastAttempt past : pastAttempts) {
       Attempt attempt =
           new Attempt(
@@ -434,26 +441,18 @@ public record TaskState(
               /* interruption= */ null,
               /* resumedFromMillis= */ null,
               past.cause());
-      builder.attempts = appendBounded(builder.attempts, attempt, ATTEMPT_HISTORY_MAX);
+      builder.attempts(appendBounded(builder.attempts(), attempt, ATTEMPT_HISTORY_MAX));
     }
     return builder.build();
   }
 
   TaskState withCancelRequested() {
-    Builder builder = new Builder(this);
-    builder.cancelled = true;
-    builder.restartRequested = false;
-    return builder.build();
+    return toBuilder().cancelled(true).again(false).build();
   }
 
   /** Returns the state after a request to terminate and restart the task. */
   TaskState withRestartRequested() {
-    Builder builder = new Builder(this);
-    builder.cancelled = true;
-    builder.restartRequested = true;
-    builder.frozenBy = null;
-    builder.holdReason = null;
-    return builder.build();
+    return toBuilder().cancelled(true).again(true).frozen(null).held(null).build();
   }
 
   /**
@@ -467,30 +466,27 @@ public record TaskState(
         || attempts.getLast().incarnation() != e.incarnation()) {
       return this;
     }
-    Builder builder = new Builder(this);
-    builder.restarts = Math.max(0, restarts - 1);
-    builder.sinceMillis = attempts.getLast().startedAtMillis();
-    builder.attempts = attempts.subList(0, attempts.size() - 1);
-    builder.reason = null;
-    builder.cause = null;
-    return builder.build();
+    return toBuilder()
+        .restarts(Math.max(0, restarts - 1))
+        .sinceMillis(attempts.getLast().startedAtMillis())
+        .attempts(attempts.subList(0, attempts.size() - 1))
+        .why(null)
+        .cause(null)
+        .build();
   }
 
   TaskState ended(RecordedExit exit, HostId lastHost, long atMillis) {
-    Builder builder = new Builder(this);
-    builder.phase = Phase.ENDED;
-    builder.incarnation = exit.incarnation();
-    builder.host = lastHost;
-    builder.image = null;
-    builder.clearCheckpoints();
-    builder.leaseExpired = false;
-    builder.sinceMillis = atMillis;
-    builder.exit = exit;
-    builder.losses = List.of();
-    builder.holdReason = null;
-    builder.failedNodes = List.of();
-    builder.notBeforeMillis = 0;
-    builder.frozenBy = null;
+    TaskStateBuilder builder =
+        toBuilder().phase(Phase.ENDED).incarnation(exit.incarnation()).host(lastHost).image(null);
+    clearCheckpoints(builder);
+    builder.lapsed(false);
+    builder.sinceMillis(atMillis);
+    builder.ending(exit);
+    builder.losses(List.of());
+    builder.held(null);
+    builder.failedOn(List.of());
+    builder.notBeforeMillis(0);
+    builder.frozen(null);
     return builder.build();
   }
 
@@ -503,20 +499,12 @@ public record TaskState(
   }
 
   TaskState held(String reason, FrozenBy frozenBy) {
-    Builder builder = new Builder(this);
-    builder.holdReason = reason;
-    builder.frozenBy = frozenBy == null ? frozen : frozenBy;
-    return builder.build();
+    return toBuilder().held(reason).frozen(frozenBy == null ? frozen : frozenBy).build();
   }
 
   /** Returns the state without any hold, freeze, retry delay or node losses. */
   TaskState released() {
-    Builder builder = new Builder(this);
-    builder.losses = List.of();
-    builder.holdReason = null;
-    builder.notBeforeMillis = 0;
-    builder.frozenBy = null;
-    return builder.build();
+    return toBuilder().losses(List.of()).held(null).notBeforeMillis(0).frozen(null).build();
   }
 
   /**
@@ -524,11 +512,12 @@ public record TaskState(
    * partitioned.
    */
   TaskState withoutLoss(int clearedIncarnation) {
-    Builder builder = new Builder(this);
-    builder.losses =
-        losses.stream().filter(loss -> loss.incarnation() != clearedIncarnation).toList();
+    TaskStateBuilder builder =
+        toBuilder()
+            .losses(
+                losses.stream().filter(loss -> loss.incarnation() != clearedIncarnation).toList());
     if (!hasUserHold()) {
-      builder.holdReason = hasFreezeRequest() ? PendingReasons.FROZEN.text() : null;
+      builder.held(hasFreezeRequest() ? PendingReasons.FROZEN.text() : null);
     }
     return builder.build();
   }
@@ -563,126 +552,24 @@ public record TaskState(
     return image;
   }
 
-  /** A mutable copy of a task state, used to build the next state. */
-  private static final class Builder {
-    private final int position;
-    private Phase phase;
-    private int incarnation;
-    private HostId host;
-    private Image image;
-    private Image checkpoint;
-    private int checkpointIncarnation;
-    private int moveNumber;
-    private int movesCount;
-    private List<MoveRecord> moves = List.of();
-    private int failures;
-    private int restarts;
-    private boolean cancelled;
-    private boolean leaseExpired;
-    private long sinceMillis;
-    private RecordedExit exit;
-    private String reason;
-    private Cause cause;
-    private Witnesses witnesses;
-    private List<NodeLoss> losses = List.of();
-    private String holdReason;
-    private Image previousCheckpoint;
-    private int previousCheckpointIncarnation;
-    private List<NodeName> failedNodes = List.of();
-    private long notBeforeMillis;
-    private FrozenBy frozenBy;
-    private int freezes;
-    private boolean restartRequested;
-    private List<Attempt> attempts = List.of();
+  private TaskStateBuilder toBuilder() {
+    return TaskStateBuilder.builder(this);
+  }
 
-    Builder(int position) {
-      this.position = position;
+  private static void changeLastAttempt(TaskStateBuilder builder, UnaryOperator<Attempt> change) {
+    if (!builder.attempts().isEmpty()) {
+      List<Attempt> changed = new ArrayList<>(builder.attempts());
+      changed.add(change.apply(changed.removeLast()));
+      builder.attempts(changed);
     }
+  }
 
-    Builder(TaskState state) {
-      this(state.position);
-      phase = state.phase;
-      incarnation = state.incarnation;
-      host = state.host;
-      image = state.image;
-      checkpoint = state.checkpoint;
-      checkpointIncarnation = state.checkpointOf;
-      moveNumber = state.move;
-      movesCount = state.movesCount;
-      moves = state.moves;
-      failures = state.failures;
-      restarts = state.restarts;
-      cancelled = state.cancelled;
-      leaseExpired = state.lapsed;
-      sinceMillis = state.sinceMillis;
-      exit = state.ending;
-      reason = state.why;
-      cause = state.cause;
-      witnesses = state.witnesses;
-      losses = state.losses;
-      holdReason = state.held;
-      previousCheckpoint = state.earlier;
-      previousCheckpointIncarnation = state.earlierOf;
-      failedNodes = state.failedOn;
-      notBeforeMillis = state.notBeforeMillis;
-      frozenBy = state.frozen;
-      freezes = state.freezes;
-      restartRequested = state.again;
-      attempts = state.attempts;
-    }
+  private static void clearCheckpoints(TaskStateBuilder builder) {
+    builder.checkpoint(null).checkpointOf(0).earlier(null).earlierOf(0);
+  }
 
-    void changeLastAttempt(UnaryOperator<Attempt> change) {
-      if (!attempts.isEmpty()) {
-        attempts = new ArrayList<>(attempts);
-        attempts.add(change.apply(attempts.removeLast()));
-      }
-    }
-
-    void clearCheckpoints() {
-      checkpoint = null;
-      checkpointIncarnation = 0;
-      previousCheckpoint = null;
-      previousCheckpointIncarnation = 0;
-    }
-
-    void revertToPreviousCheckpoint() {
-      checkpoint = previousCheckpoint;
-      checkpointIncarnation = previousCheckpointIncarnation;
-      previousCheckpoint = null;
-      previousCheckpointIncarnation = 0;
-    }
-
-    TaskState build() {
-      return new TaskState(
-          position,
-          phase,
-          incarnation,
-          host,
-          image,
-          checkpoint,
-          checkpointIncarnation,
-          moveNumber,
-          movesCount,
-          moves,
-          failures,
-          restarts,
-          cancelled,
-          leaseExpired,
-          sinceMillis,
-          exit,
-          reason,
-          losses,
-          holdReason,
-          previousCheckpoint,
-          previousCheckpointIncarnation,
-          failedNodes,
-          notBeforeMillis,
-          frozenBy,
-          freezes,
-          restartRequested,
-          attempts,
-          cause,
-          witnesses);
-    }
+  private static void revertToPreviousCheckpoint(TaskStateBuilder builder) {
+    builder.checkpoint(builder.earlier()).checkpointOf(builder.earlierOf());
+    builder.earlier(null).earlierOf(0);
   }
 }

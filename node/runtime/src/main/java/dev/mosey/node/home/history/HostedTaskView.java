@@ -17,8 +17,8 @@ import dev.mosey.protocol.job.Reason;
 public record HostedTaskView(
     NodeName host, Guest guest, boolean isSuspendedForOwner, boolean isSuspendedForHome) {
   public JobView build(long nowMillis) {
-    JobViewBuilder builder =
-        JobViewBuilder.ofGuest(guest, host)
+    JobViewAssembler builder =
+        JobViewAssembler.ofGuest(guest, host)
             .started(guest.startedAtMillis())
             .migrationBlocker(JobViews.migrationBlocker(guest.spec()))
             .note(
@@ -41,7 +41,7 @@ public record HostedTaskView(
     return guest.id().home();
   }
 
-  private JobViewBuilder withCancelledState(JobViewBuilder builder) {
+  private JobViewAssembler withCancelledState(JobViewAssembler builder) {
     Reason reason =
         Reason.causeOf(guest.leaving()) == Cause.CANCELLED_ON_HOST ? guest.leaving() : guest.why();
     return builder
@@ -49,7 +49,7 @@ public record HostedTaskView(
         .ended(guest.bodyThere() ? 0 : guest.endedAtMillis());
   }
 
-  private JobViewBuilder withState(JobViewBuilder builder) {
+  private JobViewAssembler withState(JobViewAssembler builder) {
     if (isSuspendedForHome) {
       return builder.state(State.FROZEN, InterruptionReasons.homeUnreachable(home()));
     }

@@ -9,6 +9,7 @@ import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
+import dev.mosey.protocol.api.JobViewBuilder;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.id.JobNumber;
@@ -94,7 +95,7 @@ public final class JobViews {
               ? job.holdReason()
               : state.isEnd() ? commonFailureReason(job, /* lastEvent= */ null) : null;
     }
-    return JobViewBuilder.ofArray(home, job)
+    return JobViewAssembler.ofArray(home, job)
         .state(state, effectiveReason)
         .ended(job.endedAt())
         .expectedMemory(view.expectedMemoryBytes(job))
@@ -112,7 +113,8 @@ public final class JobViews {
     TaskState taskState = job.taskState(position);
     RecordedExit recordedExit = job.exitOf(position);
     Report.Guest guest = view.guest(job, position);
-    JobViewBuilder builder = JobViewBuilder.ofTask(home, job, view.specOf(job, position), position);
+    JobViewAssembler builder =
+        JobViewAssembler.ofTask(home, job, view.specOf(job, position), position);
     Reason effectiveReason = reason;
     State state = view.state(job, position, now);
     if (effectiveReason == null && taskState != null) {
@@ -201,10 +203,10 @@ public final class JobViews {
    */
   JobView finishedTask(
       Job job, int position, TaskState taskState, BooksEvent.Ended event, Report.Guest guest) {
-    JobViewBuilder builder =
+    JobViewAssembler builder =
         job.spec().array() == null
-            ? JobViewBuilder.ofTask(home, job, job.spec(), position)
-            : JobViewBuilder.ofCompactTask(home, job, position);
+            ? JobViewAssembler.ofTask(home, job, job.spec(), position)
+            : JobViewAssembler.ofCompactTask(home, job, position);
     Reason reason = event.exit() == null ? null : event.exit().displayReason();
     return builder
         .state(stateOf(event.outcome()), reason)
@@ -246,7 +248,7 @@ public final class JobViews {
     String id = home + "." + job.number();
     Map<State, Long> states = new TreeMap<>();
     counts.forEach((stateName, count) -> states.put(State.of(stateName), count));
-    return JobViewBuilder.ofArray(home, job)
+    return JobViewAssembler.ofArray(home, job)
         .state(stateOf(states), commonFailureReason(job, lastEvent))
         .ended(job.lastEndWith(lastEvent))
         .note(RecoveryNotes.ofArray(id, job))
@@ -301,69 +303,41 @@ public final class JobViews {
 
   /** Combines the compact row of an array task with the shared fields of its array. */
   static JobView merge(JobView task, JobView job) {
-    return new JobView(
-        task.id(),
-        task.job(),
-        task.task(),
-        job.name(),
-        job.kind(),
-        job.command(),
-        task.state(),
-        task.reason(),
-        job.user(),
-        job.priority(),
-        job.resources(),
-        job.home(),
-        task.host(),
-        task.incarnation(),
-        job.leaseSeconds(),
-        job.submitted(),
-        task.started(),
-        task.ended(),
-        task.exit(),
-        task.restarts() == null ? Integer.valueOf(0) : task.restarts(),
-        task.cpuSeconds(),
-        task.rssBytes(),
-        job.move(),
-        task.moves(),
-        /* array= */ null,
-        /* tasks= */ null,
-        task.progress(),
-        job.cwd(),
-        job.className(),
-        task.note(),
-        task.frozen(),
-        task.checkpoint(),
-        job.where(),
-        task.cantMove(),
-        task.files(),
-        /* notice= */ null,
-        task.recoverySeconds(),
-        job.after(),
-        /* starts= */ null,
-        job.out(),
-        task.quietSeconds(),
-        job.expectedMemoryMb(),
-        job.timeLimitSeconds(),
-        job.partition(),
-        task.attempts(),
-        job.exports(),
-        task.cause(),
-        task.number(),
-        job.jobNumber(),
-        task.runSeconds(),
-        job.slurm(),
-        fileName(job.stdoutFile(), task, job),
-        fileName(job.stderrFile(), task, job),
-        job.begin(),
-        job.dependencies(),
-        job.singleton(),
-        job.exclusive(),
-        job.gpuType(),
-        job.on(),
-        job.not(),
-        job.nodeLoss(),
-        /* completing= */ null);
+    return JobViewBuilder.builder(job)
+        .id(task.id())
+        .job(task.job())
+        .task(task.task())
+        .state(task.state())
+        .reason(task.reason())
+        .host(task.host())
+        .incarnation(task.incarnation())
+        .started(task.started())
+        .ended(task.ended())
+        .exit(task.exit())
+        .restarts(task.restarts() == null ? Integer.valueOf(0) : task.restarts())
+        .cpuSeconds(task.cpuSeconds())
+        .rssBytes(task.rssBytes())
+        .moves(task.moves())
+        .array(null)
+        .tasks(null)
+        .progress(task.progress())
+        .note(task.note())
+        .frozen(task.frozen())
+        .checkpoint(task.checkpoint())
+        .cantMove(task.cantMove())
+        .files(task.files())
+        .notice(null)
+        .recoverySeconds(task.recoverySeconds())
+        .starts(null)
+        .quietSeconds(task.quietSeconds())
+        .attempts(task.attempts())
+        .cause(task.cause())
+        .number(task.number())
+        .runSeconds(task.runSeconds())
+        .stdoutFile(fileName(job.stdoutFile(), task, job))
+        .stderrFile(fileName(job.stderrFile(), task, job))
+        .completing(null)
+        .build();
   }
 
   private static String fileName(String pattern, JobView task, JobView job) {

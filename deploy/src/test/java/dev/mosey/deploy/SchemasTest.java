@@ -112,7 +112,7 @@ class SchemasTest {
             """
             {"after_not_ok": ["alpha.1"], "after_start": ["alpha.2"], "singleton": true,
              "exclusive": true, "where_any": [["a", "b"]], "gpu_type": "a100", "placeholders": true,
-             "task_env": {"N": "{}"}, "values": [["a"]], "files_home": "alpha",
+             "task_env": {"N": "{}"}, "values": [["a"]], "files_home": "alpha", "options": {},
              "slurm": {"account": "lab", "qos": "low", "comment": "c", "wckey": "k", "nice": 1,
                        "reservation": "r", "constraint": "a|b", "script": "/job.sh", "input": "/in",
                        "ntasks": 2, "cpus_per_task": 3, "mem_per_cpu_mb": 4, "mem_per_gpu_mb": 5}}

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.SlurmSpec;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
@@ -85,6 +86,7 @@ import java.util.Map;
  * @param not the nodes that must not run the job
  * @param nodeLoss the action if the host is lost: restart or fail
  * @param completing how many of the running tasks have exited and await the delivery of their files
+ * @param options all further options
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 @RecordBuilder
@@ -151,7 +153,8 @@ public record JobView(
     List<String> on,
     List<String> not,
     String nodeLoss,
-    Integer completing) {
+    Integer completing,
+    JobOptions options) {
   /** The value of {@code cantMove} for a task whose streams are, or were, attached to a client. */
   public static final String ATTACHED = "attached";
 
@@ -161,6 +164,137 @@ public record JobView(
   /** Derives the cause from the text if an older version wrote no code. */
   public JobView {
     cause = Cause.resolve(cause, reason);
+    options = options == null ? JobOptions.NONE : options;
+  }
+
+  /** Creates an instance without {@link JobOptions}. */
+  public JobView(
+      String id,
+      String job,
+      Integer task,
+      String name,
+      String kind,
+      List<String> command,
+      String state,
+      String reason,
+      String user,
+      Integer priority,
+      Map<String, Double> resources,
+      String home,
+      String host,
+      Integer incarnation,
+      Double leaseSeconds,
+      Instant submitted,
+      Instant started,
+      Instant ended,
+      Exit exit,
+      Integer restarts,
+      Double cpuSeconds,
+      Long rssBytes,
+      String move,
+      List<MoveView> moves,
+      String array,
+      Map<String, Long> tasks,
+      String progress,
+      String cwd,
+      String className,
+      String note,
+      String frozen,
+      Checkpoint checkpoint,
+      List<String> where,
+      String cantMove,
+      Blob files,
+      String notice,
+      Double recoverySeconds,
+      List<String> after,
+      Instant starts,
+      List<String> out,
+      Double quietSeconds,
+      Double expectedMemoryMb,
+      Double timeLimitSeconds,
+      String partition,
+      List<Attempt> attempts,
+      List<String> exports,
+      Cause cause,
+      Long number,
+      Long jobNumber,
+      Double runSeconds,
+      SlurmSpec slurm,
+      String stdoutFile,
+      String stderrFile,
+      Instant begin,
+      List<Dependency> dependencies,
+      Boolean singleton,
+      Boolean exclusive,
+      String gpuType,
+      List<String> on,
+      List<String> not,
+      String nodeLoss,
+      Integer completing) {
+    this(
+        id,
+        job,
+        task,
+        name,
+        kind,
+        command,
+        state,
+        reason,
+        user,
+        priority,
+        resources,
+        home,
+        host,
+        incarnation,
+        leaseSeconds,
+        submitted,
+        started,
+        ended,
+        exit,
+        restarts,
+        cpuSeconds,
+        rssBytes,
+        move,
+        moves,
+        array,
+        tasks,
+        progress,
+        cwd,
+        className,
+        note,
+        frozen,
+        checkpoint,
+        where,
+        cantMove,
+        files,
+        notice,
+        recoverySeconds,
+        after,
+        starts,
+        out,
+        quietSeconds,
+        expectedMemoryMb,
+        timeLimitSeconds,
+        partition,
+        attempts,
+        exports,
+        cause,
+        number,
+        jobNumber,
+        runSeconds,
+        slurm,
+        stdoutFile,
+        stderrFile,
+        begin,
+        dependencies,
+        singleton,
+        exclusive,
+        gpuType,
+        on,
+        not,
+        nodeLoss,
+        completing,
+        JobOptions.NONE);
   }
 
   /** Creates a view without {@code exports} and the components after it. */

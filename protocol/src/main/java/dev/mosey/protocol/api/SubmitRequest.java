@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mosey.protocol.job.Attached;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.SlurmSpec;
 import java.util.List;
 import java.util.Map;
@@ -83,6 +84,7 @@ import java.util.Map;
  * @param values each task's values for GNU parallel's placeholders, instead of {@code entries}
  * @param filesHome for a submitter inside a job: the node whose files that job has mounted. That
  *     node interprets all paths and becomes the new job's home.
+ * @param options all further options
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record SubmitRequest(
@@ -143,7 +145,134 @@ public record SubmitRequest(
     Boolean placeholders,
     Map<String, String> taskEnv,
     List<List<String>> values,
-    String filesHome) {
+    String filesHome,
+    JobOptions options) {
+  /** Replaces absent options with an empty group. */
+  public SubmitRequest {
+    options = options == null ? JobOptions.NONE : options;
+  }
+
+  /** Creates an instance without {@link JobOptions}. */
+  public SubmitRequest(
+      List<String> command,
+      String kind,
+      String name,
+      String user,
+      Integer priority,
+      Map<String, Double> resources,
+      String array,
+      List<String> entries,
+      Map<String, String> env,
+      String cwd,
+      Blob stdin,
+      String stdoutFile,
+      String stderrFile,
+      Double timeLimitSeconds,
+      Double graceSeconds,
+      Double leaseSeconds,
+      Integer retries,
+      String move,
+      String nodeLoss,
+      Boolean lock,
+      List<String> on,
+      List<String> not,
+      List<String> after,
+      List<String> afterAny,
+      String afterEach,
+      String begin,
+      Boolean hold,
+      Blob jar,
+      String className,
+      Double checkpointSeconds,
+      Attached attached,
+      List<String> where,
+      Blob script,
+      Double idleLimitSeconds,
+      Blob in,
+      List<String> out,
+      String notice,
+      Boolean requireOut,
+      List<List<String>> commands,
+      List<String> template,
+      SlurmSpec slurm,
+      Double retryMemory,
+      Boolean collect,
+      String files,
+      String cwdId,
+      String cwdMarker,
+      String usesDirectory,
+      List<String> exports,
+      List<String> afterNotOk,
+      List<String> afterStart,
+      Boolean singleton,
+      Boolean exclusive,
+      List<List<String>> whereAny,
+      String gpuType,
+      Boolean placeholders,
+      Map<String, String> taskEnv,
+      List<List<String>> values,
+      String filesHome) {
+    this(
+        command,
+        kind,
+        name,
+        user,
+        priority,
+        resources,
+        array,
+        entries,
+        env,
+        cwd,
+        stdin,
+        stdoutFile,
+        stderrFile,
+        timeLimitSeconds,
+        graceSeconds,
+        leaseSeconds,
+        retries,
+        move,
+        nodeLoss,
+        lock,
+        on,
+        not,
+        after,
+        afterAny,
+        afterEach,
+        begin,
+        hold,
+        jar,
+        className,
+        checkpointSeconds,
+        attached,
+        where,
+        script,
+        idleLimitSeconds,
+        in,
+        out,
+        notice,
+        requireOut,
+        commands,
+        template,
+        slurm,
+        retryMemory,
+        collect,
+        files,
+        cwdId,
+        cwdMarker,
+        usesDirectory,
+        exports,
+        afterNotOk,
+        afterStart,
+        singleton,
+        exclusive,
+        whereAny,
+        gpuType,
+        placeholders,
+        taskEnv,
+        values,
+        filesHome,
+        JobOptions.NONE);
+  }
 
   /** Creates a request that leaves the directory check to the node's defaults. */
   public SubmitRequest(

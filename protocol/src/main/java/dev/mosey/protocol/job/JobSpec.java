@@ -55,6 +55,7 @@ import java.util.stream.Stream;
  * @param onExpiry the action when the home stops renewing a lease; null means {@code KILL}
  * @param submittedAtMillis the submit time in epoch milliseconds; null except in the copy that a
  *     home sends to a host
+ * @param options all further options
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record JobSpec(
@@ -97,7 +98,8 @@ public record JobSpec(
     Boolean singleton,
     Placeholders placeholders,
     ExpiryAction onExpiry,
-    Long submittedAtMillis) {
+    Long submittedAtMillis,
+    JobOptions options) {
 
   /** Absent lists and maps become empty ones, so that readers need no null checks. */
   public JobSpec {
@@ -107,6 +109,93 @@ public record JobSpec(
     on = on == null ? List.of() : List.copyOf(on);
     not = not == null ? List.of() : List.copyOf(not);
     after = after == null ? List.of() : List.copyOf(after);
+    options = options == null ? JobOptions.NONE : options;
+  }
+
+  /** Creates an instance without {@link JobOptions}. */
+  public JobSpec(
+      Kind kind,
+      String name,
+      String user,
+      List<String> command,
+      String cwd,
+      Resources resources,
+      int priority,
+      ArraySpec array,
+      Blob entries,
+      Blob env,
+      Blob stdin,
+      String stdoutFile,
+      String stderrFile,
+      long timeLimitMillis,
+      long graceMillis,
+      long leaseMillis,
+      int retries,
+      MoveMode move,
+      NodeLoss nodeLoss,
+      boolean lock,
+      List<NodeName> on,
+      List<NodeName> not,
+      List<After> after,
+      long beginMillis,
+      Blob jar,
+      String className,
+      long checkpointMillis,
+      Attached attached,
+      Blob script,
+      long idleLimitMillis,
+      Staging staging,
+      String notice,
+      SlurmSpec slurm,
+      Double retryMemory,
+      DirectoryOrigin origin,
+      Integer number,
+      Boolean singleton,
+      Placeholders placeholders,
+      ExpiryAction onExpiry,
+      Long submittedAtMillis) {
+    this(
+        kind,
+        name,
+        user,
+        command,
+        cwd,
+        resources,
+        priority,
+        array,
+        entries,
+        env,
+        stdin,
+        stdoutFile,
+        stderrFile,
+        timeLimitMillis,
+        graceMillis,
+        leaseMillis,
+        retries,
+        move,
+        nodeLoss,
+        lock,
+        on,
+        not,
+        after,
+        beginMillis,
+        jar,
+        className,
+        checkpointMillis,
+        attached,
+        script,
+        idleLimitMillis,
+        staging,
+        notice,
+        slurm,
+        retryMemory,
+        origin,
+        number,
+        singleton,
+        placeholders,
+        onExpiry,
+        submittedAtMillis,
+        JobOptions.NONE);
   }
 
   /** Creates a job that may run in any directory with the path {@code cwd}. */

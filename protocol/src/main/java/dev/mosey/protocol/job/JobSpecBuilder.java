@@ -253,6 +253,7 @@ public final class JobSpecBuilder {
         singleton,
         placeholders,
         onExpiry,
-        submittedAtMillis);
+        submittedAtMillis,
+        original.options());
   }
 }

@@ -115,6 +115,11 @@ final class ShowCommand {
     }
     printField(context, "exclusive", json.isTrue("exclusive") ? "yes" : null);
     printField(context, "gpu type", json.text("gpu_type"));
+    json.get("options")
+        .members()
+        .forEach(
+            (name, value) ->
+                printField(context, Table.printable(name.replace('_', ' ')), value.asText()));
     printField(context, "begin", context.localizeTimes(json.text("begin")));
     printField(context, "stdout", json.text("stdout_file"));
     printField(context, "stderr", json.text("stderr_file"));

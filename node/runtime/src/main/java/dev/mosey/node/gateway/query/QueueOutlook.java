@@ -37,7 +37,8 @@ final class QueueOutlook {
   private record Demand(JobSpec spec, Map<NodeName, Reason> refusals) {
     /** Returns the values that decide where the job can run, which many jobs share. */
     List<Object> constraints() {
-      return Arrays.asList(spec.resources(), spec.on(), spec.not(), spec.origin(), refusals);
+      return Arrays.asList(
+          spec.resources(), spec.on(), spec.not(), spec.origin(), spec.options(), refusals);
     }
   }
 

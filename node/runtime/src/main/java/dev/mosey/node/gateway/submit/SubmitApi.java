@@ -33,6 +33,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.job.TaskNumber;
@@ -432,7 +433,10 @@ public final class SubmitApi {
    */
   private CompletableFuture<Optional<String>> placementNote(JobSpec spec) {
     boolean runsAnywhere =
-        spec.on().isEmpty() && spec.excludedNodes().isEmpty() && spec.resources().equals(ONE_CORE);
+        spec.on().isEmpty()
+            && spec.excludedNodes().isEmpty()
+            && spec.resources().equals(ONE_CORE)
+            && spec.options().equals(JobOptions.NONE);
     return runsAnywhere
         ? CompletableFuture.completedFuture(Optional.empty())
         : PlacementPreview.unschedulableReason(queries, spec)

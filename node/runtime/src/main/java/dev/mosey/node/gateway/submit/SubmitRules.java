@@ -25,6 +25,7 @@ import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Attached;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.ExpiryAction;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
@@ -130,7 +131,17 @@ public record SubmitRules(
         Boolean.TRUE.equals(request.singleton()) ? true : null,
         /* placeholders= */ null,
         expiryAction(request, moveMode),
-        /* submittedAtMillis= */ null);
+        /* submittedAtMillis= */ null,
+        validateOptions(request.options()));
+  }
+
+  private static JobOptions validateOptions(JobOptions options) {
+    try {
+      options.validate();
+      return options;
+    } catch (IllegalArgumentException e) {
+      throw ApiException.refused(e.getMessage(), "correct the option, or upgrade this node");
+    }
   }
 
   private static Double validateRetryMemory(SubmitRequest request) {

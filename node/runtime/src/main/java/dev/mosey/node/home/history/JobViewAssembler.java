@@ -121,6 +121,7 @@ final class JobViewAssembler {
     fields.exports(spec.exports() == null ? null : spec.exports().directories());
     fields.jobNumber(TaskNumber.of(new ProcessId(homeName, sequence, ProcessId.SINGLE), spec));
     fields.slurm(spec.slurm());
+    fields.options(spec.options());
     fields.stdoutFile(spec.stdoutFile());
     fields.stderrFile(spec.stderrFile());
     fields.begin(instant(spec.beginMillis()));

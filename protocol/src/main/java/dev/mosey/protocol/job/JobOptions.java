@@ -1,0 +1,45 @@
+package dev.mosey.protocol.job;
+
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * The options of a job beyond the components of {@link JobSpec}. The submission, the specification
+ * and the view all carry this group, so a new option adds a constructor to none of them. A node
+ * stores and shows the options of a newer version unchanged.
+ *
+ * @param values the options that are set, by name
+ */
+public record JobOptions(@JsonValue Map<String, String> values) {
+  /** A job without such options. */
+  public static final JobOptions NONE = new JobOptions(Map.of());
+
+  /** The options of this version. Each check throws {@link IllegalArgumentException} or returns. */
+  private static final Map<String, Consumer<String>> CHECKS = Map.of();
+
+  /** Copies the values, and sorts them by name. */
+  @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+  public JobOptions {
+    values = Collections.unmodifiableMap(new TreeMap<>(values));
+  }
+
+  /**
+   * Checks the options of a submission.
+   *
+   * @throws IllegalArgumentException if this version cannot obey one of them
+   */
+  public void validate() {
+    values.forEach(
+        (name, value) -> {
+          if (!CHECKS.containsKey(name)) {
+            throw new IllegalArgumentException("unknown job option '" + name + "'");
+          }
+          CHECKS.get(name).accept(Objects.requireNonNullElse(value, ""));
+        });
+  }
+}

@@ -38,6 +38,22 @@
             </configuration>
           </execution>
           <execution>
+            <id>json-keys</id>
+            <phase>generate-sources</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>java</executable>
+              <sourceRoot>${project.build.directory}/generated-sources/keys</sourceRoot>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>-classpath</argument>
+                <classpath/>
+                <argument>src/build/GenerateKeys.java</argument>
+                <argument>${project.build.directory}/generated-sources/keys</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
             <id>sanitized-front</id>
             <phase>generate-test-resources</phase>
             <goals><goal>exec</goal></goals>

@@ -13,6 +13,7 @@ import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
@@ -84,8 +85,8 @@ public final class AddCommand {
         Pages.fetchAll(context.client(), "/nodes", Long.MAX_VALUE).get("items").items();
     Set<String> upNodes =
         nodes.stream()
-            .filter(node -> "up".equals(node.text("state")))
-            .map(node -> node.text("name", ""))
+            .filter(node -> "up".equals(node.text(NodeKey.STATE)))
+            .map(node -> node.text(NodeKey.NAME, ""))
             .collect(Collectors.toSet());
     if (upNodes.isEmpty()) {
       throw JoinCommands.noNodeUpFailure();
@@ -319,10 +320,10 @@ public final class AddCommand {
     }
     JsonValue node = response.get("items").items().getFirst();
     // For an offline node, 'mosixd start' succeeds after printing the reason.
-    if ("starting".equals(node.text("state"))) {
+    if ("starting".equals(node.text(NodeKey.STATE))) {
       throw Failure.refused("remote error: " + firstLine, /* hint= */ null);
     }
-    return node.text("name", "");
+    return node.text(NodeKey.NAME, "");
   }
 
   /**

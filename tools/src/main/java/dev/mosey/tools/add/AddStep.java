@@ -2,6 +2,7 @@ package dev.mosey.tools.add;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -46,7 +47,7 @@ record AddStep(Action action, boolean needsCopy, String node) {
     }
     boolean hasClusterKey = remoteMachine.text("key").equals(localMachine.fingerprint());
     Optional<JsonValue> upNode = findNode(remoteMachine, "up");
-    String name = upNode.map(node -> node.text("name", "")).orElse("");
+    String name = upNode.map(node -> node.text(NodeKey.NAME, "")).orElse("");
     if (hasClusterKey && localMachine.upNodes().contains(name)) {
       return new AddStep(Action.STOP, /* needsCopy= */ false, name);
     }
@@ -74,7 +75,9 @@ record AddStep(Action action, boolean needsCopy, String node) {
         : new AddStep(
             Action.JOIN,
             needsCopy,
-            findNode(remoteMachine, "down").map(downNode -> downNode.text("name")).orElse(null));
+            findNode(remoteMachine, "down")
+                .map(downNode -> downNode.text(NodeKey.NAME))
+                .orElse(null));
   }
 
   /**
@@ -98,7 +101,7 @@ record AddStep(Action action, boolean needsCopy, String node) {
 
   private static Optional<JsonValue> findNode(RemoteMachine remoteMachine, String state) {
     List<JsonValue> nodes = remoteMachine.nodes();
-    return nodes.stream().filter(node -> node.text("state", "").equals(state)).findFirst();
+    return nodes.stream().filter(node -> node.text(NodeKey.STATE, "").equals(state)).findFirst();
   }
 
   /** True if the machine has no working Mosey, or an older version than the local one. */

@@ -5,6 +5,7 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,12 +35,12 @@ final class ManagedCluster {
     Pages.fetchAll(context.client(), "/nodes", Long.MAX_VALUE)
         .get("items")
         .items()
-        .forEach(node -> nodes.put(node.text("name"), node));
+        .forEach(node -> nodes.put(node.text(NodeKey.NAME), node));
     return nodes;
   }
 
   static boolean isUp(JsonValue node) {
-    return node != null && "up".equals(node.text("state"));
+    return node != null && "up".equals(node.text(NodeKey.STATE));
   }
 
   /** True if the node runs on this machine. */
@@ -57,8 +58,9 @@ final class ManagedCluster {
       return connector.login(destination);
     } catch (Failure nameFailure) {
       JsonValue node = nodes().get(destination.host());
-      if (isUp(node) && node.has("address")) {
-        String address = NodeAddress.parse(node.text("address").replaceFirst(".*@", "")).host();
+      if (isUp(node) && node.has(NodeKey.ADDRESS)) {
+        String address =
+            NodeAddress.parse(node.text(NodeKey.ADDRESS).replaceFirst(".*@", "")).host();
         for (String knownAs : List.of(destination.host(), address)) {
           try {
             return connector.login(

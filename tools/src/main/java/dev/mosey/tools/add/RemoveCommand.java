@@ -9,6 +9,7 @@ import dev.mosey.tools.add.ChangeReport.State;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import java.time.Duration;
 import java.util.List;
@@ -122,7 +123,7 @@ public final class RemoveCommand {
   private void checkNoJobs(String name) {
     JsonValue page =
         Pages.fetchAll(context.client(), "/jobs?scope=cluster&home=" + name, LISTED_JOBS_MAX);
-    List<String> ids = page.get("items").items().stream().map(job -> job.text("id")).toList();
+    List<String> ids = page.get("items").items().stream().map(job -> job.text(JobKey.ID)).toList();
     if (page.texts("incomplete").contains(name)) {
       refuseUnlessForced(name + " did not list its jobs", "try again");
     } else if (!ids.isEmpty()) {

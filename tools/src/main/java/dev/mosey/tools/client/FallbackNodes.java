@@ -2,6 +2,7 @@ package dev.mosey.tools.client;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -27,15 +28,15 @@ public final class FallbackNodes {
     String respondingHost = null;
     for (JsonValue node : nodes) {
       respondingHost =
-          node.text("name", "").equals(respondingNode)
-              ? host(node.text("address", ""))
+          node.text(NodeKey.NAME, "").equals(respondingNode)
+              ? host(node.text(NodeKey.ADDRESS, ""))
               : respondingHost;
     }
     List<Endpoint> fallbacks = new ArrayList<>();
     for (JsonValue node : nodes) {
-      String name = node.text("name", "");
-      String url = node.text("http");
-      boolean isUp = url != null && "up".equals(node.text("state"));
+      String name = node.text(NodeKey.NAME, "");
+      String url = node.text(NodeKey.HTTP);
+      boolean isUp = url != null && "up".equals(node.text(NodeKey.STATE));
       if (!isUp || name.equals(respondingNode) || fallbacks.size() == FALLBACKS_MAX) {
         continue;
       }
@@ -44,7 +45,7 @@ public final class FallbackNodes {
         boolean isLocal =
             LOOPBACK.contains(queriedEndpoint.host())
                 && LOOPBACK.contains(endpoint.host())
-                && host(node.text("address", "")).equals(respondingHost);
+                && host(node.text(NodeKey.ADDRESS, "")).equals(respondingHost);
         if (endpoint.secure() || isLocal) {
           fallbacks.add(endpoint);
         }

@@ -11,6 +11,7 @@ import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.ArrayTasks;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import java.io.ByteArrayOutputStream;
@@ -100,8 +101,8 @@ public final class LogsCommand {
     if (context.format() == OutputFormat.JSON) {
       throw Failure.usage(id + " is an array", "specify one task, e.g. " + id + ".1");
     }
-    if (Cause.HOME_UNREACHABLE.word().equals(job.text("cause"))) {
-      context.printNoteIfAny(job.text("note"));
+    if (Cause.HOME_UNREACHABLE.word().equals(job.text(JobKey.CAUSE))) {
+      context.printNoteIfAny(job.text(JobKey.NOTE));
     }
     return ArrayTasks.taskIds(job);
   }
@@ -144,7 +145,7 @@ public final class LogsCommand {
       return;
     }
     JobText job = new JobText(response.json());
-    if (job.json().has("started") && "attached".equals(job.json().text("cant_move"))) {
+    if (job.json().has(JobKey.STARTED) && "attached".equals(job.json().text(JobKey.CANT_MOVE))) {
       context.printNote(
           id + ": the output went to mosrun and was not saved; use 'mosrun --keep' to save it");
     } else if (!job.state().equals("done") && !job.state().equals("running")) {
@@ -249,18 +250,18 @@ public final class LogsCommand {
   private static void downloadResultFiles(CommandContext context, String id, Path directory)
       throws IOException {
     JsonValue job = context.client().execute(Request.get("/jobs/" + id)).json();
-    String node = job.text("home");
-    if (!job.has("files") && !new JobText(job).isFinished()) {
+    String node = job.text(JobKey.HOME);
+    if (!job.has(JobKey.FILES) && !new JobText(job).isFinished()) {
       Response response = context.client().execute(Request.get("/jobs/" + id + "/finished"));
       if (response.isOk()) { // older nodes lack this route
         job = response.json();
-        node = job.text("host");
+        node = job.text(JobKey.HOST);
       }
     }
-    if (!job.has("files")) {
+    if (!job.has(JobKey.FILES)) {
       return;
     }
-    JsonValue files = job.get("files");
+    JsonValue files = job.get(JobKey.FILES);
     Request request =
         Request.get(
             "/blobs/" + files.text("sha256") + "?home=" + node + "&bytes=" + files.text("bytes"));

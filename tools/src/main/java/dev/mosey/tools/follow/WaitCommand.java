@@ -9,6 +9,7 @@ import dev.mosey.tools.command.TimeArgument;
 import dev.mosey.tools.job.ArrayTasks;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
@@ -147,7 +148,7 @@ public final class WaitCommand {
 
   private static void printNote(CommandContext context, JobText job) {
     // The summary of a successful job omits the exit reason, so the note is never a duplicate.
-    String note = job.state().equals("done") ? job.json().text("note") : job.note();
+    String note = job.state().equals("done") ? job.json().text(JobKey.NOTE) : job.note();
     if (note != null && context.format() != OutputFormat.JSON) {
       context.printNote(job.id() + ": " + Table.printable(context.localizeTimes(note)));
     }
@@ -159,7 +160,7 @@ public final class WaitCommand {
     if (job.isArray()) {
       long failedCount = job.failedTaskCount();
       long cancelledCount = job.count("cancelled");
-      String arrayReason = job.state().equals("done") ? null : job.json().text("reason");
+      String arrayReason = job.state().equals("done") ? null : job.json().text(JobKey.REASON);
       return line
           + (failedCount == 0
               ? ""
@@ -172,7 +173,7 @@ public final class WaitCommand {
     if (job.state().equals("done")) {
       return line;
     }
-    String reason = exit == null ? job.json().text("reason") : exit;
+    String reason = exit == null ? job.json().text(JobKey.REASON) : exit;
     return reason == null ? line : line + ": " + reason;
   }
 
@@ -235,8 +236,8 @@ public final class WaitCommand {
       }
       String remainingTime = job.remainingTime(Instant.now());
       line.append(remainingTime.equals("-") ? "" : ", " + remainingTime + " left");
-    } else if (job.json().text("progress") != null) {
-      line.append(": ").append(job.json().text("progress"));
+    } else if (job.json().text(JobKey.PROGRESS) != null) {
+      line.append(": ").append(job.json().text(JobKey.PROGRESS));
     }
     String fullLine = Table.printable(line.toString());
     String text =

@@ -4,6 +4,7 @@ import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -18,8 +19,8 @@ public final class ArrayTasks {
 
   /** Returns the ids of an array's tasks, or the job's own id if it is not an array. */
   public static List<String> taskIds(JsonValue job) {
-    String id = job.text("id");
-    String range = job.text("array");
+    String id = job.text(JobKey.ID);
+    String range = job.text(JobKey.ARRAY);
     if (range == null) {
       return List.of(id);
     }
@@ -68,8 +69,8 @@ public final class ArrayTasks {
       JsonValue page =
           context.client().execute(Request.get("/jobs/" + id + "/elements" + query)).json();
       for (JsonValue group : page.get("items").items()) {
-        if (states.contains(group.text("state", ""))) {
-          ArraySpec tasks = ArraySpec.parse(group.text("tasks"));
+        if (states.contains(group.text(JobKey.STATE, ""))) {
+          ArraySpec tasks = ArraySpec.parse(group.text(JobKey.TASKS));
           for (int i = 0; i < tasks.size() && ids.size() < limit; i++) {
             ids.add(id + "." + tasks.indexAt(i));
           }
@@ -90,9 +91,9 @@ public final class ArrayTasks {
     List<String> ids = new ArrayList<>();
     for (JsonValue job : page.get("items").items()) {
       ids.addAll(
-          states.isEmpty() || !job.has("array")
+          states.isEmpty() || !job.has(JobKey.ARRAY)
               ? taskIds(job).stream().limit(limit).toList()
-              : taskIdsInStates(context, job.text("id"), states, limit));
+              : taskIdsInStates(context, job.text(JobKey.ID), states, limit));
     }
     JsonValue.Members expandedPage = fetchByIds(context, ids);
     for (String field : List.of("incomplete", "notes")) {

@@ -4,6 +4,7 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,9 +72,9 @@ public final class JobFilter {
   }
 
   private static boolean matches(JsonValue item, String idOrName) {
-    return idOrName.equals(item.text("id"))
-        || idOrName.equals(item.text("job"))
-        || idOrName.equals(item.text("job_number"))
-        || idOrName.equals(item.text("name"));
+    return idOrName.equals(item.text(JobKey.ID))
+        || idOrName.equals(item.text(JobKey.JOB))
+        || idOrName.equals(item.text(JobKey.JOB_NUMBER))
+        || idOrName.equals(item.text(JobKey.NAME));
   }
 }

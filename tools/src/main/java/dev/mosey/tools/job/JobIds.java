@@ -11,6 +11,7 @@ import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JobKey;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -388,7 +389,7 @@ public final class JobIds {
                       .get("items")
                       .items()
                       .stream())
-          .map(job -> JobId.parse(job.text("job")))
+          .map(job -> JobId.parse(job.text(JobKey.JOB)))
           .max(Comparator.comparingLong(JobId::number))
           .orElseThrow(
               () ->

@@ -3,6 +3,7 @@ package dev.mosey.tools.job;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import java.time.Duration;
 import java.time.Instant;
@@ -236,7 +237,7 @@ public final class JobNames {
               busyUnreachableHomes.add(home);
             }
             if (page.get("items").items().stream()
-                .anyMatch(item -> home.equals(item.text("home")))) {
+                .anyMatch(item -> home.equals(item.text(JobKey.HOME)))) {
               partlyListedHomes.add(home);
             }
             context.printNoteIfAny(
@@ -247,10 +248,10 @@ public final class JobNames {
                         : ""));
           }
           for (JsonValue item : page.get("items").items()) {
-            if (name == null || name.equals(item.text("name"))) {
+            if (name == null || name.equals(item.text(JobKey.NAME))) {
               item.members().keySet().retainAll(KEPT_FIELDS);
               // The history may still hold the earlier outcome of a job that was retried.
-              jobs.putIfAbsent(item.text("id"), new JobText(item));
+              jobs.putIfAbsent(item.text(JobKey.ID), new JobText(item));
             }
           }
           return page.has("next") && !isEnough.test(jobs.values());

@@ -1,6 +1,7 @@
 package dev.mosey.tools.job;
 
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.tools.json.JobKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -85,6 +86,9 @@ record JobSeries(List<JobText> jobs, List<JobText> earlierFailures) {
 
   private static String requestOf(JobText job) {
     return String.join(
-        "\0", job.nameAndCommand(), job.json().text("cwd", ""), job.json().text("array", ""));
+        "\0",
+        job.nameAndCommand(),
+        job.json().text(JobKey.CWD, ""),
+        job.json().text(JobKey.ARRAY, ""));
   }
 }

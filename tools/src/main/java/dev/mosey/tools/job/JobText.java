@@ -2,6 +2,8 @@ package dev.mosey.tools.job;
 
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.tools.json.ExitKey;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
@@ -20,11 +22,11 @@ public record JobText(JsonValue json) {
   private static final int SIGNAL_STATUS_BASE = 128;
 
   public String id() {
-    return json.text("id", "-");
+    return json.text(JobKey.ID, "-");
   }
 
   public String state() {
-    return json.text("state", "unknown");
+    return json.text(JobKey.STATE, "unknown");
   }
 
   /**
@@ -37,7 +39,7 @@ public record JobText(JsonValue json) {
     }
     List<String> states = new ArrayList<>();
     int activeStateCount = 0;
-    for (Map.Entry<String, JsonValue> entry : json.get("tasks").members().entrySet()) {
+    for (Map.Entry<String, JsonValue> entry : json.get(JobKey.TASKS).members().entrySet()) {
       boolean isFailure = isFailureState(entry.getKey()) && !isFinished();
       if (isFailure || !isTerminalState(entry.getKey())) {
         states.add(
@@ -70,12 +72,13 @@ public record JobText(JsonValue json) {
 
   /** Returns the submission time, or the epoch if it is unknown. */
   public Instant submitted() {
-    return Objects.requireNonNullElse(Units.parseInstant(json.text("submitted")), Instant.EPOCH);
+    return Objects.requireNonNullElse(
+        Units.parseInstant(json.text(JobKey.SUBMITTED)), Instant.EPOCH);
   }
 
   /** Returns the finish time, or {@link Instant#MAX} if the job has not finished. */
   public Instant ended() {
-    Instant time = isFinished() ? Units.parseInstant(json.text("ended")) : null;
+    Instant time = isFinished() ? Units.parseInstant(json.text(JobKey.ENDED)) : null;
     return time == null ? Instant.MAX : time;
   }
 
@@ -83,7 +86,7 @@ public record JobText(JsonValue json) {
   public boolean isOnHost() {
     return switch (state()) {
       case "running", "starting", "moving" -> true;
-      case "frozen" -> json.has("host");
+      case "frozen" -> json.has(JobKey.HOST);
       default -> isArray() && count("running") + count("starting") + count("moving") > 0;
     };
   }
@@ -95,24 +98,24 @@ public record JobText(JsonValue json) {
   }
 
   public boolean isArray() {
-    return json.has("tasks");
+    return json.has(JobKey.TASKS);
   }
 
   /** Returns the number of array tasks in a state. */
   public long count(String state) {
-    double count = json.get("tasks").number(state);
+    double count = json.get(JobKey.TASKS).number(state);
     return Double.isNaN(count) ? 0 : (long) count;
   }
 
   /** Returns how many of the running tasks have exited and no longer use a slot. */
   public long completingCount() {
-    return json.has("completing") ? (long) json.number("completing") : 0;
+    return json.has(JobKey.COMPLETING) ? (long) json.number(JobKey.COMPLETING) : 0;
   }
 
   /** Returns the number of tasks, which is 1 unless the job is an array. */
   public long taskCount() {
     long total = 0;
-    for (JsonValue count : json.get("tasks").members().values()) {
+    for (JsonValue count : json.get(JobKey.TASKS).members().values()) {
       total += (long) count.asNumber();
     }
     return isArray() ? total : 1;
@@ -130,7 +133,7 @@ public record JobText(JsonValue json) {
 
   public long finishedTaskCount() {
     long finishedCount = 0;
-    for (Map.Entry<String, JsonValue> entry : json.get("tasks").members().entrySet()) {
+    for (Map.Entry<String, JsonValue> entry : json.get(JobKey.TASKS).members().entrySet()) {
       finishedCount += isTerminalState(entry.getKey()) ? (long) entry.getValue().asNumber() : 0;
     }
     return finishedCount;
@@ -138,10 +141,10 @@ public record JobText(JsonValue json) {
 
   /** Returns the command on one line, quoted as for a shell. */
   public String command() {
-    List<String> argv = json.texts("command");
+    List<String> argv = json.texts(JobKey.COMMAND);
     argv.replaceAll(JobText::quote);
     String line = String.join(" ", argv);
-    String main = json.text("class_name");
+    String main = json.text(JobKey.CLASS_NAME);
     return Table.printable(main == null ? line : (main + " " + line).strip());
   }
 
@@ -161,7 +164,7 @@ public record JobText(JsonValue json) {
 
   /** Returns the command, prefixed with the job name if there is one. */
   public String nameAndCommand() {
-    String name = json.text("name");
+    String name = json.text(JobKey.NAME);
     if (name == null || name.isEmpty()) {
       return command();
     }
@@ -170,7 +173,7 @@ public record JobText(JsonValue json) {
 
   /** Formats the requested memory like {@code 200M}. */
   public String memory() {
-    double megabytes = json.get("resources").number("memory_mb");
+    double megabytes = json.get(JobKey.RESOURCES).number("memory_mb");
     return Double.isNaN(megabytes) || megabytes == 0 ? "-" : Units.formatSize(megabytes);
   }
 
@@ -179,8 +182,8 @@ public record JobText(JsonValue json) {
    * lease.
    */
   public String lease() {
-    double seconds = json.number("lease_seconds");
-    double recoverySeconds = json.number("recovery_seconds");
+    double seconds = json.number(JobKey.LEASE_SECONDS);
+    double recoverySeconds = json.number(JobKey.RECOVERY_SECONDS);
     if (Double.isNaN(seconds)) {
       return null;
     }
@@ -194,16 +197,16 @@ public record JobText(JsonValue json) {
 
   /** Returns the seconds from the start until the exit, or until now if the job is unfinished. */
   public double runSeconds(Instant now) {
-    if (json.has("run_seconds")) {
-      return json.number("run_seconds"); // unlike the timestamps, immune to clock changes
+    if (json.has(JobKey.RUN_SECONDS)) {
+      return json.number(JobKey.RUN_SECONDS); // unlike the timestamps, immune to clock changes
     }
-    Instant endTime = Units.parseInstant(json.text("ended"));
-    return Units.secondsSince(json.text("started"), endTime == null ? now : endTime);
+    Instant endTime = Units.parseInstant(json.text(JobKey.ENDED));
+    return Units.secondsSince(json.text(JobKey.STARTED), endTime == null ? now : endTime);
   }
 
   /** Estimates an array's remaining time from the rate at which its tasks have finished so far. */
   public String remainingTime(Instant now) {
-    double elapsedSeconds = Units.secondsSince(json.text("submitted"), now);
+    double elapsedSeconds = Units.secondsSince(json.text(JobKey.SUBMITTED), now);
     long finishedCount = finishedTaskCount();
     if (!isArray() || finishedCount == 0 || Double.isNaN(elapsedSeconds)) {
       return "-";
@@ -214,7 +217,7 @@ public record JobText(JsonValue json) {
 
   /** Formats the estimated time until the job starts, or returns null if unknown. */
   public String startsIn(Instant now) {
-    double secondsSinceStart = Units.secondsSince(json.text("starts"), now);
+    double secondsSinceStart = Units.secondsSince(json.text(JobKey.STARTS), now);
     return Double.isNaN(secondsSinceStart)
         ? null
         : Units.formatDuration(Math.max(1, -secondsSinceStart));
@@ -224,8 +227,8 @@ public record JobText(JsonValue json) {
    * Describes the reported progress and any long gap in output. Returns null if there is neither.
    */
   public String progress() {
-    String reportedProgress = json.text("progress");
-    double idleSeconds = json.number("quiet_seconds");
+    String reportedProgress = json.text(JobKey.PROGRESS);
+    double idleSeconds = json.number(JobKey.QUIET_SECONDS);
     if (Double.isNaN(idleSeconds)) {
       return reportedProgress;
     }
@@ -239,28 +242,31 @@ public record JobText(JsonValue json) {
    * own.
    */
   public int exitStatus() {
-    JsonValue exit = json.get("exit");
-    if (exit.has("code")) {
-      return (int) exit.number("code");
+    JsonValue exit = json.get(JobKey.EXIT);
+    if (exit.has(ExitKey.CODE)) {
+      return (int) exit.number(ExitKey.CODE);
     }
-    if (exit.has("signal") && !state().equals("cancelled")) {
-      return SIGNAL_STATUS_BASE + (int) exit.number("signal");
+    if (exit.has(ExitKey.SIGNAL) && !state().equals("cancelled")) {
+      return SIGNAL_STATUS_BASE + (int) exit.number(ExitKey.SIGNAL);
     }
     return state().equals("done") ? 0 : -1;
   }
 
   /** Returns the cause of the job's state, or null. Older nodes send only the reason text. */
   public Cause cause() {
-    String code = json.text("cause");
-    return code != null ? Cause.of(code) : Cause.resolve(/* code= */ null, json.text("reason"));
+    String code = json.text(JobKey.CAUSE);
+    return code != null
+        ? Cause.of(code)
+        : Cause.resolve(/* code= */ null, json.text(JobKey.REASON));
   }
 
   /**
    * Returns the one-line exit note, or null if there is none or it repeats {@link #describeExit}.
    */
   public String note() {
-    String note = json.text("note");
-    boolean repeatsExitReason = note != null && note.equals(json.get("exit").text("why"));
+    String note = json.text(JobKey.NOTE);
+    boolean repeatsExitReason =
+        note != null && note.equals(json.get(JobKey.EXIT).text(ExitKey.WHY));
     return repeatsExitReason ? null : note;
   }
 
@@ -268,12 +274,12 @@ public record JobText(JsonValue json) {
    * Formats the exit like {@code exit 2} or {@code signal 9 (time limit)}; null if there is none.
    */
   public String describeExit() {
-    JsonValue exit = json.get("exit");
+    JsonValue exit = json.get(JobKey.EXIT);
     String status = null;
-    if (exit.has("code")) {
-      status = "exit " + exit.text("code");
-    } else if (exit.has("signal")) {
-      status = "signal " + exit.text("signal");
+    if (exit.has(ExitKey.CODE)) {
+      status = "exit " + exit.text(ExitKey.CODE);
+    } else if (exit.has(ExitKey.SIGNAL)) {
+      status = "signal " + exit.text(ExitKey.SIGNAL);
     }
     String reason = exitReason();
     if (status == null || reason == null) {
@@ -284,9 +290,9 @@ public record JobText(JsonValue json) {
 
   /** Returns why Mosey terminated or failed the task, or null. */
   public String exitReason() {
-    JsonValue exit = json.get("exit");
-    return Cause.NOT_SAVED.word().equals(exit.text("cause"))
+    JsonValue exit = json.get(JobKey.EXIT);
+    return Cause.NOT_SAVED.word().equals(exit.text(ExitKey.CAUSE))
         ? Exit.NOT_SAVED_DESCRIPTION
-        : exit.text("why");
+        : exit.text(ExitKey.WHY);
   }
 }

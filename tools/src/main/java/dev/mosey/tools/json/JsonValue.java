@@ -93,6 +93,10 @@ public sealed interface JsonValue {
         : Literal.NULL;
   }
 
+  default JsonValue get(JsonKey<?> key) {
+    return get(key.name());
+  }
+
   /** Returns the array's items, or an empty list if this is not an array. */
   default List<JsonValue> items() {
     return this instanceof Items items ? items.values : List.of();
@@ -114,9 +118,21 @@ public sealed interface JsonValue {
     return text == null ? defaultValue : text;
   }
 
+  default String text(JsonKey<?> key) {
+    return text(key.name());
+  }
+
+  default String text(JsonKey<?> key, String defaultValue) {
+    return text(key.name(), defaultValue);
+  }
+
   /** Returns a numeric member, or NaN if it is missing. */
   default double number(String name) {
     return get(name).asNumber();
+  }
+
+  default double number(JsonKey<? extends Number> key) {
+    return number(key.name());
   }
 
   /** Returns the items of an array member as text. */
@@ -126,14 +142,26 @@ public sealed interface JsonValue {
     return texts;
   }
 
+  default List<String> texts(JsonKey<List<String>> key) {
+    return texts(key.name());
+  }
+
   /** True if the member is the JSON literal {@code true}. */
   default boolean isTrue(String name) {
     return get(name) instanceof Literal literal && literal.token.equals("true");
   }
 
+  default boolean isTrue(JsonKey<Boolean> key) {
+    return isTrue(key.name());
+  }
+
   /** True if the member is present and not null. */
   default boolean has(String name) {
     return !get(name).isNull();
+  }
+
+  default boolean has(JsonKey<?> key) {
+    return has(key.name());
   }
 
   /** Returns this value as text, or null for JSON null, an array or an object. */

@@ -1,6 +1,7 @@
 package dev.mosey.tools.mon;
 
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.Units;
 import java.util.List;
 
@@ -67,7 +68,7 @@ final class Bars {
 
   private static Bar createBar(
       BarMetric metric, ClusterSnapshot cluster, JsonValue node, double scale) {
-    double load = node.number("load");
+    double load = node.number(NodeKey.LOAD);
     double frozen = cluster.frozenLoad(node);
     return switch (metric) {
       case ALL -> new Bar(load, frozen, scale, Units.formatHundredths(load), loadStyle(load));
@@ -78,12 +79,14 @@ final class Bars {
             Units.formatHundredths(load) + (frozen > 0 ? "+" + Units.formatHundredths(frozen) : "");
         yield new Bar(load, frozen, scale, label, loadStyle(load));
       }
-      case MEMORY -> memoryBar(node.number("memory_total_mb"), node.number("memory_free_mb"));
-      case SWAP -> memoryBar(node.number("swap_total_mb"), node.number("swap_free_mb"));
-      case SLOTS -> percentBar(node.number("running") / node.number("slots"), Style.USED);
-      case USABLE -> percentBar(1 - node.get("pressure").number("memory") / 100, Style.USED);
+      case MEMORY ->
+          memoryBar(node.number(NodeKey.MEMORY_TOTAL_MB), node.number(NodeKey.MEMORY_FREE_MB));
+      case SWAP -> memoryBar(node.number(NodeKey.SWAP_TOTAL_MB), node.number(NodeKey.SWAP_FREE_MB));
+      case SLOTS ->
+          percentBar(node.number(NodeKey.RUNNING) / node.number(NodeKey.SLOTS), Style.USED);
+      case USABLE -> percentBar(1 - node.get(NodeKey.PRESSURE).number("memory") / 100, Style.USED);
       case SPEED -> {
-        double speed = node.number("speed");
+        double speed = node.number(NodeKey.SPEED);
         yield new Bar(speed, 0, scale, Units.formatHundredths(speed), Style.USED);
       }
     };
@@ -109,8 +112,8 @@ final class Bars {
 
   /** Draws a compact memory bar, for rows that show several bars. */
   static void drawMemory(Screen.LineBuilder line, JsonValue node, int columns) {
-    double total = node.number("memory_total_mb");
-    double fraction = total > 0 ? 1 - node.number("memory_free_mb") / total : Double.NaN;
+    double total = node.number(NodeKey.MEMORY_TOTAL_MB);
+    double fraction = total > 0 ? 1 - node.number(NodeKey.MEMORY_FREE_MB) / total : Double.NaN;
     drawCompact(
         line,
         percentBar(fraction, fraction > HIGH_MEMORY_FRACTION ? Style.HIGH : Style.MEMORY),
@@ -120,7 +123,9 @@ final class Bars {
   /** Draws a compact bar of the slots in use. */
   static void drawSlots(Screen.LineBuilder line, JsonValue node, int columns) {
     drawCompact(
-        line, percentBar(node.number("running") / node.number("slots"), Style.USED), columns);
+        line,
+        percentBar(node.number(NodeKey.RUNNING) / node.number(NodeKey.SLOTS), Style.USED),
+        columns);
   }
 
   private static void drawCompact(Screen.LineBuilder line, Bar bar, int columns) {
@@ -138,11 +143,11 @@ final class Bars {
     for (JsonValue node : nodes) {
       double value =
           switch (metric) {
-            case SPEED -> node.number("speed");
-            case LOAD -> node.number("load");
+            case SPEED -> node.number(NodeKey.SPEED);
+            case LOAD -> node.number(NodeKey.LOAD);
             case FROZEN -> cluster.frozenLoad(node);
             case ALL, BOTH, MEMORY, SWAP, SLOTS, USABLE -> {
-              double load = node.number("load");
+              double load = node.number(NodeKey.LOAD);
               yield (Double.isNaN(load) ? 0 : load) + cluster.frozenLoad(node);
             }
           };

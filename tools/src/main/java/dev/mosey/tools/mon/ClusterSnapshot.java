@@ -1,7 +1,9 @@
 package dev.mosey.tools.mon;
 
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.Timestamps;
 import dev.mosey.tools.output.Units;
 import java.time.Instant;
@@ -100,15 +102,15 @@ record ClusterSnapshot(
       Map<String, Integer> countByState) {
     static Index of(List<JsonValue> nodes, List<JsonValue> tasks) {
       Map<String, JsonValue> nodesByName = new HashMap<>();
-      nodes.forEach(node -> nodesByName.putIfAbsent(node.text("name", "-"), node));
+      nodes.forEach(node -> nodesByName.putIfAbsent(node.text(NodeKey.NAME, "-"), node));
       Map<String, Double> frozenCores = new HashMap<>();
       Map<String, Integer> countByState = new HashMap<>();
       for (JsonValue task : tasks) {
-        String state = task.text("state", "-");
+        String state = task.text(JobKey.STATE, "-");
         countByState.merge(state, 1, Integer::sum);
         if (state.equals("frozen")) {
-          double requestedCores = task.get("resources").number("cores");
-          String nodeName = task.text("host", task.text("home", ""));
+          double requestedCores = task.get(JobKey.RESOURCES).number("cores");
+          String nodeName = task.text(JobKey.HOST, task.text(JobKey.HOME, ""));
           frozenCores.merge(
               nodeName, Double.isNaN(requestedCores) ? 1 : requestedCores, Double::sum);
         }
@@ -166,7 +168,7 @@ record ClusterSnapshot(
 
   /** Converts only the reason, because a name or a command may contain timestamps too. */
   private static JsonValue withLocalTimes(JsonValue item, ZoneRules zone) {
-    String reason = item.text("reason");
+    String reason = item.text(JobKey.REASON);
     String localReason = Timestamps.localize(reason, zone);
     return Objects.equals(reason, localReason)
         ? item
@@ -182,14 +184,14 @@ record ClusterSnapshot(
   JsonValue findTaskOrJob(String id) {
     return Stream.of(tasks, jobs, finishedJobs)
         .flatMap(List::stream)
-        .filter(item -> Objects.equals(id, item.text("id")))
+        .filter(item -> Objects.equals(id, item.text(JobKey.ID)))
         .findFirst()
         .orElse(null);
   }
 
   /** Returns the running and paused tasks on a node. */
   List<JsonValue> tasksOn(String node) {
-    return tasks.stream().filter(task -> node.equals(task.text("host"))).toList();
+    return tasks.stream().filter(task -> node.equals(task.text(JobKey.HOST))).toList();
   }
 
   List<JsonValue> migrationsOf(String id) {
@@ -211,7 +213,7 @@ record ClusterSnapshot(
   }
 
   long upNodeCount() {
-    return nodes.stream().filter(node -> "up".equals(node.text("state"))).count();
+    return nodes.stream().filter(node -> "up".equals(node.text(NodeKey.STATE))).count();
   }
 
   /**
@@ -219,14 +221,14 @@ record ClusterSnapshot(
    * on its host, or on its home once it has been checkpointed.
    */
   double frozenLoad(JsonValue node) {
-    double cores = index.frozenCores().getOrDefault(node.text("name", ""), 0.0);
-    double nodeCores = node.number("cores");
+    double cores = index.frozenCores().getOrDefault(node.text(NodeKey.NAME, ""), 0.0);
+    double nodeCores = node.number(NodeKey.CORES);
     return nodeCores > 0 ? cores / nodeCores : cores;
   }
 
   /** Returns the age of a node's data in seconds, or NaN if there is no data. */
   double ageSeconds(JsonValue node, Instant now) {
-    double reportedAge = node.number("age_seconds");
+    double reportedAge = node.number(NodeKey.AGE_SECONDS);
     return fetchedAt == null
         ? reportedAge
         : reportedAge + Math.max(0, Units.secondsSince(fetchedAt.toString(), now));

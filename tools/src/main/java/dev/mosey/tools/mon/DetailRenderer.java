@@ -1,7 +1,9 @@
 package dev.mosey.tools.mon;
 
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.NodeText;
 import dev.mosey.tools.output.Units;
 import java.time.Instant;
@@ -58,8 +60,9 @@ final class DetailRenderer {
       return List.of(fieldLine("node", name + " is no longer in the cluster"));
     }
     List<Screen.Line> lines = new ArrayList<>();
-    String state = node.text("state", "-") + ", " + (node.has("mode") ? NodeText.mode(node) : "-");
-    String unreachableSince = node.text("away");
+    String state =
+        node.text(NodeKey.STATE, "-") + ", " + (node.has(NodeKey.MODE) ? NodeText.mode(node) : "-");
+    String unreachableSince = node.text(NodeKey.AWAY);
     lines.add(
         fieldLine(
             "state",
@@ -67,11 +70,12 @@ final class DetailRenderer {
                 + (unreachableSince == null
                     ? ""
                     : ", unreachable for " + formatAge(unreachableSince))));
-    lines.add(fieldLine("address", node.text("address", "-") + "  " + node.text("http", "")));
+    lines.add(
+        fieldLine("address", node.text(NodeKey.ADDRESS, "-") + "  " + node.text(NodeKey.HTTP, "")));
     lines.add(
         fieldLine(
             "cores, slots",
-            node.text("cores", "-") + " cores, " + node.text("slots", "-") + " slots"));
+            node.text(NodeKey.CORES, "-") + " cores, " + node.text(NodeKey.SLOTS, "-") + " slots"));
     for (BarMetric metric : BARS) {
       Screen.LineBuilder line = new Screen.LineBuilder(width).put("  ");
       line.putCell(label(metric), LABEL_WIDTH, Align.LEFT, Style.BOLD);
@@ -79,7 +83,7 @@ final class DetailRenderer {
       Bars.draw(line, metric, cluster, node, scale, Math.min(60, line.remainingColumns()));
       lines.add(line.build());
     }
-    JsonValue pressure = node.get("pressure");
+    JsonValue pressure = node.get(NodeKey.PRESSURE);
     lines.add(
         fieldLine(
             "pressure",
@@ -90,18 +94,18 @@ final class DetailRenderer {
                     Units.formatHundredths(pressure.number("io")))));
     lines.add(
         fieldLine("last update", Units.formatDuration(cluster.ageSeconds(node, now)) + " ago"));
-    if (node.has("closed")) {
-      lines.add(fieldLine("refuses guests", node.text("closed")));
+    if (node.has(NodeKey.CLOSED)) {
+      lines.add(fieldLine("refuses guests", node.text(NodeKey.CLOSED)));
     }
-    if (node.has("left_out")) {
-      lines.add(fieldLine("excluded", node.text("left_out")));
+    if (node.has(NodeKey.LEFT_OUT)) {
+      lines.add(fieldLine("excluded", node.text(NodeKey.LEFT_OUT)));
     }
-    String supervision = node.text("supervision", "native");
+    String supervision = node.text(NodeKey.SUPERVISION, "native");
     if (!supervision.equals("native")) {
       lines.add(fieldLine("supervision", supervision));
     }
-    if (node.has("moves_pay")) {
-      lines.add(fieldLine("migrations", node.text("moves_pay")));
+    if (node.has(NodeKey.MOVES_PAY)) {
+      lines.add(fieldLine("migrations", node.text(NodeKey.MOVES_PAY)));
     }
     lines.add(new Screen.Line(List.of()));
     int listHeight = Math.max(height - lines.size(), Math.min(height, LIST_HEIGHT_MIN));
@@ -142,10 +146,10 @@ final class DetailRenderer {
 
   private void addTaskFields(List<Screen.Line> lines, JsonValue task) {
     JobText job = new JobText(task);
-    String reason = task.text("reason");
+    String reason = task.text(JobKey.REASON);
     lines.add(fieldLine("state", job.stateSummary() + (reason == null ? "" : ": " + reason)));
-    if (task.has("frozen")) {
-      String freezeReason = task.text("frozen");
+    if (task.has(JobKey.FROZEN)) {
+      String freezeReason = task.text(JobKey.FROZEN);
       lines.add(
           fieldLine(
               "frozen",
@@ -153,37 +157,41 @@ final class DetailRenderer {
                   ? "manually"
                   : "by its host (reason: " + freezeReason + ")"));
     }
-    lines.add(fieldLine("name", task.text("name")));
+    lines.add(fieldLine("name", task.text(JobKey.NAME)));
     lines.add(fieldLine("command", job.command()));
     lines.add(
-        fieldLine("user", task.text("user", "-") + ", priority " + task.text("priority", "-")));
+        fieldLine(
+            "user", task.text(JobKey.USER, "-") + ", priority " + task.text(JobKey.PRIORITY, "-")));
     lines.add(
         fieldLine(
             "placement",
             "host %s, home %s, attempt %s"
                 .formatted(
-                    task.text("host", "-"),
-                    task.text("home", "-"),
-                    task.text("incarnation", "-"))));
+                    task.text(JobKey.HOST, "-"),
+                    task.text(JobKey.HOME, "-"),
+                    task.text(JobKey.INCARNATION, "-"))));
     lines.add(
         fieldLine(
             "requested",
-            task.get("resources").text("cores", "-") + " cores, memory " + job.memory()));
+            task.get(JobKey.RESOURCES).text("cores", "-") + " cores, memory " + job.memory()));
     lines.add(
         fieldLine(
             "usage",
-            Units.formatDuration(task.number("cpu_seconds"))
+            Units.formatDuration(task.number(JobKey.CPU_SECONDS))
                 + " CPU time, memory "
-                + Units.formatSize(task.number("rss_bytes") / 1048576)));
+                + Units.formatSize(task.number(JobKey.RSS_BYTES) / 1048576)));
     lines.add(
         fieldLine(
             job.isFinished() ? "ran for" : "running for",
             Units.formatDuration(job.runSeconds(now))));
-    lines.add(fieldLine("submitted", formatAge(task.text("submitted")) + " ago"));
+    lines.add(fieldLine("submitted", formatAge(task.text(JobKey.SUBMITTED)) + " ago"));
     lines.add(
         fieldLine(
             "migrations",
-            task.get("moves").items().size() + " (mode: " + task.text("move", "-") + ")"));
+            task.get(JobKey.MOVES).items().size()
+                + " (mode: "
+                + task.text(JobKey.MOVE, "-")
+                + ")"));
     lines.add(fieldLine("lease", job.lease()));
   }
 }

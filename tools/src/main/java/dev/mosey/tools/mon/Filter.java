@@ -1,6 +1,7 @@
 package dev.mosey.tools.mon;
 
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import java.util.List;
 import java.util.Locale;
@@ -28,7 +29,7 @@ final class Filter {
         return true;
       }
     }
-    return item.has("command")
+    return item.has(JobKey.COMMAND)
         && new JobText(item).nameAndCommand().toLowerCase(Locale.ROOT).contains(query);
   }
 }

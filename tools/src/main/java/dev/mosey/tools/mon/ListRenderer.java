@@ -1,6 +1,7 @@
 package dev.mosey.tools.mon;
 
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Units;
 import java.time.Instant;
@@ -135,7 +136,7 @@ final class ListRenderer {
   }
 
   private String formatCpuPercent(JsonValue task) {
-    double percent = 100 * task.number("cpu_seconds") / new JobText(task).runSeconds(now);
+    double percent = 100 * task.number(JobKey.CPU_SECONDS) / new JobText(task).runSeconds(now);
     return Double.isFinite(percent) && percent >= 0 ? Math.round(percent) + "%" : "-";
   }
 
@@ -146,14 +147,14 @@ final class ListRenderer {
   private static String commandWithProgress(JsonValue json) {
     String progress = new JobText(json).progress();
     String command = new JobText(json).nameAndCommand();
-    if (progress != null && json.has("name")) {
-      return json.text("name") + ": " + progress + " " + new JobText(json).command();
+    if (progress != null && json.has(JobKey.NAME)) {
+      return json.text(JobKey.NAME) + ": " + progress + " " + new JobText(json).command();
     }
     return progress == null ? command : progress + " " + command;
   }
 
   private static String commandWithReason(JsonValue json) {
-    String reason = json.text("reason");
+    String reason = json.text(JobKey.REASON);
     String command = new JobText(json).nameAndCommand();
     return reason == null ? command : command + " (" + reason + ")";
   }

@@ -7,6 +7,7 @@ import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Units;
 import java.time.Instant;
@@ -111,7 +112,7 @@ public final class Mon {
     if (context.format() == OutputFormat.QUIET) {
       ClusterReader.fetch(context.client())
           .nodes()
-          .forEach(node -> context.out().println(node.text("name")));
+          .forEach(node -> context.out().println(node.text(NodeKey.NAME)));
       return 0;
     }
     if (context.arguments().has(ONCE)) {

@@ -1,6 +1,7 @@
 package dev.mosey.tools.mon;
 
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.NodeText;
 import dev.mosey.tools.output.Units;
 import java.time.Instant;
@@ -31,7 +32,7 @@ final class NodeRows {
     this.width = width;
     int maxLength = 4;
     for (JsonValue node : cluster.nodes()) {
-      maxLength = Math.max(maxLength, node.text("name", "").length());
+      maxLength = Math.max(maxLength, node.text(NodeKey.NAME, "").length());
     }
     this.nameWidth = Math.min(maxLength, Math.max(4, width / 3));
     this.scale = Bars.scale(metric, cluster, cluster.nodes());
@@ -96,17 +97,18 @@ final class NodeRows {
   private Screen.Line renderRow(JsonValue node, boolean isSelected) {
     Screen.LineBuilder line =
         new Screen.LineBuilder(width).put(isSelected ? "> " : "  ", Style.BOLD);
-    boolean isUp = "up".equals(node.text("state"));
-    line.putCell(node.text("name"), nameWidth, Align.LEFT, isSelected ? Style.BOLD : Style.PLAIN);
-    String mode = node.has("mode") ? NodeText.mode(node) : "up";
-    String state = !isUp ? node.text("state") : mode.equals("open") ? "up" : mode;
+    boolean isUp = "up".equals(node.text(NodeKey.STATE));
+    line.putCell(
+        node.text(NodeKey.NAME), nameWidth, Align.LEFT, isSelected ? Style.BOLD : Style.PLAIN);
+    String mode = node.has(NodeKey.MODE) ? NodeText.mode(node) : "up";
+    String state = !isUp ? node.text(NodeKey.STATE) : mode.equals("open") ? "up" : mode;
     line.putCell(
         state,
         STATE_WIDTH,
         Align.LEFT,
         !isUp ? Style.BAD : state.equals("up") ? Style.GOOD : Style.WARN);
     if (!isUp) {
-      String unreachableSince = node.text("away");
+      String unreachableSince = node.text(NodeKey.AWAY);
       String durationText =
           unreachableSince == null
               ? ""
@@ -121,11 +123,13 @@ final class NodeRows {
     if (barWidths.size() > 2) {
       Bars.drawSlots(line, node, barWidths.get(2));
     }
-    line.putCell(Units.formatHundredths(node.number("speed")), 5, Align.RIGHT, Style.PLAIN);
+    line.putCell(Units.formatHundredths(node.number(NodeKey.SPEED)), 5, Align.RIGHT, Style.PLAIN);
     String runningText =
-        node.has("running") ? node.text("running") + "/" + node.text("slots") : null;
+        node.has(NodeKey.RUNNING)
+            ? node.text(NodeKey.RUNNING) + "/" + node.text(NodeKey.SLOTS)
+            : null;
     line.putCell(runningText, 7, Align.RIGHT, Style.PLAIN)
-        .putCell(node.text("waiting"), 5, Align.RIGHT, Style.PLAIN);
+        .putCell(node.text(NodeKey.WAITING), 5, Align.RIGHT, Style.PLAIN);
     double ageSeconds = cluster.ageSeconds(node, now);
     return line.putCell(
             Units.formatDuration(ageSeconds),

@@ -1,7 +1,9 @@
 package dev.mosey.tools.mon;
 
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.mon.ViewState.Page;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -74,7 +76,7 @@ enum SortOrder {
           new SortEntry(
               item,
               Double.isNaN(value) ? Double.NEGATIVE_INFINITY : value,
-              item.text("host", "\uffff")));
+              item.text(JobKey.HOST, "\uffff")));
     }
     Comparator<SortEntry> order =
         this == HOST
@@ -91,15 +93,16 @@ enum SortOrder {
           item ->
               snapshotTime == null
                   ? 0
-                  : item.number("cpu_seconds") / new JobText(item).runSeconds(snapshotTime);
-      case MEMORY -> item -> item.number("rss_bytes");
-      case TIME -> item -> item.number("cpu_seconds");
-      case MIGRATIONS -> item -> item.get("moves").items().size();
-      case LOAD -> item -> item.number("load");
-      case MEMORY_IN_USE -> item -> item.number("memory_total_mb") - item.number("memory_free_mb");
-      case RUNNING -> item -> item.number("running");
-      case SPEED -> item -> item.number("speed");
-      case AGE -> item -> item.number("age_seconds");
+                  : item.number(JobKey.CPU_SECONDS) / new JobText(item).runSeconds(snapshotTime);
+      case MEMORY -> item -> item.number(JobKey.RSS_BYTES);
+      case TIME -> item -> item.number(JobKey.CPU_SECONDS);
+      case MIGRATIONS -> item -> item.get(JobKey.MOVES).items().size();
+      case LOAD -> item -> item.number(NodeKey.LOAD);
+      case MEMORY_IN_USE ->
+          item -> item.number(NodeKey.MEMORY_TOTAL_MB) - item.number(NodeKey.MEMORY_FREE_MB);
+      case RUNNING -> item -> item.number(NodeKey.RUNNING);
+      case SPEED -> item -> item.number(NodeKey.SPEED);
+      case AGE -> item -> item.number(NodeKey.AGE_SECONDS);
     };
   }
 }

@@ -1,6 +1,7 @@
 package dev.mosey.tools.mon;
 
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -217,7 +218,9 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
       case NODES ->
           options.showsUnreachable()
               ? cluster.nodes()
-              : cluster.nodes().stream().filter(node -> "up".equals(node.text("state"))).toList();
+              : cluster.nodes().stream()
+                  .filter(node -> "up".equals(node.text(NodeKey.STATE)))
+                  .toList();
       case TASKS -> cluster.tasks();
       case QUEUE -> cluster.jobs();
       case MIGRATIONS -> cluster.migrations();
@@ -242,7 +245,7 @@ record ViewState(List<Frame> frames, ListOptions options, Prompt prompt, String 
   /** Returns the row id of each item. */
   List<String> rowIds(List<JsonValue> items) {
     return switch (currentFrame().page()) {
-      case NODES -> items.stream().map(node -> node.text("name", "-")).toList();
+      case NODES -> items.stream().map(node -> node.text(NodeKey.NAME, "-")).toList();
       // A task can migrate several times, so the row id includes the time.
       case MIGRATIONS ->
           items.stream().map(item -> item.text("id", "-") + "@" + item.text("at")).toList();

@@ -6,7 +6,9 @@ import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.conf.Setcl;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.OutputFormat;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,9 +53,10 @@ final class HomeSubcommands {
     int migratedCount = 0;
     for (JsonValue task :
         Pages.fetchAll(context.client(), "/processes", Long.MAX_VALUE).get("items").items()) {
-      String id = task.text("id");
-      boolean isRemote = node.equals(task.text("home")) && !node.equals(task.text("host", node));
-      if (isRemote && task.text("state", "").equals("running")) {
+      String id = task.text(JobKey.ID);
+      boolean isRemote =
+          node.equals(task.text(JobKey.HOME)) && !node.equals(task.text(JobKey.HOST, node));
+      if (isRemote && task.text(JobKey.STATE, "").equals("running")) {
         JsonValue body = new JsonValue.Members().put("target", "home").put("wait", true);
         Response response =
             context
@@ -63,7 +66,7 @@ final class HomeSubcommands {
                         .withExtraTimeout(MIGRATION_TIMEOUT));
         if (response.isOk() && response.json().isTrue("moved")) {
           migratedCount++;
-          if ("restart".equals(task.text("move"))) {
+          if ("restart".equals(task.text(JobKey.MOVE))) {
             context.printNoteIfAny(response.json().text("message"));
           }
         } else {
@@ -133,7 +136,7 @@ final class HomeSubcommands {
     List<String> ids = new ArrayList<>();
     for (JsonValue job :
         Pages.fetchAll(context.client(), query, Long.MAX_VALUE).get("items").items()) {
-      ids.add(job.text("id"));
+      ids.add(job.text(JobKey.ID));
     }
     return ids;
   }
@@ -148,7 +151,7 @@ final class HomeSubcommands {
       Request request =
           Request.get("/jobs/" + id + "/wait?timeout=" + seconds)
               .withExtraTimeout(Duration.ofSeconds(seconds));
-      if (context.client().execute(request).json().has("ended")) {
+      if (context.client().execute(request).json().has(JobKey.ENDED)) {
         return true;
       }
     }
@@ -165,7 +168,7 @@ final class HomeSubcommands {
       return 0;
     }
     for (JsonValue node : nodes) {
-      String prefix = nodes.size() == 1 ? "" : node.text("name") + " ";
+      String prefix = nodes.size() == 1 ? "" : node.text(NodeKey.NAME) + " ";
       for (String field : node.members().keySet()) {
         String value = node.text(field);
         if (value != null) {

@@ -10,6 +10,7 @@ import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import java.time.Duration;
@@ -121,8 +122,8 @@ public final class Migrate {
     List<JsonValue> results = new ArrayList<>();
     List<Failure> failures = new ArrayList<>();
     for (JsonValue task : page.get("items").items()) {
-      if (jobs.contains(task.text("job")) || jobs.contains(task.text("id"))) {
-        String id = task.text("id");
+      if (jobs.contains(task.text(JobKey.JOB)) || jobs.contains(task.text(JobKey.ID))) {
+        String id = task.text(JobKey.ID);
         try {
           JsonValue result = requestMigration(context, id, target);
           if (!isSuccessful(context, result)) {

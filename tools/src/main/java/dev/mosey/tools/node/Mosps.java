@@ -8,6 +8,7 @@ import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobFilter;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
@@ -80,7 +81,8 @@ public final class Mosps {
       page.put(
           "items",
           page.get("items").items().stream()
-              .filter(item -> showsGuests != item.text("home", "").equals(item.text("host")))
+              .filter(
+                  item -> showsGuests != item.text(JobKey.HOME, "").equals(item.text(JobKey.HOST)))
               .toList());
     }
     return context.printPage(page, "id", items -> print(context, items));
@@ -99,7 +101,7 @@ public final class Mosps {
           .column("JOB");
       table.column("CANTMOVE").column("FRZ");
     }
-    boolean hasNames = items.stream().anyMatch(item -> item.has("name"));
+    boolean hasNames = items.stream().anyMatch(item -> item.has(JobKey.NAME));
     if (hasNames) {
       table.column("NAME");
     }
@@ -111,26 +113,26 @@ public final class Mosps {
     Instant now = Instant.now();
     for (JsonValue item : items) {
       JobText job = new JobText(item);
-      double cpuSeconds = item.number("cpu_seconds");
+      double cpuSeconds = item.number(JobKey.CPU_SECONDS);
       double cpuPercent = 100 * cpuSeconds / job.runSeconds(now);
-      List<String> cells = new ArrayList<>(List.of(job.id(), item.text("user", "-")));
-      cells.add(item.text("host"));
+      List<String> cells = new ArrayList<>(List.of(job.id(), item.text(JobKey.USER, "-")));
+      cells.add(item.text(JobKey.HOST));
       cells.add(job.state());
       cells.add(
           Double.isFinite(cpuPercent) && cpuPercent >= 0 ? Math.round(cpuPercent) + "%" : "-");
-      cells.add(Units.formatSize(item.number("rss_bytes") / 1024 / 1024));
+      cells.add(Units.formatSize(item.number(JobKey.RSS_BYTES) / 1024 / 1024));
       cells.add(Units.formatDuration(cpuSeconds));
       if (isWide) {
-        cells.add(item.text("home"));
-        cells.add(item.text("incarnation"));
-        cells.add(Integer.toString(item.get("moves").items().size()));
-        cells.add(Units.formatDuration(item.number("lease_seconds")));
-        cells.add(item.text("job"));
-        cells.add(item.text("cant_move"));
+        cells.add(item.text(JobKey.HOME));
+        cells.add(item.text(JobKey.INCARNATION));
+        cells.add(Integer.toString(item.get(JobKey.MOVES).items().size()));
+        cells.add(Units.formatDuration(item.number(JobKey.LEASE_SECONDS)));
+        cells.add(item.text(JobKey.JOB));
+        cells.add(item.text(JobKey.CANT_MOVE));
         cells.add(freezeCode(item));
       }
       if (hasNames) {
-        cells.add(item.text("name"));
+        cells.add(item.text(JobKey.NAME));
       }
       if (hasProgress) {
         cells.add(job.progress());
@@ -143,7 +145,7 @@ public final class Mosps {
 
   /** Returns the value of the FRZ column, using MOSIX's letters. */
   private static String freezeCode(JsonValue item) {
-    return switch (item.text("frozen", "")) {
+    return switch (item.text(JobKey.FROZEN, "")) {
       case "hand" -> "M";
       case "" -> canCheckpoint(item) ? "-" : "N/A";
       default -> "A";
@@ -151,7 +153,7 @@ public final class Mosps {
   }
 
   private static boolean canCheckpoint(JsonValue item) {
-    String migrationMode = item.text("move", "");
+    String migrationMode = item.text(JobKey.MOVE, "");
     return migrationMode.equals("checkpoint") || migrationMode.equals("live");
   }
 }

@@ -9,6 +9,7 @@ import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.NodeText;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
@@ -61,15 +62,15 @@ final class NodeSubcommands {
   private static void printLiveMigrationHint(CommandContext context, List<JsonValue> nodes) {
     List<JsonValue> hosts =
         nodes.stream()
-            .filter(node -> node.text("state", "").equals("up") && node.has("slots"))
+            .filter(node -> node.text(NodeKey.STATE, "").equals("up") && node.has(NodeKey.SLOTS))
             .toList();
     if (hosts.isEmpty()) {
       return;
     }
     List<String> unsupportedHosts =
         hosts.stream()
-            .filter(node -> !node.texts("labels").contains(Resources.MOVES_ANY))
-            .map(node -> node.text("name"))
+            .filter(node -> !node.texts(NodeKey.LABELS).contains(Resources.MOVES_ANY))
+            .map(node -> node.text(NodeKey.NAME))
             .toList();
     if (unsupportedHosts.isEmpty()) {
       context.printNote(
@@ -107,29 +108,32 @@ final class NodeSubcommands {
     table.column("NOTE");
     for (JsonValue node : nodes) {
       List<String> cells = new ArrayList<>();
-      cells.add(node.text("name"));
-      cells.add(node.text("state"));
+      cells.add(node.text(NodeKey.NAME));
+      cells.add(node.text(NodeKey.STATE));
       cells.add(NodeText.mode(node));
-      cells.add(Units.formatHundredths(node.number("load")));
-      cells.add(Units.formatHundredths(node.number("speed")));
-      cells.add(node.text("cores"));
-      cells.add(node.has("running") ? node.text("running") + "/" + node.text("slots", "-") : null);
-      cells.add(node.text("waiting"));
-      cells.add(Units.formatSize(node.number("memory_free_mb")));
-      cells.add(Units.formatSize(node.number("memory_total_mb")));
-      cells.add(Units.formatDuration(node.number("age_seconds")));
+      cells.add(Units.formatHundredths(node.number(NodeKey.LOAD)));
+      cells.add(Units.formatHundredths(node.number(NodeKey.SPEED)));
+      cells.add(node.text(NodeKey.CORES));
+      cells.add(
+          node.has(NodeKey.RUNNING)
+              ? node.text(NodeKey.RUNNING) + "/" + node.text(NodeKey.SLOTS, "-")
+              : null);
+      cells.add(node.text(NodeKey.WAITING));
+      cells.add(Units.formatSize(node.number(NodeKey.MEMORY_FREE_MB)));
+      cells.add(Units.formatSize(node.number(NodeKey.MEMORY_TOTAL_MB)));
+      cells.add(Units.formatDuration(node.number(NodeKey.AGE_SECONDS)));
       if (isWide) {
         cells.add(
-            node.number("swap_total_mb") > 0
-                ? Units.formatSize(node.number("swap_free_mb"))
-                : node.has("swap_total_mb") ? "none" : null);
+            node.number(NodeKey.SWAP_TOTAL_MB) > 0
+                ? Units.formatSize(node.number(NodeKey.SWAP_FREE_MB))
+                : node.has(NodeKey.SWAP_TOTAL_MB) ? "none" : null);
         for (String resource : List.of("cpu", "memory", "io")) {
-          cells.add(Units.formatHundredths(node.get("pressure").number(resource)));
+          cells.add(Units.formatHundredths(node.get(NodeKey.PRESSURE).number(resource)));
         }
-        cells.add(!node.has("stay") ? null : node.isTrue("stay") ? "yes" : "no");
-        cells.add(node.text("address"));
-        cells.add(node.text("http"));
-        cells.add(node.text("version"));
+        cells.add(!node.has(NodeKey.STAY) ? null : node.isTrue(NodeKey.STAY) ? "yes" : "no");
+        cells.add(node.text(NodeKey.ADDRESS));
+        cells.add(node.text(NodeKey.HTTP));
+        cells.add(node.text(NodeKey.VERSION));
         cells.add(Features.formatResourcesAndLabels(node));
       }
       cells.add(formatNotes(context, node));
@@ -140,7 +144,8 @@ final class NodeSubcommands {
       nodes.stream()
           .filter(node -> !formatNotes(context, node).isEmpty())
           .forEach(
-              node -> context.printNote(node.text("name") + ": " + formatNotes(context, node)));
+              node ->
+                  context.printNote(node.text(NodeKey.NAME) + ": " + formatNotes(context, node)));
     }
     if (isWide) {
       nodes.forEach(node -> printLoadReportAges(context, node));
@@ -152,7 +157,7 @@ final class NodeSubcommands {
    * this.
    */
   private static void printLoadReportAges(CommandContext context, JsonValue node) {
-    JsonValue ages = node.get("ages");
+    JsonValue ages = node.get(NodeKey.AGES);
     if (Double.isNaN(ages.number("average"))) {
       return;
     }
@@ -160,7 +165,7 @@ final class NodeSubcommands {
         String.format(
             Locale.ROOT,
             "%s: load reports from other nodes are %.2f s old on average, %.2f s at most",
-            node.text("name"),
+            node.text(NodeKey.NAME),
             ages.number("average"),
             ages.number("maximal"));
     // The expected age is undefined for a cluster of two nodes.
@@ -172,32 +177,32 @@ final class NodeSubcommands {
     context.out().println();
     context
         .out()
-        .println(summary + expectedText + "; " + node.text("moves_pay", "no migrations yet"));
+        .println(summary + expectedText + "; " + node.text(NodeKey.MOVES_PAY, "no migrations yet"));
   }
 
   private static String formatNotes(CommandContext context, JsonValue node) {
     List<String> notes = new ArrayList<>();
-    if (node.has("away")) {
-      notes.add("unreachable since " + context.localizeTimes(node.text("away")));
+    if (node.has(NodeKey.AWAY)) {
+      notes.add("unreachable since " + context.localizeTimes(node.text(NodeKey.AWAY)));
     }
-    if (node.has("closed")) {
-      notes.add("not accepting guests: " + node.text("closed"));
+    if (node.has(NodeKey.CLOSED)) {
+      notes.add("not accepting guests: " + node.text(NodeKey.CLOSED));
     }
-    if (node.has("left_out")) {
-      notes.add("temporarily excluded: " + node.text("left_out"));
+    if (node.has(NodeKey.LEFT_OUT)) {
+      notes.add("temporarily excluded: " + node.text(NodeKey.LEFT_OUT));
     }
-    String supervision = node.text("supervision", "native");
+    String supervision = node.text(NodeKey.SUPERVISION, "native");
     if (!supervision.equals("native")) {
       notes.add("supervision " + supervision);
     }
-    List<String> unreadableSources = node.texts("unread");
+    List<String> unreadableSources = node.texts(NodeKey.UNREAD);
     if (!unreadableSources.isEmpty()) {
       notes.add("cannot read " + String.join(", ", unreadableSources));
     }
-    if (node.number("caution") > 1) {
-      notes.add(node.text("moves_pay", ""));
+    if (node.number(NodeKey.CAUTION) > 1) {
+      notes.add(node.text(NodeKey.MOVES_PAY, ""));
     }
-    if (node.isTrue("stay")) {
+    if (node.isTrue(NodeKey.STAY)) {
       notes.add("stay (no automatic migration)");
     }
     return String.join("; ", notes);
@@ -451,27 +456,31 @@ final class NodeSubcommands {
     Table table = new Table().column("NODE").column("ADDRESS").column("HTTP");
     List<JsonValue> items = new ArrayList<>();
     for (JsonValue node : matches) {
-      table.row(List.of(node.text("name", "-"), node.text("address", "-"), node.text("http", "-")));
+      table.row(
+          List.of(
+              node.text(NodeKey.NAME, "-"),
+              node.text(NodeKey.ADDRESS, "-"),
+              node.text(NodeKey.HTTP, "-")));
       items.add(
           new JsonValue.Members()
-              .put("name", node.text("name"))
-              .put("address", node.text("address"))
-              .put("http", node.text("http")));
+              .put("name", node.text(NodeKey.NAME))
+              .put("address", node.text(NodeKey.ADDRESS))
+              .put("http", node.text(NodeKey.HTTP)));
     }
     switch (context.format()) {
       case JSON -> context.printJson(new JsonValue.Members().put("items", items));
-      case QUIET -> matches.forEach(node -> context.out().println(node.text("name")));
+      case QUIET -> matches.forEach(node -> context.out().println(node.text(NodeKey.NAME)));
       case TABLE, WIDE -> context.printTable(table);
     }
     return 0;
   }
 
   private static boolean matchesNameOrAddress(JsonValue node, String query) {
-    String address = node.text("address", "");
+    String address = node.text(NodeKey.ADDRESS, "");
     String host = address.substring(0, Math.max(0, address.lastIndexOf(':')));
-    return query.equals(node.text("name"))
+    return query.equals(node.text(NodeKey.NAME))
         || query.equals(address)
         || query.equals(host)
-        || query.equals(node.text("http"));
+        || query.equals(node.text(NodeKey.HTTP));
   }
 }

@@ -1,6 +1,7 @@
 package dev.mosey.tools.output;
 
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 
 /** Formats the fields of a node for {@code mosctl} and {@code mon}. */
 public final class NodeText {
@@ -8,7 +9,7 @@ public final class NodeText {
 
   /** Returns the mode, or null if unknown. The API reports a drained node as {@code draining}. */
   public static String mode(JsonValue node) {
-    String mode = node.text("mode");
-    return "draining".equals(mode) && node.number("running") == 0 ? "drained" : mode;
+    String mode = node.text(NodeKey.MODE);
+    return "draining".equals(mode) && node.number(NodeKey.RUNNING) == 0 ? "drained" : mode;
   }
 }

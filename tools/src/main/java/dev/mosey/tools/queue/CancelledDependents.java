@@ -5,6 +5,7 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -50,14 +51,14 @@ final class CancelledDependents {
         Pages.fetchAll(context.client(), "/history?mine=true&state=cancelled", HISTORY_ROWS_MAX);
     List<JsonValue> cancelledJobs = new ArrayList<>(page.get("items").items());
     // A job can only depend on earlier jobs, so one pass in submission order is enough.
-    cancelledJobs.sort(Comparator.comparing(job -> job.text("submitted", "")));
+    cancelledJobs.sort(Comparator.comparing(job -> job.text(JobKey.SUBMITTED, "")));
     List<String> dependents = new ArrayList<>();
     for (JsonValue job : cancelledJobs) {
       boolean mayHaveFailedDependency =
-          new JobText(job).cause() == Cause.DEPENDENCY_FAILED || job.has("tasks");
-      boolean isDependent = job.texts("after").stream().anyMatch(upstreamIds::contains);
-      if (mayHaveFailedDependency && isDependent && upstreamIds.add(job.text("id"))) {
-        dependents.add(job.text("id"));
+          new JobText(job).cause() == Cause.DEPENDENCY_FAILED || job.has(JobKey.TASKS);
+      boolean isDependent = job.texts(JobKey.AFTER).stream().anyMatch(upstreamIds::contains);
+      if (mayHaveFailedDependency && isDependent && upstreamIds.add(job.text(JobKey.ID))) {
+        dependents.add(job.text(JobKey.ID));
       }
     }
     return dependents;

@@ -8,6 +8,8 @@ import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.command.TimeArgument;
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.ExitKey;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
@@ -81,7 +83,7 @@ final class HistoryCommand {
     } else {
       switch (context.format()) {
         case JSON -> context.printJson(page);
-        case QUIET -> items.forEach(item -> context.out().println(item.text("id")));
+        case QUIET -> items.forEach(item -> context.out().println(item.text(JobKey.ID)));
         case TABLE, WIDE -> print(context, items);
       }
     }
@@ -151,27 +153,28 @@ final class HistoryCommand {
     if (wide) {
       table.column("SUBMITTED").column("ENDED").column("NAME");
     }
-    boolean showNames = !wide && items.stream().anyMatch(item -> item.has("name"));
+    boolean showNames = !wide && items.stream().anyMatch(item -> item.has(JobKey.NAME));
     if (showNames) {
       table.column("NAME");
     }
     table.column("COMMAND");
     for (JsonValue item : items) {
       JobText job = new JobText(item);
-      List<String> cells = new ArrayList<>(List.of(job.id(), item.text("user", "-"), job.state()));
-      cells.add(formatExit(item.get("exit")));
+      List<String> cells =
+          new ArrayList<>(List.of(job.id(), item.text(JobKey.USER, "-"), job.state()));
+      cells.add(formatExit(item.get(JobKey.EXIT)));
       cells.add(Units.formatDuration(job.runSeconds(Instant.EPOCH)));
-      cells.add(Units.formatDuration(item.number("cpu_seconds")));
-      cells.add(item.text("host"));
+      cells.add(Units.formatDuration(item.number(JobKey.CPU_SECONDS)));
+      cells.add(item.text(JobKey.HOST));
       if (wide) {
         cells.addAll(
             List.of(
-                context.localizeTimes(item.text("submitted", "-")),
-                context.localizeTimes(item.text("ended", "-")),
-                item.text("name", "-")));
+                context.localizeTimes(item.text(JobKey.SUBMITTED, "-")),
+                context.localizeTimes(item.text(JobKey.ENDED, "-")),
+                item.text(JobKey.NAME, "-")));
       }
       if (showNames) {
-        cells.add(item.text("name"));
+        cells.add(item.text(JobKey.NAME));
       }
       cells.add(job.command());
       table.row(cells);
@@ -180,9 +183,9 @@ final class HistoryCommand {
   }
 
   private static String formatExit(JsonValue exit) {
-    return exit.has("code")
-        ? exit.text("code")
-        : exit.has("signal") ? "SIG" + exit.text("signal") : "-";
+    return exit.has(ExitKey.CODE)
+        ? exit.text(ExitKey.CODE)
+        : exit.has(ExitKey.SIGNAL) ? "SIG" + exit.text(ExitKey.SIGNAL) : "-";
   }
 
   private static void printTotals(CommandContext context, List<String> keys) {
@@ -252,8 +255,8 @@ final class HistoryCommand {
       for (String field : CSV_FIELDS) {
         line.append(csvQuote(item.text(field, ""))).append(',');
       }
-      line.append(item.get("exit").text("code", "")).append(',');
-      line.append(item.get("exit").text("signal", "")).append(',');
+      line.append(item.get(JobKey.EXIT).text(ExitKey.CODE, "")).append(',');
+      line.append(item.get(JobKey.EXIT).text(ExitKey.SIGNAL, "")).append(',');
       context.out().println(line.append(csvQuote(new JobText(item).command())));
     }
   }

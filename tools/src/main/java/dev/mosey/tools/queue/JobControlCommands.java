@@ -11,6 +11,7 @@ import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.job.SignalNames;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import java.io.IOException;
@@ -164,7 +165,7 @@ final class JobControlCommands {
       if (response.isOk() && action.equals("retry") && wasCancelledAgain(response.json())) {
         failures.add(
             Failure.refused(
-                id + " was cancelled again: " + response.json().text("reason"),
+                id + " was cancelled again: " + response.json().text(JobKey.REASON),
                 "retry the job that it depends on, with --dependents"));
       } else if (response.isOk()) {
         responses.add(response.json());
@@ -189,7 +190,7 @@ final class JobControlCommands {
   private static boolean wasCancelledAgain(JsonValue job) {
     return job.number("changed") > 0
         && new JobText(job).isFinished()
-        && Cause.DEPENDENCY_FAILED.word().equals(job.text("cause"));
+        && Cause.DEPENDENCY_FAILED.word().equals(job.text(JobKey.CAUSE));
   }
 
   private static void printResult(

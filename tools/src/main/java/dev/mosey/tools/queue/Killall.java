@@ -13,6 +13,7 @@ import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobFilter;
 import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.job.SignalNames;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import java.util.ArrayList;
@@ -117,7 +118,8 @@ public final class Killall {
       // Cancel pending tasks first, or they would start in the slots that the signal frees.
       List<JobText> remainingJobs = new ArrayList<>();
       for (JobText job : jobs) {
-        boolean isHomeReachable = !Cause.HOME_UNREACHABLE.word().equals(job.json().text("cause"));
+        boolean isHomeReachable =
+            !Cause.HOME_UNREACHABLE.word().equals(job.json().text(JobKey.CAUSE));
         JobText updatedJob =
             isHomeReachable && TERMINATING_SIGNALS.contains(signal) ? cancelPending(job) : job;
         if (updatedJob != null) {

@@ -13,6 +13,7 @@ import dev.mosey.tools.job.JobFilter;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.job.JobNames;
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
@@ -163,7 +164,7 @@ final class ListCommands {
     }
     JsonValue.Members page = ArrayTasks.fetchByIds(context, allIds);
     Set<String> foundIds = new HashSet<>();
-    page.get("items").items().forEach(item -> foundIds.add(item.text("id")));
+    page.get("items").items().forEach(item -> foundIds.add(item.text(JobKey.ID)));
     for (int i = 0; i < idsPerOperand.size(); i++) {
       if (idsPerOperand.get(i).isEmpty()) {
         continue; // "all" matched no jobs
@@ -194,15 +195,17 @@ final class ListCommands {
     return page.put(
         "items",
         JobFilter.apply(context, page, Long.MAX_VALUE).get("items").items().stream()
-            .filter(item -> !arguments.has(USER) || arguments.text(USER).equals(item.text("user")))
-            .filter(item -> !arguments.has(HOME) || arguments.text(HOME).equals(item.text("home")))
+            .filter(
+                item -> !arguments.has(USER) || arguments.text(USER).equals(item.text(JobKey.USER)))
+            .filter(
+                item -> !arguments.has(HOME) || arguments.text(HOME).equals(item.text(JobKey.HOME)))
             .filter(
                 item ->
                     states.isEmpty()
                         || states.stream()
                             .anyMatch(
                                 state ->
-                                    state.equals(item.text("state"))
+                                    state.equals(item.text(JobKey.STATE))
                                         || new JobText(item).count(state) > 0))
             .limit(limit)
             .toList());
@@ -231,7 +234,7 @@ final class ListCommands {
     if (wide) {
       table.column("HOST").column("NAME").numericColumn("TIME").column("REASON");
     }
-    boolean showNames = !wide && items.stream().anyMatch(item -> item.has("name"));
+    boolean showNames = !wide && items.stream().anyMatch(item -> item.has(JobKey.NAME));
     if (showNames) {
       table.column("NAME");
     }
@@ -243,23 +246,24 @@ final class ListCommands {
     Instant now = wide ? Instant.now() : Instant.EPOCH;
     for (JsonValue item : items) {
       JobText job = new JobText(item);
-      List<String> cells = new ArrayList<>(List.of(job.id(), item.text("user", "-"), job.memory()));
+      List<String> cells =
+          new ArrayList<>(List.of(job.id(), item.text(JobKey.USER, "-"), job.memory()));
       cells.add(job.taskProgress());
-      cells.add(job.isOnHost() ? "RUN" : item.text("priority", "-"));
-      cells.add(item.text("home"));
+      cells.add(job.isOnHost() ? "RUN" : item.text(JobKey.PRIORITY, "-"));
+      cells.add(item.text(JobKey.HOME));
       cells.add(job.stateSummary());
       if (wide) {
         double seconds =
             job.isOnHost() || job.isFinished()
                 ? job.runSeconds(now)
-                : Units.secondsSince(item.text("submitted"), now);
-        cells.add(item.text("host"));
-        cells.add(item.text("name"));
+                : Units.secondsSince(item.text(JobKey.SUBMITTED), now);
+        cells.add(item.text(JobKey.HOST));
+        cells.add(item.text(JobKey.NAME));
         cells.add(Units.formatDuration(seconds));
-        cells.add(context.localizeTimes(item.text("reason")));
+        cells.add(context.localizeTimes(item.text(JobKey.REASON)));
       }
       if (showNames) {
-        cells.add(item.text("name"));
+        cells.add(item.text(JobKey.NAME));
       }
       if (showProgress) {
         cells.add(job.progress());

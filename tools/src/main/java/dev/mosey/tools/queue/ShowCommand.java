@@ -5,6 +5,8 @@ import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.ExitKey;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
@@ -51,30 +53,32 @@ final class ShowCommand {
     JsonValue json = job.json();
     Instant now = Instant.now();
     printField(context, "id", job.id());
-    printField(context, "name", json.text("name"));
-    printField(context, json.has("class_name") ? "program" : "command", job.command());
-    printField(context, "directory", json.text("cwd"));
+    printField(context, "name", json.text(JobKey.NAME));
+    printField(context, json.has(JobKey.CLASS_NAME) ? "program" : "command", job.command());
+    printField(context, "directory", json.text(JobKey.CWD));
     printField(
-        context, "exports", json.has("exports") ? String.join(" ", json.texts("exports")) : null);
+        context,
+        "exports",
+        json.has(JobKey.EXPORTS) ? String.join(" ", json.texts(JobKey.EXPORTS)) : null);
     String exit = job.describeExit();
     printField(context, "state", job.state() + (exit == null ? "" : ", " + exit));
-    String reason = json.text("reason");
+    String reason = json.text(JobKey.REASON);
     printField(
         context,
         "reason",
-        Objects.equals(reason, json.get("exit").text("why"))
+        Objects.equals(reason, json.get(JobKey.EXIT).text(ExitKey.WHY))
                 || Objects.equals(reason, job.exitReason())
             ? null
             : context.localizeTimes(reason));
     printField(context, "note", context.localizeTimes(job.note()));
-    printField(context, "notify", json.text("notify"));
-    printField(context, "after", String.join(", ", json.texts("after")));
+    printField(context, "notify", json.text(JobKey.NOTIFY));
+    printField(context, "after", String.join(", ", json.texts(JobKey.AFTER)));
     printField(context, "tasks", formatTaskCounts(json));
     printField(context, "progress", job.progress());
-    printField(context, "user", json.text("user"));
-    printField(context, "priority", json.text("priority"));
-    printField(context, "resources", formatResources(json.get("resources")));
-    double expectedMemoryMb = json.number("expected_memory_mb");
+    printField(context, "user", json.text(JobKey.USER));
+    printField(context, "priority", json.text(JobKey.PRIORITY));
+    printField(context, "resources", formatResources(json.get(JobKey.RESOURCES)));
+    double expectedMemoryMb = json.number(JobKey.EXPECTED_MEMORY_MB);
     printField(
         context,
         "expected",
@@ -83,46 +87,47 @@ final class ShowCommand {
             : "memory "
                 + Units.formatSize(expectedMemoryMb)
                 + " per task, based on the array's earlier tasks");
-    printField(context, "time limit", formatDuration(json.number("time_limit_seconds")));
+    printField(context, "time limit", formatDuration(json.number(JobKey.TIME_LIMIT_SECONDS)));
     printConstraints(context, json);
-    printField(context, "array", json.text("array"));
-    printField(context, "home", json.text("home"));
-    printField(context, "host", json.text("host"));
-    printField(context, "incarnation", json.text("incarnation"));
+    printField(context, "array", json.text(JobKey.ARRAY));
+    printField(context, "home", json.text(JobKey.HOME));
+    printField(context, "host", json.text(JobKey.HOST));
+    printField(context, "incarnation", json.text(JobKey.INCARNATION));
     printField(context, "lease", job.lease());
-    printField(context, "submitted", context.localizeTimes(json.text("submitted")));
+    printField(context, "submitted", context.localizeTimes(json.text(JobKey.SUBMITTED)));
     String startsIn = job.startsIn(now);
     printField(context, "starts", startsIn == null ? null : "probably in " + startsIn);
-    printField(context, "started", context.localizeTimes(json.text("started")));
-    printField(context, "ended", context.localizeTimes(json.text("ended")));
+    printField(context, "started", context.localizeTimes(json.text(JobKey.STARTED)));
+    printField(context, "ended", context.localizeTimes(json.text(JobKey.ENDED)));
     printField(context, "ran", formatDuration(job.runSeconds(now)));
-    printField(context, "processor", formatDuration(json.number("cpu_seconds")));
-    double rssBytes = json.number("rss_bytes");
+    printField(context, "processor", formatDuration(json.number(JobKey.CPU_SECONDS)));
+    double rssBytes = json.number(JobKey.RSS_BYTES);
     printField(
         context,
         "memory",
         Double.isNaN(rssBytes) ? null : Units.formatSize(rssBytes / 1024 / 1024));
-    printField(context, "restarts", json.text("restarts"));
-    printField(context, "move", json.text("move"));
-    printField(context, "checkpoint", context.localizeTimes(json.get("checkpoint").text("taken")));
-    printAttempts(context, json.get("attempts").items());
-    printMigrations(context, json.get("moves").items());
+    printField(context, "restarts", json.text(JobKey.RESTARTS));
+    printField(context, "move", json.text(JobKey.MOVE));
+    printField(
+        context, "checkpoint", context.localizeTimes(json.get(JobKey.CHECKPOINT).text("taken")));
+    printAttempts(context, json.get(JobKey.ATTEMPTS).items());
+    printMigrations(context, json.get(JobKey.MOVES).items());
   }
 
   private static void printConstraints(CommandContext context, JsonValue json) {
     for (String field : List.of("where", "on", "not")) {
       printField(context, field, String.join(", ", json.texts(field)));
     }
-    printField(context, "exclusive", json.isTrue("exclusive") ? "yes" : null);
-    printField(context, "gpu type", json.text("gpu_type"));
-    json.get("options")
+    printField(context, "exclusive", json.isTrue(JobKey.EXCLUSIVE) ? "yes" : null);
+    printField(context, "gpu type", json.text(JobKey.GPU_TYPE));
+    json.get(JobKey.OPTIONS)
         .members()
         .forEach(
             (name, value) ->
                 printField(context, Table.printable(name.replace('_', ' ')), value.asText()));
-    printField(context, "begin", context.localizeTimes(json.text("begin")));
-    printField(context, "stdout", json.text("stdout_file"));
-    printField(context, "stderr", json.text("stderr_file"));
+    printField(context, "begin", context.localizeTimes(json.text(JobKey.BEGIN)));
+    printField(context, "stdout", json.text(JobKey.STDOUT_FILE));
+    printField(context, "stderr", json.text(JobKey.STDERR_FILE));
   }
 
   private static void printField(CommandContext context, String label, String value) {
@@ -138,7 +143,7 @@ final class ShowCommand {
 
   private static String formatTaskCounts(JsonValue json) {
     List<String> parts = new ArrayList<>();
-    for (Map.Entry<String, JsonValue> entry : json.get("tasks").members().entrySet()) {
+    for (Map.Entry<String, JsonValue> entry : json.get(JobKey.TASKS).members().entrySet()) {
       parts.add(entry.getValue().asText() + " " + entry.getKey());
     }
     return String.join(", ", parts);

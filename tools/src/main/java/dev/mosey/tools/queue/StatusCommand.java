@@ -7,6 +7,7 @@ import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.ArrayTasks;
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
@@ -78,7 +79,7 @@ final class StatusCommand {
   /** Returns recent jobs that succeeded but have an exit note. */
   private List<JobText> jobsWithNotes() {
     return recentJobs.stream()
-        .filter(job -> job.state().equals("done") && job.json().has("note"))
+        .filter(job -> job.state().equals("done") && job.json().has(JobKey.NOTE))
         .limit(FAILURES_SHOWN_MAX)
         .toList();
   }
@@ -92,7 +93,7 @@ final class StatusCommand {
     List<JsonValue> failures = new ArrayList<>();
     for (JobText job : failedJobs()) {
       JsonValue.Members failure = new JsonValue.Members().put("id", job.id());
-      failure.put("name", job.json().text("name")).put("exit", job.describeExit());
+      failure.put("name", job.json().text(JobKey.NAME)).put("exit", job.describeExit());
       String failedTaskId = failedTaskId(job);
       failure.put("element", job.isArray() ? failedTaskId : null);
       failures.add(failure.put("stderr", firstStderrLine(failedTaskId)));
@@ -100,7 +101,8 @@ final class StatusCommand {
     result.put("failed", failures);
     List<JsonValue> notes = new ArrayList<>();
     for (JobText job : jobsWithNotes()) {
-      notes.add(new JsonValue.Members().put("id", job.id()).put("note", job.json().text("note")));
+      notes.add(
+          new JsonValue.Members().put("id", job.id()).put("note", job.json().text(JobKey.NOTE)));
     }
     result.put("noted", notes);
     result.put("next", page.text("next"));
@@ -117,8 +119,8 @@ final class StatusCommand {
     long runningCount = countTasks("running") + countTasks("moving") - completingCount;
     TreeSet<String> hosts = new TreeSet<>();
     activeJobs.stream()
-        .filter(job -> job.isOnHost() && !isFrozen(job) && job.json().has("host"))
-        .forEach(job -> hosts.add(job.json().text("host")));
+        .filter(job -> job.isOnHost() && !isFrozen(job) && job.json().has(JobKey.HOST))
+        .forEach(job -> hosts.add(job.json().text(JobKey.HOST)));
     StringBuilder line = new StringBuilder().append(runningCount).append(" running");
     if (hosts.size() > HOST_NAMES_MAX) {
       line.append(" on ").append(hosts.size()).append(" nodes");
@@ -161,7 +163,7 @@ final class StatusCommand {
                 job.isOnHost() && !isFrozen(job) && !job.state().equals("starting")
                     ? "running"
                     : job.state(),
-                job.json().text("host", "-"),
+                job.json().text(JobKey.HOST, "-"),
                 Units.formatDuration(job.runSeconds(now)),
                 job.isArray()
                     ? job.taskProgress()
@@ -179,7 +181,7 @@ final class StatusCommand {
 
   private void printExitNotes() {
     for (JobText job : jobsWithNotes()) {
-      String note = Table.printable(job.json().text("note"));
+      String note = Table.printable(job.json().text(JobKey.NOTE));
       print(job.id() + " done (" + job.nameAndCommand() + "): " + note);
     }
   }
@@ -195,7 +197,7 @@ final class StatusCommand {
       String error = firstStderrLine(failedTaskId);
       String detail = job.describeExit() == null ? "" : ", " + job.describeExit();
       if (job.isArray()) {
-        String reason = job.isFinished() ? job.json().text("reason") : null;
+        String reason = job.isFinished() ? job.json().text(JobKey.REASON) : null;
         detail =
             ", "
                 + job.failedTaskCount()

@@ -9,6 +9,8 @@ import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.caller.Tty;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.json.ExitKey;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
 import java.io.DataInputStream;
@@ -489,8 +491,8 @@ final class AttachedSession {
 
   private ProgramExit parseExit(String json) {
     JsonValue exit = JsonText.parse(json);
-    Integer code = exit.has("code") ? (int) exit.number("code") : null;
-    Integer signal = exit.has("signal") ? (int) exit.number("signal") : null;
+    Integer code = exit.has(ExitKey.CODE) ? (int) exit.number(ExitKey.CODE) : null;
+    Integer signal = exit.has(ExitKey.SIGNAL) ? (int) exit.number(ExitKey.SIGNAL) : null;
     if (code == null && signal == null && cancelSignal != 0) {
       signal = cancelSignal;
     }
@@ -501,9 +503,9 @@ final class AttachedSession {
   }
 
   private static String exitReason(JsonValue exit) {
-    return exit.has("ended_with_it")
-        ? Exit.wereEndedWithIt((int) exit.number("ended_with_it"))
-        : exit.text("why");
+    return exit.has(ExitKey.ENDED_WITH_IT)
+        ? Exit.wereEndedWithIt((int) exit.number(ExitKey.ENDED_WITH_IT))
+        : exit.text(ExitKey.WHY);
   }
 
   /** Returns a separate client for {@link #onSignal} that targets the session's current node. */
@@ -524,7 +526,7 @@ final class AttachedSession {
     }
     if (!hasStarted
         && Signals.isTerminating(signalNumber)
-        && controlClient.execute(Request.get("/jobs/" + id)).json().text("host") == null) {
+        && controlClient.execute(Request.get("/jobs/" + id)).json().text(JobKey.HOST) == null) {
       cancelSignal = signalNumber;
       controlClient.execute(Request.post("/jobs/" + id + "/cancel"));
       return;

@@ -10,7 +10,9 @@ import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.follow.WaitCommand;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.Units;
 import dev.mosey.tools.submit.SubmitFiles;
 import java.io.File;
@@ -82,8 +84,9 @@ final class CheckpointedRun {
     List<String> allowedNodes = new RunRequest(context, /* queued= */ false).allowedNodes();
     boolean canCheckpoint =
         nodes.stream()
-            .filter(node -> allowedNodes.isEmpty() || allowedNodes.contains(node.text("name")))
-            .anyMatch(node -> node.texts("labels").contains(Resources.MOVES_ANY));
+            .filter(
+                node -> allowedNodes.isEmpty() || allowedNodes.contains(node.text(NodeKey.NAME)))
+            .anyMatch(node -> node.texts(NodeKey.LABELS).contains(Resources.MOVES_ANY));
     return canCheckpoint
         ? null
         : "no eligible node can checkpoint programs; run 'features NODE' to see why";
@@ -134,7 +137,7 @@ final class CheckpointedRun {
         .client()
         .execute(Request.get("/jobs/" + file.id()))
         .json()
-        .text("state")
+        .text(JobKey.STATE)
         .equals("frozen")) {
       migrate(file.id(), "continue", /* waits= */ false).orFail();
     }

@@ -11,7 +11,9 @@ import dev.mosey.tools.caller.Tty;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.Units;
 import dev.mosey.tools.submit.ExportedEnvironment;
 import dev.mosey.tools.submit.ShellSyntaxCheck;
@@ -102,14 +104,14 @@ final class RunRequest {
 
   private String hostOf(String id) {
     JsonValue task = context.client().execute(Request.get("/jobs/" + id)).json();
-    if (task.has("array")) {
+    if (task.has(JobKey.ARRAY)) {
       throw Failure.usage(
           id + " is a job array", "give the ID of one array task, e.g. " + id + ".1");
     }
-    String host = task.text("host");
-    if (host == null || !task.text("state").equals("running")) {
+    String host = task.text(JobKey.HOST);
+    if (host == null || !task.text(JobKey.STATE).equals("running")) {
       throw Failure.refused(
-          id + " is not running: its state is " + task.text("state"), /* hint= */ null);
+          id + " is not running: its state is " + task.text(JobKey.STATE), /* hint= */ null);
     }
     return host;
   }
@@ -278,8 +280,8 @@ final class RunRequest {
     List<String> upNodes = new ArrayList<>();
     for (JsonValue node :
         context.client().execute(Request.get("/nodes")).json().get("items").items()) {
-      if (node.text("state").equals("up")) {
-        upNodes.add(node.text("name"));
+      if (node.text(NodeKey.STATE).equals("up")) {
+        upNodes.add(node.text(NodeKey.NAME));
       }
     }
     if (requestedNodes.stream().anyMatch(upNodes::contains)) {

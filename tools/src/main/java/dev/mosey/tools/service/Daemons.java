@@ -9,6 +9,7 @@ import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -339,8 +340,8 @@ final class Daemons {
       JsonValue nodes = client.executeOnCurrent(Request.get("/nodes")).json();
       List<String> upNodes =
           nodes.get("items").items().stream()
-              .filter(node -> node.text("state", "").equals("up"))
-              .map(node -> node.text("name"))
+              .filter(node -> node.text(NodeKey.STATE, "").equals("up"))
+              .map(node -> node.text(NodeKey.NAME))
               .toList();
       return peers.stream().map(RunNote::name).allMatch(upNodes::contains);
     } catch (Failure e) {

@@ -7,6 +7,7 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
@@ -56,10 +57,10 @@ public final class JoinCommands {
     boolean isAnyNodeUp = false;
     for (JsonValue node :
         Pages.fetchAll(context.client(), "/nodes", Long.MAX_VALUE).get("items").items()) {
-      String address = node.text("address", "");
+      String address = node.text(NodeKey.ADDRESS, "");
       address = address.substring(address.lastIndexOf('@') + 1);
       address = address.substring(address.lastIndexOf('/') + 1);
-      if (address.isEmpty() || !"up".equals(node.text("state"))) {
+      if (address.isEmpty() || !"up".equals(node.text(NodeKey.STATE))) {
         continue;
       }
       isAnyNodeUp = true;

@@ -11,6 +11,7 @@ import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -147,7 +148,7 @@ public final class SystemdService {
     try (Client client = Client.of(context.caller(), node.nearest(), context.keys())) {
       List<JsonValue> nodes = Pages.fetchAll(client, "/nodes", Long.MAX_VALUE).get("items").items();
       return nodes.size() > 1
-          && nodes.stream().filter(peer -> "up".equals(peer.text("state"))).count() == 1;
+          && nodes.stream().filter(peer -> "up".equals(peer.text(NodeKey.STATE))).count() == 1;
     } catch (Failure alreadyRestarting) {
       return false;
     }

@@ -12,6 +12,7 @@ import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.slurm.job.JobCriteria;
 import dev.mosey.tools.slurm.job.JobLookup;
@@ -215,7 +216,7 @@ public final class Scancel {
         List<SlurmJob> rows = rows(match, Set.of(JobState.PD));
         if (values.has("interactive")) {
           rows.stream().filter(this::isConfirmed).forEach(row -> cancelPending(row.reference()));
-        } else if (match.job().json().get("tasks").has("frozen")) {
+        } else if (match.job().json().get(JobKey.TASKS).has("frozen")) {
           // The home also counts tasks that are frozen to a checkpoint as waiting.
           rows.forEach(row -> cancelPending(row.reference()));
         } else if (!rows.isEmpty()) {

@@ -7,6 +7,7 @@ import static dev.mosey.tools.slurm.option.SlurmOption.value;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.slurm.field.NodeFields;
 import dev.mosey.tools.slurm.format.LineFormat;
 import dev.mosey.tools.slurm.format.RowOrder;
@@ -168,7 +169,7 @@ public final class Sinfo {
           widest(
                   "NODELIST",
                   partitions.nodes().get(Partitions.DEFAULT).stream()
-                      .map(node -> node.text("name")))
+                      .map(node -> node.text(NodeKey.NAME)))
               + 1;
       return "%"
           + width

@@ -10,6 +10,7 @@ import dev.mosey.protocol.text.Marks;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -259,8 +260,9 @@ record SubmittedTasks(
       double cores = 0;
       for (JsonValue node :
           context.client().execute(Request.get("/nodes")).json().get("items").items()) {
-        boolean acceptsJobs = node.text("state").equals("up") && "open".equals(node.text("mode"));
-        cores += acceptsJobs ? node.number("cores") : 0;
+        boolean acceptsJobs =
+            node.text(NodeKey.STATE).equals("up") && "open".equals(node.text(NodeKey.MODE));
+        cores += acceptsJobs ? node.number(NodeKey.CORES) : 0;
       }
       String coresPerTask = arguments.text(CORES);
       int capacity =

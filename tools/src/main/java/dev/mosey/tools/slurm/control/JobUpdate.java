@@ -3,6 +3,7 @@ package dev.mosey.tools.slurm.control;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.slurm.format.SlurmText;
 import dev.mosey.tools.slurm.job.SlurmJob;
@@ -134,7 +135,7 @@ public final class JobUpdate {
             }
           }
         });
-    if (!job.json().has("slurm")) {
+    if (!job.json().has(JobKey.SLURM)) {
       // The labels and resources carry these changes for a job that did not come from sbatch.
       slurm
           .entries()

@@ -4,6 +4,7 @@ import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.slurm.field.NodeFields;
 import dev.mosey.tools.slurm.field.QueueFields;
 import dev.mosey.tools.slurm.format.SlurmText;
@@ -235,7 +236,7 @@ public final class RecordPrinter {
   private static String genericResources(List<SlurmNode> nodes, String member) {
     Map<String, Long> totals = new TreeMap<>();
     for (SlurmNode node : nodes) {
-      for (String name : node.json().get("resources").members().keySet()) {
+      for (String name : node.json().get(NodeKey.RESOURCES).members().keySet()) {
         totals.merge(name, (long) node.json().get(member).number(name), Long::sum);
       }
     }

@@ -1,6 +1,7 @@
 package dev.mosey.tools.slurm.field;
 
 import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.slurm.format.SlurmText;
 import dev.mosey.tools.slurm.format.TimeFormat;
 import dev.mosey.tools.slurm.job.JobState;
@@ -102,9 +103,9 @@ public final class AccountingFields {
       case "AllocTRES" -> isAllocated ? format(job, "ReqTRES") : "";
       case "MaxRSS" -> job.peakBytes() == 0 ? "" : size(job.peakBytes() / 1024, 'K');
       case "MaxRSSNode" -> job.peakBytes() == 0 ? "" : job.host();
-      case "Priority" -> job.json().text("priority", "50");
-      case "Restarts" -> job.json().text("restarts", "0");
-      case "WorkDir" -> job.json().text("cwd", "");
+      case "Priority" -> job.json().text(JobKey.PRIORITY, "50");
+      case "Restarts" -> job.json().text(JobKey.RESTARTS, "0");
+      case "WorkDir" -> job.json().text(JobKey.CWD, "");
       case "StdIn", "StdOut", "StdErr" -> job.file(field.toLowerCase(Locale.ROOT));
       default -> "";
     };

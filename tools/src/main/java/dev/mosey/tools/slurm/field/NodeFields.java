@@ -3,6 +3,7 @@ package dev.mosey.tools.slurm.field;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.Units;
 import dev.mosey.tools.slurm.format.FieldTable;
 import dev.mosey.tools.slurm.format.SlurmText;
@@ -69,15 +70,17 @@ public final class NodeFields {
       case "NodeAI" -> format(row, "NodeAIOT").replaceFirst("/\\d+/\\d+$", "");
       case "NodeAIOT" -> countByUse(nodes, node -> Math.min(1, node.allocatedCpus()), node -> 1);
       case "CPUsState" -> countByUse(nodes, SlurmNode::allocatedCpus, SlurmNode::cpus);
-      case "CPUs", "Sockets" -> minimum(nodes, node -> node.json().number("slots"));
-      case "SocketCoreThread" -> minimum(nodes, node -> node.json().number("slots")) + ":1:1";
+      case "CPUs", "Sockets" -> minimum(nodes, node -> node.json().number(NodeKey.SLOTS));
+      case "SocketCoreThread" -> minimum(nodes, node -> node.json().number(NodeKey.SLOTS)) + ":1:1";
       case "Memory" -> minimum(nodes, SlurmNode::memoryMb);
       case "FreeMem" ->
-          range(nodes.stream().map(node -> node.json().number("memory_free_mb")), "%.0f");
+          range(nodes.stream().map(node -> node.json().number(NodeKey.MEMORY_FREE_MB)), "%.0f");
       // Mosey's load is per core, and Slurm's is the load average.
       case "CPUsLoad" ->
           range(
-              nodes.stream().map(node -> node.json().number("load") * node.json().number("cores")),
+              nodes.stream()
+                  .map(
+                      node -> node.json().number(NodeKey.LOAD) * node.json().number(NodeKey.CORES)),
               "%.2f");
       default -> {
         String constant = TABLE.find(field).constant();
@@ -97,14 +100,15 @@ public final class NodeFields {
       case "StateLong" -> node.state().longName();
       case "StateComplete" -> node.stateWithFlags();
       case "Reason" -> node.reason();
-      case "TimeStamp" -> times.format(Units.parseInstant(json.text("away")), "Unknown");
-      case "NodeAddr" -> json.text("address", node.name()).replaceAll(".*@|:\\d+$", "");
-      case "Port" -> json.text("address", "0").replaceFirst(".*:", "");
+      case "TimeStamp" -> times.format(Units.parseInstant(json.text(NodeKey.AWAY)), "Unknown");
+      case "NodeAddr" -> json.text(NodeKey.ADDRESS, node.name()).replaceAll(".*@|:\\d+$", "");
+      case "Port" -> json.text(NodeKey.ADDRESS, "0").replaceFirst(".*:", "");
       case "AllocMem" -> Long.toString(node.allocated(Resources.MEMORY_MB));
       case "Features", "features_act" ->
           SlurmText.orNull(
               Partitions.ofNode(json).stream().skip(1).collect(Collectors.joining(",")));
-      case "Gres" -> genericResources(node, name -> (long) json.get("resources").number(name));
+      case "Gres" ->
+          genericResources(node, name -> (long) json.get(NodeKey.RESOURCES).number(name));
       case "GresUsed" -> genericResources(node, node::allocated);
       default -> throw new IllegalArgumentException("no value for the field " + field);
     };
@@ -123,7 +127,7 @@ public final class NodeFields {
 
   private static String genericResources(SlurmNode node, ToLongFunction<String> amount) {
     return SlurmText.orNull(
-        node.json().get("resources").members().keySet().stream()
+        node.json().get(NodeKey.RESOURCES).members().keySet().stream()
             .map(name -> name + ":" + amount.applyAsLong(name))
             .collect(Collectors.joining(",")));
   }

@@ -3,6 +3,7 @@ package dev.mosey.tools.slurm.field;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.slurm.format.FieldTable;
 import dev.mosey.tools.slurm.format.SlurmText;
@@ -125,9 +126,9 @@ public final class QueueFields {
           };
       case "NodeList" -> job.host();
       case "BatchHost" -> job.host().isEmpty() ? "n/a" : job.host();
-      case "AllocNodes" -> json.text("home", "");
-      case "ReqNodes" -> SlurmText.hostList(json.texts("on"));
-      case "ExcNodes" -> SlurmText.hostList(json.texts("not"));
+      case "AllocNodes" -> json.text(JobKey.HOME, "");
+      case "ReqNodes" -> SlurmText.hostList(json.texts(JobKey.ON));
+      case "ExcNodes" -> SlurmText.hostList(json.texts(JobKey.NOT));
       case "Feature" -> SlurmText.orNull(job.features());
       case "Dependency" -> SlurmText.orNull(job.state() == JobState.PD ? dependencies(json) : "");
       case "SubmitTime", "EligibleTime", "AccrueTime", "StartTime" ->
@@ -138,20 +139,20 @@ public final class QueueFields {
       case "NumCPUs", "MaxCPUs" -> Long.toString(job.cores());
       case "NumTasks" -> job.setting("ntasks", "1");
       case "MinCPUs", "cpus-per-task" ->
-          job.setting("cpus_per_task", json.has("slurm") ? "1" : Long.toString(job.cores()));
+          job.setting("cpus_per_task", json.has(JobKey.SLURM) ? "1" : Long.toString(job.cores()));
       case "MinMemory" -> accounting.format(job, "ReqMem");
       case "tres-per-node" -> genericResources(job);
       case "tres-alloc" -> AccountingFields.join(accounting.trackedResources(job));
-      case "OverSubscribe" -> json.isTrue("exclusive") ? "NO" : "OK";
+      case "OverSubscribe" -> json.isTrue(JobKey.EXCLUSIVE) ? "NO" : "OK";
       case "PriorityLong" -> accounting.format(job, "Priority");
       case "Nice" ->
           Integer.toString(
               Integer.parseInt(format(job, "Priority")) - AllocationRequest.priority(0));
-      case "Requeue" -> json.text("node_loss", "").equals("fail") ? "0" : "1";
+      case "Requeue" -> json.text(JobKey.NODE_LOSS, "").equals("fail") ? "0" : "1";
       case "RestartCnt" -> accounting.format(job, "Restarts");
-      case "BatchFlag" -> json.text("cant_move", "").equals(JobView.ATTACHED) ? "0" : "1";
+      case "BatchFlag" -> json.text(JobKey.CANT_MOVE, "").equals(JobView.ATTACHED) ? "0" : "1";
       case "exit_code" -> Integer.toString((job.exitCode() << 8) | job.exitSignal());
-      case "Command" -> job.setting("script", String.join(" ", json.texts("command")));
+      case "Command" -> job.setting("script", String.join(" ", json.texts(JobKey.COMMAND)));
       default -> {
         String constant = TABLE.find(field).constant();
         yield constant == null ? accounting.format(job, field) : constant;
@@ -170,7 +171,7 @@ public final class QueueFields {
       // Slurm starts high priorities first, and Mosey low ones.
       case "Priority", "PriorityLong" ->
           Long.toString(
-              job.isHeld() ? 0 : Integer.MAX_VALUE - (long) job.json().number("priority"));
+              job.isHeld() ? 0 : Integer.MAX_VALUE - (long) job.json().number(JobKey.PRIORITY));
       default -> format(job, field);
     };
   }
@@ -199,11 +200,11 @@ public final class QueueFields {
     job.genericResources()
         .forEach(
             (name, count) -> {
-              boolean hasType = name.equals(Resources.GPU) && job.json().has("gpu_type");
+              boolean hasType = name.equals(Resources.GPU) && job.json().has(JobKey.GPU_TYPE);
               entries.add(
                   "gres:"
                       + name
-                      + (hasType ? ":" + job.json().text("gpu_type") : "")
+                      + (hasType ? ":" + job.json().text(JobKey.GPU_TYPE) : "")
                       + ":"
                       + count);
             });
@@ -213,7 +214,7 @@ public final class QueueFields {
   /** Lists the dependencies that are not yet satisfied. */
   private String dependencies(JsonValue job) {
     List<String> entries = new ArrayList<>();
-    for (JsonValue dependency : job.get("dependencies").items()) {
+    for (JsonValue dependency : job.get(JobKey.DEPENDENCIES).items()) {
       if (dependency.isTrue("met")) {
         continue;
       }
@@ -227,7 +228,7 @@ public final class QueueFields {
           };
       entries.add(type + ":" + lookup.describe(dependency.text("id")));
     }
-    if (job.isTrue("singleton")) {
+    if (job.isTrue(JobKey.SINGLETON)) {
       entries.add("singleton");
     }
     return entries.stream().map(entry -> entry + "(unfulfilled)").collect(Collectors.joining(","));

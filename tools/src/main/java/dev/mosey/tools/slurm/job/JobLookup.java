@@ -7,7 +7,9 @@ import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -44,7 +46,7 @@ public final class JobLookup {
   public record Match(SlurmJob job, TaskIndices tasks) {
     /** Returns a reference to the requested tasks. */
     public JobReference reference() {
-      return new JobReference(job.id(), job.json().text("id"), tasks, /* step= */ null);
+      return new JobReference(job.id(), job.json().text(JobKey.ID), tasks, /* step= */ null);
     }
   }
 
@@ -74,7 +76,7 @@ public final class JobLookup {
         query.substring(0, query.length() - 1),
         job -> {
           if (criteria.matchesJob(job)) {
-            matches.put(job.json().text("id"), new Match(job, /* tasks= */ null));
+            matches.put(job.json().text(JobKey.ID), new Match(job, /* tasks= */ null));
           }
         });
     return List.copyOf(matches.values());
@@ -96,14 +98,14 @@ public final class JobLookup {
     Map<String, Match> matches = new LinkedHashMap<>();
     for (SlurmJob job :
         fetchByIds(references.stream().map(JobReference::job).distinct().toList())) {
-      String id = job.json().text("id");
+      String id = job.json().text(JobKey.ID);
       List<String> aliases = job.aliases();
       if (!Collections.disjoint(wholeJobs, aliases)) {
         matches.put(id, new Match(job, /* tasks= */ null));
-      } else if (job.json().has("tasks")) {
+      } else if (job.json().has(JobKey.TASKS)) {
         TaskIndices tasks = new TaskIndices();
         aliases.stream().map(tasksByJob::get).filter(Objects::nonNull).forEach(tasks::addAll);
-        TaskIndices existing = tasks.intersect(TaskIndices.parse(job.json().text("array")));
+        TaskIndices existing = tasks.intersect(TaskIndices.parse(job.json().text(JobKey.ARRAY)));
         if (!existing.isEmpty()) {
           matches.put(id, new Match(job, existing));
         }
@@ -121,7 +123,7 @@ public final class JobLookup {
             new JobLookup(context)
                 .fetchByIds(List.of(id)).stream()
                     .findFirst()
-                    .map(job -> job.id() + (job.json().has("tasks") ? "_*" : ""))
+                    .map(job -> job.id() + (job.json().has(JobKey.TASKS) ? "_*" : ""))
                     .orElse(id));
   }
 
@@ -138,7 +140,7 @@ public final class JobLookup {
     if (match.job().state().isTerminal() && states.stream().noneMatch(JobState::isTerminal)) {
       return;
     }
-    if (!array.has("tasks")) {
+    if (!array.has(JobKey.TASKS)) {
       rows.accept(match.job());
       return;
     }
@@ -173,16 +175,16 @@ public final class JobLookup {
 
   /** An exclusive job holds all cores of its host, however few it requested. */
   private SlurmJob withAllocatedCores(SlurmJob row) {
-    if (!row.json().isTrue("exclusive") || row.host().isEmpty()) {
+    if (!row.json().isTrue(JobKey.EXCLUSIVE) || row.host().isEmpty()) {
       return row;
     }
     if (slotsByNode.isEmpty()) {
       for (JsonValue node :
           context.client().execute(Request.get("/nodes")).json().get("items").items()) {
-        slotsByNode.put(node.text("name"), (long) node.number("slots"));
+        slotsByNode.put(node.text(NodeKey.NAME), (long) node.number(NodeKey.SLOTS));
       }
     }
-    Map<String, Object> resources = new HashMap<>(row.json().get("resources").members());
+    Map<String, Object> resources = new HashMap<>(row.json().get(JobKey.RESOURCES).members());
     resources.put(Resources.CORES, Math.max(row.cores(), slotsByNode.getOrDefault(row.host(), 0L)));
     return row.withFields(Map.of("resources", resources));
   }
@@ -204,7 +206,7 @@ public final class JobLookup {
    */
   private List<SlurmJob> cancelledRows(Match match, TaskIndices tasks) {
     boolean startsInOrder =
-        match.job().json().get("dependencies").items().stream()
+        match.job().json().get(JobKey.DEPENDENCIES).items().stream()
             .noneMatch(dependency -> "each".equals(dependency.text("kind")));
     List<SlurmJob> rows = new ArrayList<>();
     TaskIndices unstarted = new TaskIndices();
@@ -212,7 +214,7 @@ public final class JobLookup {
     while (!tasks.isEmpty()) {
       int startedCount = rows.size();
       for (SlurmJob task : fetchNextTasks(match, tasks)) {
-        if (task.json().has("started") || task.ended() == null) {
+        if (task.json().has(JobKey.STARTED) || task.ended() == null) {
           rows.add(task);
         } else {
           unstarted.addAll(TaskIndices.parse(task.tasks()));
@@ -232,24 +234,24 @@ public final class JobLookup {
 
   /** Removes one request's worth of indices from the set, and fetches those tasks. */
   private List<SlurmJob> fetchNextTasks(Match match, TaskIndices tasks) {
-    String prefix = match.job().json().text("id") + ".";
+    String prefix = match.job().json().text(JobKey.ID) + ".";
     return fetchByIds(tasks.take(IDS_PER_REQUEST).stream().map(index -> prefix + index).toList());
   }
 
   /** Returns the requested tasks by state. If all share one state, no request is needed. */
   private Map<String, TaskIndices> taskStates(Match match) {
     JsonValue array = match.job().json();
-    Set<String> states = array.get("tasks").members().keySet();
+    Set<String> states = array.get(JobKey.TASKS).members().keySet();
     if (states.size() != 1) {
       return fetchTaskStates(match);
     }
-    TaskIndices all = TaskIndices.parse(array.text("array"));
+    TaskIndices all = TaskIndices.parse(array.text(JobKey.ARRAY));
     return Map.of(
         states.iterator().next(), match.tasks() == null ? all : all.intersect(match.tasks()));
   }
 
   private Map<String, TaskIndices> fetchTaskStates(Match match) {
-    String id = match.job().json().text("id");
+    String id = match.job().json().text(JobKey.ID);
     Map<String, TaskIndices> tasksByState = new LinkedHashMap<>();
     String pageQuery = "";
     while (pageQuery != null) {
@@ -263,9 +265,9 @@ public final class JobLookup {
       }
       JsonValue page = response.json();
       for (JsonValue range : page.get("items").items()) {
-        TaskIndices tasks = TaskIndices.parse(range.text("tasks"));
+        TaskIndices tasks = TaskIndices.parse(range.text(JobKey.TASKS));
         tasksByState
-            .computeIfAbsent(range.text("state"), state -> new TaskIndices())
+            .computeIfAbsent(range.text(JobKey.STATE), state -> new TaskIndices())
             .addAll(match.tasks() == null ? tasks : tasks.intersect(match.tasks()));
       }
       pageQuery = page.has("next") ? "?after=" + page.text("next") : null;

@@ -5,6 +5,8 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.tools.job.JobText;
+import dev.mosey.tools.json.ExitKey;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Units;
 import dev.mosey.tools.slurm.option.Partitions;
@@ -30,7 +32,7 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
   /** Creates the row of a job or task that was fetched. */
   public static SlurmJob of(JsonValue json) {
     return new SlurmJob(
-        json, json.text("task"), /* isGroup= */ false, json.text("state", "unknown"));
+        json, json.text(JobKey.TASK), /* isGroup= */ false, json.text(JobKey.STATE, "unknown"));
   }
 
   /** Passes on one row for each task of a group, or else this row. */
@@ -60,7 +62,7 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
   /** Returns a REQUEUED row for each earlier attempt that the home remembers. */
   public List<SlurmJob> earlierAttempts() {
     List<SlurmJob> rows = new ArrayList<>();
-    for (JsonValue attempt : json.get("attempts").items()) {
+    for (JsonValue attempt : json.get(JobKey.ATTEMPTS).items()) {
       Map<String, JsonValue> fields = new LinkedHashMap<>(json.members());
       fields
           .keySet()
@@ -73,7 +75,7 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
 
   /** Returns every ID by which a user can name this job or task. */
   public List<String> aliases() {
-    return List.of(json.text("id"), number(), longNumber(json.text("id")));
+    return List.of(json.text(JobKey.ID), number(), longNumber(json.text(JobKey.ID)));
   }
 
   public JobState state() {
@@ -114,20 +116,25 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
   /** Returns a reference to exactly the tasks of this row. */
   public JobReference reference() {
     return new JobReference(
-        id(), json.text("job"), tasks == null ? null : TaskIndices.parse(tasks), /* step= */ null);
+        id(),
+        json.text(JobKey.JOB),
+        tasks == null ? null : TaskIndices.parse(tasks),
+        /* step= */ null);
   }
 
   /** Returns the number of the whole job or array. */
   public String arrayNumber() {
-    return json.has("job_number") ? json.text("job_number") : longNumber(json.text("job"));
+    return json.has(JobKey.JOB_NUMBER)
+        ? json.text(JobKey.JOB_NUMBER)
+        : longNumber(json.text(JobKey.JOB));
   }
 
   /** Returns the task's own number. Tasks that have not started use the number of their array. */
   public String number() {
-    if (!json.has("task")) {
+    if (!json.has(JobKey.TASK)) {
       return arrayNumber();
     }
-    return json.has("number") ? json.text("number") : longNumber(json.text("id"));
+    return json.has(JobKey.NUMBER) ? json.text(JobKey.NUMBER) : longNumber(json.text(JobKey.ID));
   }
 
   /** Returns the number that older nodes issue for an ID. It resolves for every job. */
@@ -136,20 +143,20 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
   }
 
   public String name() {
-    String name = json.text("name", "");
-    List<String> command = json.texts("command");
+    String name = json.text(JobKey.NAME, "");
+    List<String> command = json.texts(JobKey.COMMAND);
     return !name.isEmpty() || command.isEmpty()
         ? name
         : command.getFirst().substring(command.getFirst().lastIndexOf('/') + 1);
   }
 
   public String user() {
-    return json.text("user", "");
+    return json.text(JobKey.USER, "");
   }
 
   /** Returns a value that sbatch recorded, such as the account. */
   public String setting(String name, String defaultValue) {
-    String value = json.get("slurm").text(name, "");
+    String value = json.get(JobKey.SLURM).text(name, "");
     return value.isEmpty() ? defaultValue : value;
   }
 
@@ -194,44 +201,44 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
     if (throttle() > 0 && placedCount >= throttle()) {
       return "JobArrayTaskLimit";
     }
-    if (json.has("begin") && eligible().isAfter(Instant.now())) {
+    if (json.has(JobKey.BEGIN) && eligible().isAfter(Instant.now())) {
       return "BeginTime";
     }
     boolean isBlocked =
-        json.has("dependencies")
-            ? json.get("dependencies").items().stream().anyMatch(other -> !other.isTrue("met"))
-            : placedCount == 0 && json.has("after");
+        json.has(JobKey.DEPENDENCIES)
+            ? json.get(JobKey.DEPENDENCIES).items().stream().anyMatch(other -> !other.isTrue("met"))
+            : placedCount == 0 && json.has(JobKey.AFTER);
     return isBlocked ? "Dependency" : "Resources";
   }
 
   /** Returns the array's limit on running tasks, or 0 if there is none. */
   public int throttle() {
-    String array = json.text("array", "");
+    String array = json.text(JobKey.ARRAY, "");
     return array.contains("%") ? Integer.parseInt(array.substring(array.indexOf('%') + 1)) : 0;
   }
 
   /** Returns the data of the row's own run. An array's totals do not describe any one task. */
   private JsonValue run() {
-    return json.has("tasks") || state() == JobState.PD ? JsonValue.Literal.NULL : json;
+    return json.has(JobKey.TASKS) || state() == JobState.PD ? JsonValue.Literal.NULL : json;
   }
 
   public Instant submitted() {
-    return Units.parseInstant(json.text("submitted"));
+    return Units.parseInstant(json.text(JobKey.SUBMITTED));
   }
 
   /** Returns the earliest permitted start. */
   public Instant eligible() {
-    return json.has("begin") ? Units.parseInstant(json.text("begin")) : submitted();
+    return json.has(JobKey.BEGIN) ? Units.parseInstant(json.text(JobKey.BEGIN)) : submitted();
   }
 
   /** Returns the start, or null. As in Slurm, a job that ended while pending starts at its end. */
   public Instant started() {
-    return run().has("started") ? Units.parseInstant(json.text("started")) : ended();
+    return run().has(JobKey.STARTED) ? Units.parseInstant(json.text(JobKey.STARTED)) : ended();
   }
 
   public Instant ended() {
     return state().isTerminal() || state() == JobState.RQ
-        ? Units.parseInstant(json.text("ended"))
+        ? Units.parseInstant(json.text(JobKey.ENDED))
         : null;
   }
 
@@ -241,7 +248,8 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
       return started();
     }
     return Units.parseInstant(
-        json.text(json.has("begin") && eligible().isAfter(Instant.now()) ? "begin" : "starts"));
+        json.text(
+            json.has(JobKey.BEGIN) && eligible().isAfter(Instant.now()) ? "begin" : "starts"));
   }
 
   /** Returns the actual end or the end of the time limit, or null. */
@@ -253,7 +261,9 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
 
   /** Returns the time limit, or null if there is none. */
   public Long limitSeconds() {
-    return json.has("time_limit_seconds") ? (Long) (long) json.number("time_limit_seconds") : null;
+    return json.has(JobKey.TIME_LIMIT_SECONDS)
+        ? (Long) (long) json.number(JobKey.TIME_LIMIT_SECONDS)
+        : null;
   }
 
   public long elapsedSeconds() {
@@ -261,7 +271,7 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
   }
 
   public double runSeconds() {
-    return run().has("started") ? new JobText(json).runSeconds(Instant.now()) : 0;
+    return run().has(JobKey.STARTED) ? new JobText(json).runSeconds(Instant.now()) : 0;
   }
 
   /** Returns how long the job has been pending since the given time, which may be null. */
@@ -271,27 +281,27 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
   }
 
   public double cpuSeconds() {
-    return run().has("cpu_seconds") ? json.number("cpu_seconds") : 0;
+    return run().has(JobKey.CPU_SECONDS) ? json.number(JobKey.CPU_SECONDS) : 0;
   }
 
   /** Returns the peak memory of a finished task, or else the current memory; 0 if unknown. */
   public long peakBytes() {
-    return (long) run().number("rss_bytes");
+    return (long) run().number(JobKey.RSS_BYTES);
   }
 
   public long cores() {
-    return Math.max(1, (long) Math.ceil(json.get("resources").number(Resources.CORES)));
+    return Math.max(1, (long) Math.ceil(json.get(JobKey.RESOURCES).number(Resources.CORES)));
   }
 
   /** Returns the requested memory, or 0 if the job requested none. */
   public long memoryMb() {
-    return (long) json.get("resources").number(Resources.MEMORY_MB);
+    return (long) json.get(JobKey.RESOURCES).number(Resources.MEMORY_MB);
   }
 
   /** Returns the requested resources other than cores and memory. */
   public Map<String, Long> genericResources() {
     Map<String, Long> amounts = new TreeMap<>();
-    JsonValue resources = json.get("resources");
+    JsonValue resources = json.get(JobKey.RESOURCES);
     for (String name : resources.members().keySet()) {
       if (!name.equals(Resources.CORES) && !name.equals(Resources.MEMORY_MB)) {
         amounts.put(name, (long) Math.ceil(resources.number(name)));
@@ -301,21 +311,21 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
   }
 
   public int exitCode() {
-    return (int) run().get("exit").number("code");
+    return (int) run().get(JobKey.EXIT).number(ExitKey.CODE);
   }
 
   public int exitSignal() {
-    return (int) run().get("exit").number("signal");
+    return (int) run().get(JobKey.EXIT).number(ExitKey.SIGNAL);
   }
 
   /** Returns the current or last node, or the empty string. */
   public String host() {
-    return run().text("host", "");
+    return run().text(JobKey.HOST, "");
   }
 
   /** Returns the labels that the job requires, apart from its partition; empty if none. */
   public String features() {
-    List<String> labels = new ArrayList<>(json.texts("where"));
+    List<String> labels = new ArrayList<>(json.texts(JobKey.WHERE));
     labels.removeAll(List.of(Resources.MOVES_ANY, Partitions.ofJob(json).replace(',', '|')));
     return setting("constraint", String.join("&", labels));
   }
@@ -325,7 +335,7 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
     String fallback =
         switch (stream) {
           case "stdin" -> setting("input", "/dev/null");
-          case "stderr" -> json.has("slurm") ? json.text("stdout_file", "") : "";
+          case "stderr" -> json.has(JobKey.SLURM) ? json.text(JobKey.STDOUT_FILE, "") : "";
           default -> "";
         };
     return json.text(stream + "_file", fallback);

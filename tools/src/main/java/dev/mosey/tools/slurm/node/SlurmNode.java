@@ -3,6 +3,7 @@ package dev.mosey.tools.slurm.node;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.slurm.format.RowOrder;
 import java.util.Comparator;
 import java.util.List;
@@ -56,41 +57,42 @@ public record SlurmNode(JsonValue json) {
   }
 
   public String name() {
-    return json.text("name");
+    return json.text(NodeKey.NAME);
   }
 
   public boolean isResponding() {
-    return json.text("state", "up").equals("up");
+    return json.text(NodeKey.STATE, "up").equals("up");
   }
 
   /** True if the node accepts new tasks. */
   public boolean isAvailable() {
-    return isResponding() && json.text("mode", "open").equals("open");
+    return isResponding() && json.text(NodeKey.MODE, "open").equals("open");
   }
 
   public long cpus() {
-    return (long) json.number("slots");
+    return (long) json.number(NodeKey.SLOTS);
   }
 
   /**
    * Returns the memory that jobs may request, which is a share of the machine's on a trial node.
    */
   public double memoryMb() {
-    JsonValue resources = json.get("resources");
+    JsonValue resources = json.get(NodeKey.RESOURCES);
     return resources.has("memory_mb")
         ? resources.number("memory_mb")
-        : json.number("memory_total_mb");
+        : json.number(NodeKey.MEMORY_TOTAL_MB);
   }
 
   /** Returns the allocated CPUs. Older nodes report only the number of tasks. */
   public long allocatedCpus() {
     return isResponding()
-        ? Math.min(cpus(), Math.max(allocated(Resources.CORES), (long) json.number("running")))
+        ? Math.min(
+            cpus(), Math.max(allocated(Resources.CORES), (long) json.number(NodeKey.RUNNING)))
         : 0;
   }
 
   public long allocated(String resource) {
-    return (long) Math.ceil(json.get("allocated").number(resource));
+    return (long) Math.ceil(json.get(NodeKey.ALLOCATED).number(resource));
   }
 
   public State state() {
@@ -122,7 +124,7 @@ public record SlurmNode(JsonValue json) {
     if (!isResponding()) {
       return "Not responding";
     }
-    return isAvailable() ? "none" : json.text("closed", json.text("mode"));
+    return isAvailable() ? "none" : json.text(NodeKey.CLOSED, json.text(NodeKey.MODE));
   }
 
   /** Parses a state filter, in which a comma means "or" and an ampersand means "and". */

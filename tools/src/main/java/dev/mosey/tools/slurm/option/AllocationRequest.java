@@ -6,6 +6,7 @@ import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.command.TimeArgument;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -145,7 +146,7 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
     for (String license : values.list("licenses")) {
       String[] parts =
           license.toLowerCase(Locale.ROOT).replaceFirst("@[^:*]*", "").split("[:*]", 2);
-      if (nodes.stream().noneMatch(node -> node.get("resources").has(parts[0]))) {
+      if (nodes.stream().noneMatch(node -> node.get(NodeKey.RESOURCES).has(parts[0]))) {
         context.printNote("ignoring --licenses=" + license + ": no node offers such a resource");
       } else if (parts.length == 1 || parts[1].matches("\\d{1,9}")) {
         resources.put(parts[0], parts.length == 1 ? 1 : Integer.parseInt(parts[1]));

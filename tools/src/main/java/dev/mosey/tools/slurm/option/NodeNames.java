@@ -1,6 +1,7 @@
 package dev.mosey.tools.slurm.option;
 
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.NodeKey;
 import java.util.List;
 
 /** Matches the names that users pass to Slurm commands with the cluster's nodes. */
@@ -10,7 +11,7 @@ public final class NodeNames {
   /** Returns the names of the cluster's nodes. */
   public static List<String> fetch(CommandContext context) {
     return Partitions.fetch(context.client()).nodes().get(Partitions.DEFAULT).stream()
-        .map(node -> node.text("name"))
+        .map(node -> node.text(NodeKey.NAME))
         .toList();
   }
 

@@ -4,6 +4,7 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -55,7 +56,7 @@ final class NumericIds implements UnaryOperator<String> {
     }
     try (Client client = context.client().copy()) {
       JsonValue job = client.execute(Request.get("/jobs/" + id)).json();
-      return job.text("number", job.text("job_number", ""));
+      return job.text(JobKey.NUMBER, job.text(JobKey.JOB_NUMBER, ""));
     } catch (Failure e) {
       return "";
     }

@@ -3,7 +3,9 @@ package dev.mosey.tools.slurm.option;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.json.NodeKey;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +36,7 @@ public record Partitions(Map<String, List<JsonValue>> nodes) {
   }
 
   private static Stream<String> labels(JsonValue node) {
-    return node.texts("labels").stream().filter(label -> !label.equals(Resources.MOVES_ANY));
+    return node.texts(NodeKey.LABELS).stream().filter(label -> !label.equals(Resources.MOVES_ANY));
   }
 
   /** Keeps only the partitions in a comma-separated list. A null list keeps all. */
@@ -51,14 +53,14 @@ public record Partitions(Map<String, List<JsonValue>> nodes) {
   List<String> nodeNames() {
     return nodes.values().stream()
         .flatMap(List::stream)
-        .map(node -> node.text("name"))
+        .map(node -> node.text(NodeKey.NAME))
         .distinct()
         .toList();
   }
 
   /** Returns the partition that a job was submitted to, whether or not it exists. */
   public static String ofJob(JsonValue job) {
-    return job.text("partition", DEFAULT);
+    return job.text(JobKey.PARTITION, DEFAULT);
   }
 
   /** True if the job is in a partition of the comma-separated list, or if the list is null. */

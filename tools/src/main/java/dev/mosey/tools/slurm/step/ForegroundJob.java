@@ -8,6 +8,7 @@ import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.run.AttachedRun;
 import dev.mosey.tools.slurm.option.AllocationRequest;
@@ -82,8 +83,8 @@ final class ForegroundJob {
       JsonValue job = execute(Request.get("/jobs/" + run.id()));
       number =
           Long.toString(
-              job.has("number")
-                  ? (long) job.number("number")
+              job.has(JobKey.NUMBER)
+                  ? (long) job.number(JobKey.NUMBER)
                   : JobNumber.of(ProcessId.parse(run.id())));
     }
     return number;
@@ -137,9 +138,9 @@ final class ForegroundJob {
     }
     try {
       JsonValue job = execute(Request.get("/jobs/" + run.id()));
-      if (job.text("host") == null) {
+      if (job.text(JobKey.HOST) == null) {
         timeoutReason =
-            switch (Cause.of(job.text("cause", ""))) {
+            switch (Cause.of(job.text(JobKey.CAUSE, ""))) {
               case UNSCHEDULABLE, NODE_UNSUITABLE ->
                   "Requested node configuration is not available";
               default -> "Requested nodes are busy";

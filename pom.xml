@@ -14,6 +14,7 @@
     <module>protocol</module>
     <module>node/testkit</module>
     <module>node/policy</module>
+    <module>node/files</module>
     <module>node/runtime</module>
     <module>tools</module>
     <module>node/sim</module>
@@ -125,6 +126,7 @@
       </dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-protocol</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-policy</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.mosey</groupId><artifactId>mosey-files</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-sim</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-runtime</artifactId><version>${project.version}</version></dependency>

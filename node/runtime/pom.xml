@@ -21,6 +21,7 @@
 
   <dependencies>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-policy</artifactId></dependency>
+    <dependency><groupId>dev.mosey</groupId><artifactId>mosey-files</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-actor-typed_${scala.binary}</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-cluster-typed_${scala.binary}</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-persistence-typed_${scala.binary}</artifactId></dependency>

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.boot.MosdMain;
+import dev.mosey.node.files.server.FileServer;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
@@ -53,7 +54,7 @@ class UnusedDeclarationsTest {
 
   @BeforeAll
   static void readAllClasses() throws Exception {
-    for (Class<?> type : List.of(MosdMain.class, Tune.class, Json.class)) {
+    for (Class<?> type : List.of(MosdMain.class, FileServer.class, Tune.class, Json.class)) {
       Path location = codeLocation(type);
       if (Files.isDirectory(location)) {
         readAll(location);

@@ -51,7 +51,7 @@
       <resource><directory>src/main/resources</directory></resource>
       <resource>
         <!-- The published schemas, which openapi.json refers to. -->
-        <directory>${mosey.root}/deploy/src/dist/share/schema</directory>
+        <directory>${mosey.root}/protocol/src/main/schema</directory>
         <targetPath>dev/mosey/node/gateway/route/schema</targetPath>
         <excludes><exclude>index.json</exclude></excludes>
       </resource>

@@ -59,6 +59,11 @@
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>
+      <directory>../protocol/src/main/schema</directory>
+      <outputDirectory>share/schema</outputDirectory>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <fileSet>
       <directory>../docs</directory>
       <outputDirectory>share/doc/docs</outputDirectory>
       <fileMode>0644</fileMode>

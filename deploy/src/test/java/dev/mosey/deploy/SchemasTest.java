@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SchemasTest {
   private static final Path ROOT = Path.of(System.getProperty("mosey.root"));
-  private static final Path DIRECTORY = ROOT.resolve("deploy/src/dist/share/schema");
+  private static final Path DIRECTORY = ROOT.resolve("protocol/src/main/schema");
   private static final Path GOLDEN = ROOT.resolve("protocol/src/test/resources/golden/api");
 
   /**

@@ -55,8 +55,7 @@ class AddCommandTest extends ToolTestBase {
     writeScript("mosey/bin/features", "#!/bin/sh\n");
     writeScript("mosey/lib/java/bin/java", "#!/bin/sh\n");
     Files.createDirectories(directory.resolve("mosey/lib/cache"));
-    Path launcher = Path.of(System.getProperty("mosey.root"), "deploy/src/dist/bin/launch");
-    Files.copy(launcher, directory.resolve("mosey/bin/launch"));
+    writeScript("mosey/bin/launch", "#!/bin/sh\n");
     System.setProperty("mosey.home", directory.resolve("mosey").toString());
     new KeyDirectory(directory.resolve(".config/mosey")).write(KEY);
     cli.withEnv("PATH", directory.resolve("programs").toString());

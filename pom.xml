@@ -20,6 +20,7 @@
     <module>node/sim</module>
     <module>deploy/examples</module>
     <module>deploy</module>
+    <module>deploy/system-test</module>
   </modules>
 
   <properties>

@@ -10,19 +10,13 @@
   </parent>
   <artifactId>mosey-deploy</artifactId>
   <name>Mosey distribution</name>
-  <description>The distribution, its launchers, the demo and the end-to-end tests.</description>
+  <description>The distribution, its launchers and its manual pages.</description>
 
   <dependencies>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-runtime</artifactId></dependency>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-tools</artifactId></dependency>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-sim</artifactId></dependency>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-examples</artifactId><version>${project.version}</version></dependency>
-    <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
-    <!-- Needed by the earlier release that UpgradeIT builds. -->
-    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>2.5</version><scope>test</scope></dependency>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-testkit</artifactId><scope>test</scope></dependency>
   </dependencies>
 
@@ -96,7 +90,6 @@
                   <fileset dir="${project.build.directory}/accp" includes="**/*.so"/>
                 </copy>
                 <copy file="${dev.mosey:mosey-examples:jar}" tofile="${distribution}/share/examples/mosey-examples.jar"/>
-                <copy file="${project.build.directory}/${project.build.finalName}.jar" tofile="${distribution}/lib/demo/mosey-demo.jar"/>
                 <copy todir="${distribution}/lib/node/native">
                   <fileset dir="${maven.multiModuleProjectDirectory}/node/runtime/target/native">
                     <include name="mosd-*"/>
@@ -120,24 +113,6 @@
                   <arg value="${project.build.directory}/mosey-${project.version}.tar.gz"/>
                 </exec>
               </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- This module is built last, so the list covers all modules. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>skipped-tests</id>
-            <phase>post-integration-test</phase>
-            <goals><goal>exec</goal></goals>
-            <configuration>
-              <executable>java</executable>
-              <skip>${skipTests}</skip>
-              <workingDirectory>${mosey.root}</workingDirectory>
-              <commandlineArgs>-XX:TieredStopAtLevel=1 .ci/SkippedTests.java ${maven.build.timestamp}</commandlineArgs>
             </configuration>
           </execution>
         </executions>

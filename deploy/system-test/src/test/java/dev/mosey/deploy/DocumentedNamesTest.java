@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that the settings and classes mentioned in the documentation exist. */
 class DocumentedNamesTest {
-  private static final Path ROOT = Path.of("..");
+  private static final Path ROOT = Path.of(System.getProperty("mosey.root"));
   private static final List<String> MODULES =
       List.of("protocol", "tools", "node/policy", "node/runtime", "node/sim", "deploy");
   private static final Pattern SETTING = Pattern.compile("`(mosd(?:\\.[a-z][a-z-]*)+)[` ]");

@@ -117,8 +117,7 @@ public final class Bench {
         "throughput", (quick, report) -> ThroughputBench.run(distribution, quick, report));
     benchmarks.put(
         "moves",
-        (quick, report) ->
-            MigrationBench.run(startCluster(), distribution, quick, migrationsMax, report));
+        (quick, report) -> MigrationBench.run(startCluster(), quick, migrationsMax, report));
     benchmarks.put(
         "live",
         (quick, report) ->

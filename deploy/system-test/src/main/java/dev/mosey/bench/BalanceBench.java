@@ -2,6 +2,7 @@ package dev.mosey.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.demo.DemoFailure;
+import dev.mosey.node.keeper.ClassLocation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,19 +34,18 @@ final class BalanceBench {
   private static final double IDLE_LOAD_THRESHOLD = 0.3;
 
   private final BenchCluster cluster;
-  private final Path distribution;
   private final double scale;
 
-  private BalanceBench(BenchCluster cluster, Path distribution, double scale) {
+  private BalanceBench(BenchCluster cluster, double scale) {
     this.cluster = cluster;
-    this.distribution = distribution;
+
     this.scale = scale;
   }
 
   /** Runs on a dedicated cluster whose nodes each have one core of speed 1 and sixteen slots. */
   static void run(Path distribution, boolean quick, BenchReport report) throws IOException {
     try (BenchCluster cluster = BenchCluster.withSingleCoreNodes(distribution, NODES)) {
-      new BalanceBench(cluster, distribution, quick ? 0.05 : 1).run(quick ? 1 : 2, report);
+      new BalanceBench(cluster, quick ? 0.05 : 1).run(quick ? 1 : 2, report);
     }
   }
 
@@ -236,7 +236,7 @@ final class BalanceBench {
                   "--memory",
                   "100M",
                   "--jar",
-                  distribution.resolve("lib/demo/mosey-demo.jar").toString(),
+                  ClassLocation.of(CpuShareProgram.class).toString(),
                   "--class",
                   CpuShareProgram.class.getName(),
                   "--",

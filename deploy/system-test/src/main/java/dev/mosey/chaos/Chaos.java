@@ -11,6 +11,7 @@ import dev.mosey.chaos.HistoryChecker.SubmittedTask;
 import dev.mosey.chaos.HistoryChecker.Violation;
 import dev.mosey.demo.CleanUp;
 import dev.mosey.demo.DemoFailure;
+import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.DirectoryImage.Bounds;
 import dev.mosey.protocol.option.Failure;
@@ -71,7 +72,7 @@ public final class Chaos {
     Path settings = directory.resolve("mosd.conf");
     Path script = directory.resolve("witness.sh");
     Files.writeString(script, WitnessLog.SCRIPT);
-    Path jar = options.distribution().resolve("lib/demo/mosey-demo.jar");
+    Path jar = ClassLocation.of(WitnessProgram.class);
     Path inputImage = directory.resolve("witness.image");
     try (InputStream image =
         DirectoryImage.pack(Map.of(WitnessLog.SCRIPT_NAME, script), Bounds.ANY)) {

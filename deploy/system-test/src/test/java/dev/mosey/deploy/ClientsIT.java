@@ -356,7 +356,7 @@ class ClientsIT {
         mosey.run(python, "-c", "import submitit, dask_jobqueue").status() == 0,
         "there is no submitit or dask-jobqueue");
     Path commands = mosey.binDirectory().resolveSibling("share/slurm/bin");
-    Path test = mosey.root().resolve("deploy/src/test/python/slurm_clients_test.py");
+    Path test = mosey.root().resolve("deploy/system-test/src/test/python/slurm_clients_test.py");
     assertThat(shell("PATH=%s:$PATH %s %s".formatted(commands, python, test)).ok().err())
         .contains("\nOK\n");
   }

@@ -50,7 +50,7 @@ class PythonIT {
   @Test
   void executorTestSuitePasses() {
     CommandResult result =
-        runPython(mosey.root().resolve("deploy/src/test/python/executor_test.py"));
+        runPython(mosey.root().resolve("deploy/system-test/src/test/python/executor_test.py"));
     assertThat(result.ok().err()).contains("\nOK\n");
   }
 

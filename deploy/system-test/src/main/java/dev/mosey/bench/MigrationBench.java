@@ -2,7 +2,7 @@ package dev.mosey.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.demo.DemoFailure;
-import java.nio.file.Path;
+import dev.mosey.node.keeper.ClassLocation;
 import java.util.List;
 
 /** Measures the migration downtime of a Java program for several image sizes. */
@@ -28,24 +28,16 @@ final class MigrationBench {
    *
    * @param migrationsMax the maximum number of migrations per size
    */
-  static void run(
-      BenchCluster cluster,
-      Path distribution,
-      boolean quick,
-      int migrationsMax,
-      BenchReport report) {
+  static void run(BenchCluster cluster, boolean quick, int migrationsMax, BenchReport report) {
+
     for (Size size : SIZES) {
-      report.addAll(measureDowntime(cluster, distribution, size, quick, migrationsMax, report));
+      report.addAll(measureDowntime(cluster, size, quick, migrationsMax, report));
     }
   }
 
   private static List<BenchResult> measureDowntime(
-      BenchCluster cluster,
-      Path distribution,
-      Size size,
-      boolean quick,
-      int migrationsMax,
-      BenchReport report) {
+      BenchCluster cluster, Size size, boolean quick, int migrationsMax, BenchReport report) {
+
     int sampleCount = Math.min(migrationsMax, quick ? size.quickMigrations : size.migrations);
     int warmupCount = quick ? QUICK_WARMUP_MIGRATIONS : WARMUP_MIGRATIONS;
     int totalCount = sampleCount + warmupCount;
@@ -60,7 +52,7 @@ final class MigrationBench {
                 "--on",
                 "alpha,beta",
                 "--jar",
-                distribution.resolve("lib/demo/mosey-demo.jar").toString(),
+                ClassLocation.of(DowntimeProgram.class).toString(),
                 "--class",
                 DowntimeProgram.class.getName(),
                 "--",

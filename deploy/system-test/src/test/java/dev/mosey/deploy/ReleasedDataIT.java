@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("core")
 class ReleasedDataIT {
-  private static final Path ARCHIVES = Path.of("deploy/src/test/resources/released");
+  private static final Path ARCHIVES = Path.of("deploy/system-test/src/test/resources/released");
   private static final String ADAPT_OPTIONS =
       """
       mv state/mosey/nodes*.json options

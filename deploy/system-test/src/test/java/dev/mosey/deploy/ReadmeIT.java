@@ -71,7 +71,7 @@ class ReadmeIT {
             .collect(Collectors.joining("\n"));
     assertThat(commands.lines()).as("commands in " + page).hasSizeGreaterThan(5);
     Path script = mosey.folder().resolve("page.sh");
-    Path stubPrograms = mosey.root().resolve("deploy/src/test/programs");
+    Path stubPrograms = mosey.root().resolve("deploy/system-test/src/test/programs");
     String pathAssignment =
         "PATH=" + stubPrograms + ":" + System.getProperty("java.home") + "/bin:$PATH";
     Files.writeString(script, "set -eu\n" + pathAssignment + "\nset -x\n" + commands + "\n");

@@ -53,7 +53,8 @@ class PythonClientsIT {
   private void runSuite(String setup, String probe, String file, String arguments)
       throws IOException {
     assumeTrue(machines.runOn("alpha", setup + "; " + probe).status() == 0, "cannot run " + probe);
-    Path source = Path.of(System.getProperty("mosey.root"), "deploy/src/test/python", file);
+    Path source =
+        Path.of(System.getProperty("mosey.root"), "deploy/system-test/src/test/python", file);
     Path copy = Files.copy(source, machines.newFolder().resolve(file));
     String script =
         "%s; PYTHONPATH=%s/share/python python3 %s %s"

@@ -10,9 +10,10 @@
   </parent>
   <artifactId>mosey-testkit</artifactId>
   <name>Mosey test kit</name>
-  <description>Skips the tests that a machine cannot run, with their reasons.</description>
+  <description>Simulated machines for tests, benchmarks and the demo, and the prerequisites of tests.</description>
 
   <dependencies>
+    <dependency><groupId>dev.mosey</groupId><artifactId>mosey-protocol</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId></dependency>
   </dependencies>
 </project>

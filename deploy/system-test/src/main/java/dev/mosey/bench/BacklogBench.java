@@ -1,6 +1,6 @@
 package dev.mosey.bench;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -52,7 +52,7 @@ final class BacklogBench {
         residentMebibytes.add(ProcessUsage.residentMebibytes(cluster.daemons()));
       }
       if (!cluster.get("alpha", "jobs/alpha." + jobs).path("state").asText().equals("held")) {
-        throw new DemoFailure("the last job is no longer held");
+        throw new TestbedException("the last job is no longer held");
       }
       report.add(
           new BenchResult(

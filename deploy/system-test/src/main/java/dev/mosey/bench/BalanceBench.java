@@ -1,7 +1,7 @@
 package dev.mosey.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import dev.mosey.node.keeper.ClassLocation;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -202,7 +202,7 @@ final class BalanceBench {
       thread.join();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
   }
 

@@ -1,6 +1,6 @@
 package dev.mosey.bench;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -82,7 +82,7 @@ public final class Bench {
         report.begin(name, ++position, names.size());
         try {
           benchmarks.get(name).run(quick, report);
-        } catch (DemoFailure e) {
+        } catch (TestbedException e) {
           System.err.println("bench: " + name + ": " + e.getMessage());
           allCompleted = false;
         } catch (Exception e) {

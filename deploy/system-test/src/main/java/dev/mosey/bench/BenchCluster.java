@@ -1,9 +1,9 @@
 package dev.mosey.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.demo.CleanUp;
-import dev.mosey.demo.DemoFailure;
-import dev.mosey.demo.Shell;
+import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.Shell;
+import dev.mosey.machines.TestbedException;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -115,7 +115,7 @@ final class BenchCluster implements AutoCloseable {
     await(id, () -> get("alpha", "jobs/" + id).hasNonNull("ended"));
     long doneCount = get("alpha", "jobs/" + id).path("tasks").path("done").asLong();
     if (doneCount != count) {
-      throw new DemoFailure(doneCount + " of " + count + " tasks were done");
+      throw new TestbedException(doneCount + " of " + count + " tasks were done");
     }
   }
 
@@ -124,7 +124,7 @@ final class BenchCluster implements AutoCloseable {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > deadline) {
-        throw new DemoFailure("timed out waiting for " + description);
+        throw new TestbedException("timed out waiting for " + description);
       }
       pause(20);
     }
@@ -136,7 +136,7 @@ final class BenchCluster implements AutoCloseable {
       Thread.sleep(millis);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
   }
 
@@ -160,14 +160,15 @@ final class BenchCluster implements AutoCloseable {
               request.header("Authorization", "Bearer " + token).build(),
               HttpResponse.BodyHandlers.ofString());
       if (response.statusCode() >= 300) {
-        throw new DemoFailure(node + " answers " + response.statusCode() + ": " + response.body());
+        throw new TestbedException(
+            node + " answers " + response.statusCode() + ": " + response.body());
       }
       return Json.MAPPER.readTree(response.body());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
   }
 

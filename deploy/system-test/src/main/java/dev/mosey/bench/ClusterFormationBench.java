@@ -1,8 +1,8 @@
 package dev.mosey.bench;
 
-import dev.mosey.demo.CleanUp;
-import dev.mosey.demo.DemoFailure;
-import dev.mosey.demo.Shell;
+import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.Shell;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -43,7 +43,7 @@ final class ClusterFormationBench implements AutoCloseable {
       for (int converged = 0; converged < nodeCount; converged = bench.countConverged()) {
         report.step("nodes that see all others:", converged, nodeCount);
         if (System.nanoTime() - startNanos > TIMEOUT_SECONDS * 1e9) {
-          throw new DemoFailure(
+          throw new TestbedException(
               "the nodes did not form one cluster within " + TIMEOUT_SECONDS + " s");
         }
         BenchCluster.pause(1_000);
@@ -87,7 +87,7 @@ final class ClusterFormationBench implements AutoCloseable {
   /** Counts the daemons whose latest membership log line lists all nodes as reachable members. */
   private int countConverged() {
     if (!daemons.stream().allMatch(Process::isAlive)) {
-      throw new DemoFailure("a daemon exited");
+      throw new TestbedException("a daemon exited");
     }
     String expectedLine = "event=membership members=" + names + " unreachable=[]";
     return (int)

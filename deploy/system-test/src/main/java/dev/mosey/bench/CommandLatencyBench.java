@@ -1,6 +1,6 @@
 package dev.mosey.bench;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -132,7 +132,7 @@ final class CommandLatencyBench {
     int status = builder.start().waitFor();
     double millis = (System.nanoTime() - startNanos) / NANOS_PER_MILLI;
     if (status != 0) {
-      throw new DemoFailure(label + " exited with " + status);
+      throw new TestbedException(label + " exited with " + status);
     }
     return millis;
   }
@@ -181,7 +181,7 @@ final class CommandLatencyBench {
     String error = Files.readString(stderrFile).strip();
     Files.delete(stderrFile);
     if (!byteCount.equals(Long.toString(bytes))) {
-      throw new DemoFailure("of " + bytes + " bytes " + byteCount + " came through: " + error);
+      throw new TestbedException("of " + bytes + " bytes " + byteCount + " came through: " + error);
     }
     return bytes / 1e6 / seconds;
   }

@@ -1,10 +1,10 @@
 package dev.mosey.bench;
 
 import com.sun.security.auth.module.UnixSystem;
-import dev.mosey.demo.CleanUp;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.CleanUp;
 import dev.mosey.machines.MachineNodes;
 import dev.mosey.machines.SeparateMachines;
+import dev.mosey.machines.TestbedException;
 import dev.mosey.protocol.image.Trees;
 import java.io.File;
 import java.io.IOException;
@@ -234,7 +234,7 @@ final class FilesBench implements AutoCloseable {
         .redirectOutput(output.toFile())
         .redirectError(errors.toFile());
     if (builder.start().waitFor() != 0) {
-      throw new DemoFailure(command.getLast() + ": " + Files.readString(errors).strip());
+      throw new TestbedException(command.getLast() + ": " + Files.readString(errors).strip());
     }
     return Files.readString(output).strip();
   }
@@ -248,7 +248,7 @@ final class FilesBench implements AutoCloseable {
         proxy.close();
       }
       Trees.delete(directory);
-    } catch (IOException | DemoFailure e) {
+    } catch (IOException | TestbedException e) {
       System.err.println("bench: cannot remove " + directory + ": " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

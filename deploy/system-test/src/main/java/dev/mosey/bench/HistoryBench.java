@@ -1,7 +1,7 @@
 package dev.mosey.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.demo.Shell;
+import dev.mosey.machines.Shell;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package dev.mosey.bench;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -77,7 +77,7 @@ final class ListBench {
             .start()
             .waitFor();
     if (status != 0) {
-      throw new DemoFailure("mosq list exited with " + status);
+      throw new TestbedException("mosq list exited with " + status);
     }
     return (System.nanoTime() - startNanos) / 1e6;
   }

@@ -1,7 +1,7 @@
 package dev.mosey.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -119,7 +119,7 @@ final class LiveBench {
         requests.write("move\n");
         requests.flush();
         if (replies.readLine() == null) {
-          throw new DemoFailure("the manual CRIU restore failed");
+          throw new TestbedException("the manual CRIU restore failed");
         }
         migrate(cluster, id, i);
       }
@@ -171,7 +171,7 @@ final class LiveBench {
     List<Long> gaps =
         output.lines().map(Long::parseLong).sorted(Comparator.reverseOrder()).toList();
     if (gaps.size() < migrations) {
-      throw new DemoFailure(
+      throw new TestbedException(
           "the program paused " + gaps.size() + " times in " + migrations + " moves");
     }
     Measurements samples = new Measurements();

@@ -1,7 +1,7 @@
 package dev.mosey.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import dev.mosey.node.keeper.ClassLocation;
 import java.util.List;
 
@@ -78,7 +78,7 @@ final class MigrationBench {
     }
     cluster.shell.run("mosq", "cancel", id);
     if (samples.count() != sampleCount) {
-      throw new DemoFailure(id + " reported " + samples.count() + " moves of " + sampleCount);
+      throw new TestbedException(id + " reported " + samples.count() + " moves of " + sampleCount);
     }
     String target = "< " + size.targetMillis;
     String name = "pause, image of " + size.name;

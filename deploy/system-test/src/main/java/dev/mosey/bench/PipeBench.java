@@ -1,9 +1,9 @@
 package dev.mosey.bench;
 
 import dev.mosey.chaos.NodeNetworks;
-import dev.mosey.demo.CleanUp;
-import dev.mosey.demo.DemoFailure;
-import dev.mosey.demo.Shell;
+import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.Shell;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -70,7 +70,8 @@ final class PipeBench implements AutoCloseable {
         String byteCount = runOn("alpha", script).strip();
         double seconds = (System.nanoTime() - startNanos) / 1e9;
         if (!byteCount.equals(Long.toString(bytes))) {
-          throw new DemoFailure("of " + bytes + " bytes " + byteCount + " came through " + script);
+          throw new TestbedException(
+              "of " + bytes + " bytes " + byteCount + " came through " + script);
         }
         rates.computeIfAbsent(variant.getKey(), _ -> new Measurements()).add(bytes / 1e6 / seconds);
       }
@@ -130,11 +131,11 @@ final class PipeBench implements AutoCloseable {
     String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     try {
       if (process.waitFor() != 0) {
-        throw new DemoFailure(script + ": " + Files.readString(stderrFile).strip());
+        throw new TestbedException(script + ": " + Files.readString(stderrFile).strip());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
     return out;
   }
@@ -147,7 +148,7 @@ final class PipeBench implements AutoCloseable {
       try (Stream<Path> files = Files.walk(directory)) {
         files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);
       }
-    } catch (IOException | DemoFailure e) {
+    } catch (IOException | TestbedException e) {
       System.err.println("bench: " + directory + " could not be removed: " + e.getMessage());
     }
   }

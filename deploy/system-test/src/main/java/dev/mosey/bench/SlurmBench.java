@@ -1,6 +1,6 @@
 package dev.mosey.bench;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -151,7 +151,7 @@ final class SlurmBench {
         .computeIfAbsent(labelPrefix, _ -> new Measurements())
         .add((System.nanoTime() - startNanos) / 1e9);
     if (status != 0 || out.isEmpty()) {
-      throw new DemoFailure(
+      throw new TestbedException(
           labelPrefix + "slurm.sh exited with " + status + ": " + Files.readString(stderrFile));
     }
     return out.lines().toList();

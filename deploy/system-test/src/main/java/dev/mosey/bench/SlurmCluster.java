@@ -1,7 +1,7 @@
 package dev.mosey.bench;
 
-import dev.mosey.demo.CleanUp;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -166,7 +166,7 @@ final class SlurmCluster {
         }
       }
     }
-    throw new DemoFailure("no range of " + count + " free ports was found for Slurm");
+    throw new TestbedException("no range of " + count + " free ports was found for Slurm");
   }
 
   /** Queues tasks of the given durations and returns the seconds until the last has finished. */
@@ -216,7 +216,7 @@ final class SlurmCluster {
     long deadline = System.nanoTime() + timeoutNanos;
     while (!condition.holds()) {
       if (System.nanoTime() > deadline) {
-        throw new DemoFailure("timed out waiting for " + description);
+        throw new TestbedException("timed out waiting for " + description);
       }
       BenchCluster.pause(50);
     }

@@ -1,6 +1,6 @@
 package dev.mosey.bench;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ final class SlurmConformance {
       List<String> actual = underMosey.awaitOutput();
       List<String> expected = underSlurm.awaitOutput();
       if (expected.isEmpty() || underSlurm.process().exitValue() != 0) {
-        throw new DemoFailure(
+        throw new TestbedException(
             name
                 + " has no result under Slurm: "
                 + expected

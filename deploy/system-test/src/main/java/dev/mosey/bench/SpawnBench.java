@@ -1,6 +1,6 @@
 package dev.mosey.bench;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import dev.mosey.node.config.KeeperSettings;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.KeeperWorkload;
@@ -118,7 +118,7 @@ final class SpawnBench {
     }
     limiter.acquire(parallelism);
     if (limiter.failureCount.get() > 0) {
-      throw new DemoFailure(limiter.failureCount + " processes failed");
+      throw new TestbedException(limiter.failureCount + " processes failed");
     }
   }
 
@@ -128,7 +128,7 @@ final class SpawnBench {
       in.write("x\n".repeat(spawns).getBytes(StandardCharsets.US_ASCII));
     }
     if (process.waitFor() != 0) {
-      throw new DemoFailure("xargs failed");
+      throw new TestbedException("xargs failed");
     }
   }
 
@@ -174,7 +174,7 @@ final class SpawnBench {
 
     void acquire(int count) throws InterruptedException {
       if (!permits.tryAcquire(count, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-        throw new DemoFailure("timed out waiting for a process to exit");
+        throw new TestbedException("timed out waiting for a process to exit");
       }
     }
 

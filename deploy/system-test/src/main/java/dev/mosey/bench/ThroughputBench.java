@@ -1,6 +1,6 @@
 package dev.mosey.bench;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -195,7 +195,7 @@ final class ThroughputBench {
       in.write("x\n".repeat(count).getBytes(StandardCharsets.US_ASCII));
     }
     if (process.waitFor() != 0) {
-      throw new DemoFailure(command[0] + " failed");
+      throw new TestbedException(command[0] + " failed");
     }
   }
 

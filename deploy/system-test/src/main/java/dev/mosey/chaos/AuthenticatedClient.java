@@ -1,6 +1,6 @@
 package dev.mosey.chaos;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.protocol.key.KeyDirectory;
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class AuthenticatedClient implements AutoCloseable {
     try {
       key = ClusterKey.open(new KeyDirectory(keyDirectory));
     } catch (IOException e) {
-      throw new DemoFailure("the cluster has no key: " + e.getMessage());
+      throw new TestbedException("the cluster has no key: " + e.getMessage());
     }
     client =
         HttpClient.newBuilder()

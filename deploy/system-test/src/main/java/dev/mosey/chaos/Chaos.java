@@ -9,8 +9,8 @@ import dev.mosey.chaos.HistoryChecker.ReportedOutcome;
 import dev.mosey.chaos.HistoryChecker.RunHistory;
 import dev.mosey.chaos.HistoryChecker.SubmittedTask;
 import dev.mosey.chaos.HistoryChecker.Violation;
-import dev.mosey.demo.CleanUp;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.TestbedException;
 import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.DirectoryImage.Bounds;
@@ -174,7 +174,7 @@ public final class Chaos {
       violations = Optional.of(chaos.run());
     } catch (ExecutionException e) {
       System.err.println("chaos: " + e.getCause().getMessage());
-    } catch (DemoFailure e) {
+    } catch (TestbedException e) {
       System.err.println("chaos: " + e.getMessage());
     } finally {
       // Deliberately provoked violations need no debugging.
@@ -451,7 +451,7 @@ public final class Chaos {
             new StringBuilder("timed out after " + seconds + " s waiting until " + description);
         nodes.forEach(
             node -> message.append('\n').append(node.name()).append(": ").append(node.logTail()));
-        throw new DemoFailure(message.toString());
+        throw new TestbedException(message.toString());
       }
       pause(200);
     }
@@ -478,7 +478,7 @@ public final class Chaos {
       Thread.sleep(millis);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
   }
 

@@ -1,7 +1,8 @@
 package dev.mosey.chaos;
 
-import dev.mosey.demo.CleanUp;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.SystemCommands;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ final class ChaosDatabase implements AutoCloseable {
         findBinDirectory()
             .orElseThrow(
                 () ->
-                    new DemoFailure(
+                    new TestbedException(
                         "--store postgresql needs PostgreSQL here (Debian: postgresql)"));
     this.directory = Files.createDirectories(directory);
     this.host = host;
@@ -87,7 +88,7 @@ final class ChaosDatabase implements AutoCloseable {
   /** Starts the server, initially or after a crash. */
   synchronized void start() {
     if (isClosed) {
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
     runPostgresTool(
         "pg_ctl",
@@ -123,20 +124,20 @@ final class ChaosDatabase implements AutoCloseable {
               .start()
               .waitFor();
       if (status != 0) {
-        throw new DemoFailure(program + " of PostgreSQL failed: status " + status);
+        throw new TestbedException(program + " of PostgreSQL failed: status " + status);
       }
     } catch (IOException e) {
-      throw new DemoFailure(program + " cannot be run: " + e.getMessage());
+      throw new TestbedException(program + " cannot be run: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
   }
 
   private static void runChecked(String... command) {
     SystemCommands.Result result = SystemCommands.run(command);
     if (result.status() != 0) {
-      throw new DemoFailure(String.join(" ", command) + ": " + result.output());
+      throw new TestbedException(String.join(" ", command) + ": " + result.output());
     }
   }
 
@@ -149,7 +150,7 @@ final class ChaosDatabase implements AutoCloseable {
     isClosed = true;
     try {
       crash();
-    } catch (DemoFailure e) {
+    } catch (TestbedException e) {
       // The server was not running.
     }
   }

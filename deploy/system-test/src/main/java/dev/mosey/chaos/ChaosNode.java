@@ -1,7 +1,7 @@
 package dev.mosey.chaos;
 
-import dev.mosey.demo.CleanUp;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +59,7 @@ final class ChaosNode implements AutoCloseable {
   /** Starts the daemon with additional environment variables. */
   synchronized void start(Map<String, String> environment) {
     if (isClosed) {
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
     try {
       ProcessBuilder builder = new ProcessBuilder(command);
@@ -71,7 +71,7 @@ final class ChaosNode implements AutoCloseable {
               .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
               .start();
     } catch (IOException e) {
-      throw new DemoFailure(name + " cannot be started: " + e.getMessage());
+      throw new TestbedException(name + " cannot be started: " + e.getMessage());
     }
   }
 
@@ -115,7 +115,7 @@ final class ChaosNode implements AutoCloseable {
 
   private void awaitExit() {
     if (!exitsWithin(EXIT_TIMEOUT_SECONDS)) {
-      throw new DemoFailure(name + " did not exit within " + EXIT_TIMEOUT_SECONDS + " s");
+      throw new TestbedException(name + " did not exit within " + EXIT_TIMEOUT_SECONDS + " s");
     }
   }
 
@@ -129,7 +129,7 @@ final class ChaosNode implements AutoCloseable {
       return currentProcess.waitFor(seconds, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
   }
 

@@ -1,8 +1,9 @@
 package dev.mosey.chaos;
 
 import dev.mosey.chaos.FaultPlan.Requirement;
-import dev.mosey.demo.CleanUp;
+import dev.mosey.machines.CleanUp;
 import dev.mosey.machines.SeparateMachines;
+import dev.mosey.machines.SystemCommands;
 import dev.mosey.protocol.image.Trees;
 import dev.mosey.tools.service.Ports;
 import java.io.IOException;

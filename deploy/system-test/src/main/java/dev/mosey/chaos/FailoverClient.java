@@ -1,7 +1,7 @@
 package dev.mosey.chaos;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.net.URI;
@@ -90,7 +90,7 @@ final class FailoverClient {
       return send(
           node, "PUT", path, publisher, "application/octet-stream", /* idempotencyKey= */ null);
     } catch (IOException e) {
-      throw new DemoFailure(file + " cannot be read");
+      throw new TestbedException(file + " cannot be read");
     }
   }
 
@@ -123,7 +123,7 @@ final class FailoverClient {
       return Optional.empty();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
   }
 

@@ -1,7 +1,7 @@
 package dev.mosey.chaos;
 
 import dev.mosey.chaos.FileCorruptor.Bit;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -89,7 +89,7 @@ final class FaultInjector {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
     if (firstFailure.get() != null) {
       throw firstFailure.get();

@@ -1,6 +1,6 @@
 package dev.mosey.chaos;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -44,7 +44,8 @@ final class FileCorruptor {
         content.seek(offset);
         content.write(original ^ 0x10);
       } catch (IOException e) {
-        throw new DemoFailure(file + " could not be corrupted for the test: " + e.getMessage());
+        throw new TestbedException(
+            file + " could not be corrupted for the test: " + e.getMessage());
       }
     }
   }
@@ -71,7 +72,7 @@ final class FileCorruptor {
       log.seek(recordOffset);
       log.write(record.array(), 0, Math.min(WRITTEN_BYTES, HEADER_BYTES + length - 1));
     } catch (IOException e) {
-      throw new DemoFailure(
+      throw new TestbedException(
           logs.getLast() + " could not be corrupted for the test: " + e.getMessage());
     }
   }

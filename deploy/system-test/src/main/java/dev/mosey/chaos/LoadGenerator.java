@@ -5,8 +5,8 @@ import dev.mosey.chaos.HistoryChecker.SubmittedTask;
 import dev.mosey.chaos.WitnessLog.Event;
 import dev.mosey.chaos.WitnessLog.Kind;
 import dev.mosey.chaos.WitnessLog.Line;
-import dev.mosey.demo.DemoFailure;
 import dev.mosey.machines.SeparateMachines;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -187,7 +187,7 @@ final class LoadGenerator implements Runnable {
     try {
       return Files.exists(file) ? Optional.of(Files.readAllLines(file)) : Optional.empty();
     } catch (IOException e) {
-      throw new DemoFailure(file + " cannot be read: " + e.getMessage());
+      throw new TestbedException(file + " cannot be read: " + e.getMessage());
     }
   }
 
@@ -229,7 +229,7 @@ final class LoadGenerator implements Runnable {
   static void reapCompleted(List<Future<?>> pendingRequests) {
     for (Future<?> future : pendingRequests) {
       if (future.state() == Future.State.FAILED) {
-        throw new DemoFailure("a client failed: " + future.exceptionNow().getMessage());
+        throw new TestbedException("a client failed: " + future.exceptionNow().getMessage());
       }
     }
     pendingRequests.removeIf(Future::isDone);
@@ -243,7 +243,7 @@ final class LoadGenerator implements Runnable {
     try {
       WitnessLog.read(jobFiles.log).forEach(line -> lastLines.put(line.id(), line));
     } catch (IOException e) {
-      throw new DemoFailure(e.getMessage());
+      throw new TestbedException(e.getMessage());
     }
     Set<String> killedIds = killedTasks.get();
     double now = uptimeSeconds();
@@ -445,7 +445,7 @@ final class LoadGenerator implements Runnable {
       }
       if (response.isPresent() && !isQueueFull) {
         if (response.get().status() != 201 && response.get().status() != 200) {
-          throw new DemoFailure("a submission was rejected: " + response.get().body());
+          throw new TestbedException("a submission was rejected: " + response.get().body());
         }
         return Optional.of(response.get().body().path("id").asText());
       }
@@ -504,7 +504,8 @@ final class LoadGenerator implements Runnable {
       Optional<String> id = submit(entry.getKey(), () -> System.nanoTime() > deadline);
       if (id.isEmpty() && System.nanoTime() > deadline) {
         String node = entry.getKey().node.name();
-        throw new DemoFailure("cannot resubmit " + key + ": " + node + " is down or refuses work");
+        throw new TestbedException(
+            "cannot resubmit " + key + ": " + node + " is down or refuses work");
       }
       // An empty id means that the dependency was lost, which the checker reports.
       if (id.isPresent() && !id.get().equals(entry.getValue())) {
@@ -518,7 +519,7 @@ final class LoadGenerator implements Runnable {
     try {
       return Double.parseDouble(Files.readString(Path.of("/proc/uptime")).split(" ")[0]);
     } catch (IOException e) {
-      throw new DemoFailure("/proc/uptime cannot be read: " + e.getMessage());
+      throw new TestbedException("/proc/uptime cannot be read: " + e.getMessage());
     }
   }
 }

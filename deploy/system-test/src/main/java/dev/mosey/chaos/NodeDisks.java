@@ -1,7 +1,8 @@
 package dev.mosey.chaos;
 
-import dev.mosey.demo.CleanUp;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.SystemCommands;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
@@ -45,7 +46,7 @@ final class NodeDisks implements AutoCloseable {
     try (NodeDisks trial =
         new NodeDisks(Files.createDirectories(directory.resolve("try")), List.of("one"))) {
       return Files.isDirectory(trial.mountPoint("one"));
-    } catch (IOException | DemoFailure e) {
+    } catch (IOException | TestbedException e) {
       return false;
     }
   }
@@ -61,7 +62,7 @@ final class NodeDisks implements AutoCloseable {
       for (long written = 0; written < 2 * DISK_BYTES; written += bytes.length) {
         out.write(bytes);
       }
-      throw new DemoFailure("the disk of " + node + " could not be filled");
+      throw new TestbedException("the disk of " + node + " could not be filled");
     } catch (IOException e) {
       // Expected: the disk is now full.
     }
@@ -72,7 +73,7 @@ final class NodeDisks implements AutoCloseable {
     try {
       Files.deleteIfExists(mountPoint(node).resolve(FILLER_FILE));
     } catch (IOException e) {
-      throw new DemoFailure("the disk of " + node + " could not be freed: " + e.getMessage());
+      throw new TestbedException("the disk of " + node + " could not be freed: " + e.getMessage());
     }
   }
 
@@ -89,7 +90,7 @@ final class NodeDisks implements AutoCloseable {
   private static void runChecked(String... command) {
     SystemCommands.Result result = SystemCommands.run(command);
     if (result.status() != 0) {
-      throw new DemoFailure(String.join(" ", command) + ": " + result.output());
+      throw new TestbedException(String.join(" ", command) + ": " + result.output());
     }
   }
 

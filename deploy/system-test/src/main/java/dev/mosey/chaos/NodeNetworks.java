@@ -1,7 +1,8 @@
 package dev.mosey.chaos;
 
-import dev.mosey.demo.CleanUp;
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.SystemCommands;
+import dev.mosey.machines.TestbedException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -115,7 +116,7 @@ public final class NodeNetworks implements AutoCloseable {
   private static void ip(String arguments) {
     SystemCommands.Result result = SystemCommands.run(("ip " + arguments).split(" "));
     if (result.status() != 0) {
-      throw new DemoFailure("ip " + arguments + ": " + result.output());
+      throw new TestbedException("ip " + arguments + ": " + result.output());
     }
   }
 }

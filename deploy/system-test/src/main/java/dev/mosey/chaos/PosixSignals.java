@@ -1,6 +1,6 @@
 package dev.mosey.chaos;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.util.List;
 
@@ -18,10 +18,10 @@ final class PosixSignals {
               .start()
               .waitFor();
         } catch (IOException e) {
-          throw new DemoFailure("cannot send a signal: " + e.getMessage());
+          throw new TestbedException("cannot send a signal: " + e.getMessage());
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
-          throw new DemoFailure("interrupted");
+          throw new TestbedException("interrupted");
         }
       }
     }

@@ -1,6 +1,8 @@
 package dev.mosey.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.machines.Shell;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,7 +74,7 @@ public final class Demo {
       System.out.println(summary);
       deleteRecursively(directory);
       status = 0;
-    } catch (DemoFailure | IOException e) {
+    } catch (TestbedException | IOException e) {
       System.err.println("demo: " + e.getMessage());
       System.err.println("hint: the nodes' logs are kept in " + directory);
     } catch (InterruptedException e) {
@@ -179,7 +181,7 @@ public final class Demo {
       }
       log(id + " finished before a migration paid off, as can happen on a busy machine");
     }
-    throw new DemoFailure("the balancer migrated no task in " + ROUNDS_MAX + " rounds");
+    throw new TestbedException("the balancer migrated no task in " + ROUNDS_MAX + " rounds");
   }
 
   private String startQueens() throws InterruptedException {
@@ -316,7 +318,7 @@ public final class Demo {
         table.restarts());
     int resultCount = QUEENS_TASKS + files.size() + (pipelineJob == null ? 0 : 1);
     if (mismatches > 0) {
-      throw new DemoFailure(mismatches + " of " + resultCount + " results are wrong");
+      throw new TestbedException(mismatches + " of " + resultCount + " results are wrong");
     }
     return "all " + resultCount + " results correct";
   }
@@ -374,7 +376,7 @@ public final class Demo {
   private boolean isDone(String id) {
     String state = state(id);
     if (List.of("failed", "cancelled", "lost").contains(state)) {
-      throw new DemoFailure(id + " is " + state + ": " + shell.run("mosq", "why", id));
+      throw new TestbedException(id + " is " + state + ": " + shell.run("mosq", "why", id));
     }
     return state.equals("done");
   }
@@ -384,7 +386,7 @@ public final class Demo {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > deadline) {
-        throw new DemoFailure("waited " + TIMEOUT.toSeconds() + " s for " + description);
+        throw new TestbedException("waited " + TIMEOUT.toSeconds() + " s for " + description);
       }
       if (onTerminal) {
         showProgress(progressText.get());

@@ -1,7 +1,10 @@
 package dev.mosey.demo;
 
+import dev.mosey.machines.CleanUp;
 import dev.mosey.machines.MachineNodes;
 import dev.mosey.machines.SeparateMachines;
+import dev.mosey.machines.Shell;
+import dev.mosey.machines.TestbedException;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.tools.service.Ports;
 import java.io.IOException;
@@ -91,7 +94,7 @@ final class DemoCluster implements AutoCloseable {
     }
     Path runFile = directory.resolve("mosey_key_dir/run/" + name + ".json");
     ProcessHandle.of(Json.MAPPER.readTree(Files.readString(runFile)).path("pid").asLong())
-        .orElseThrow(() -> new DemoFailure(name + " is not running"))
+        .orElseThrow(() -> new TestbedException(name + " is not running"))
         .destroyForcibly();
   }
 

@@ -1,5 +1,6 @@
 package dev.mosey.demo;
 
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -89,7 +90,7 @@ final class DemoWork {
           file,
           new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip());
       if (!process.waitFor(60, TimeUnit.SECONDS) || process.exitValue() != 0) {
-        throw new DemoFailure("compressing " + file + " locally failed");
+        throw new TestbedException("compressing " + file + " locally failed");
       }
     }
     return hashes;

@@ -3,7 +3,7 @@ package dev.mosey.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ class ChaosDatabaseTest {
     try {
       assertThat(pidFile).exists();
       database.close();
-      assertThatThrownBy(database::start).isInstanceOf(DemoFailure.class);
+      assertThatThrownBy(database::start).isInstanceOf(TestbedException.class);
       assertThat(pidFile).doesNotExist();
     } finally {
       if (Files.exists(pidFile)) {

@@ -19,7 +19,16 @@ import org.junit.jupiter.api.Test;
 class DocumentedNamesTest {
   private static final Path ROOT = Path.of(System.getProperty("mosey.root"));
   private static final List<String> MODULES =
-      List.of("protocol", "tools", "node/policy", "node/runtime", "node/sim", "deploy");
+      List.of(
+          "protocol",
+          "tools",
+          "node/policy",
+          "node/runtime",
+          "node/files",
+          "node/testkit",
+          "node/sim",
+          "deploy",
+          "deploy/system-test");
   private static final Pattern SETTING = Pattern.compile("`(mosd(?:\\.[a-z][a-z-]*)+)[` ]");
   private static final Pattern CLASS = Pattern.compile("`(?:[a-z]+/)*([A-Z][a-z]+[A-Za-z]*)`");
 

@@ -2,8 +2,8 @@ package dev.mosey.node.store;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mosey.machines.TestPorts;
 import dev.mosey.node.config.SharedSettings;
-import dev.mosey.node.testcluster.TestPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package dev.mosey.node.testcluster;
 
+import dev.mosey.machines.TestPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package dev.mosey.demo;
+package dev.mosey.machines;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -46,6 +46,6 @@ class CleanUpTest {
   }
 
   private static void fail() {
-    throw new DemoFailure("a node does not stop");
+    throw new TestbedException("a node does not stop");
   }
 }

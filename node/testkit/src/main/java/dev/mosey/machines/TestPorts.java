@@ -1,4 +1,4 @@
-package dev.mosey.node.testcluster;
+package dev.mosey.machines;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,4 +1,4 @@
-package dev.mosey.node.testcluster;
+package dev.mosey.machines;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

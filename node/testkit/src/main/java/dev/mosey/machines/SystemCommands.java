@@ -1,18 +1,17 @@
-package dev.mosey.chaos;
+package dev.mosey.machines;
 
-import dev.mosey.demo.DemoFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /** Runs short system commands. */
-final class SystemCommands {
+public final class SystemCommands {
   private SystemCommands() {}
 
   /** A command's exit status and its combined stdout and stderr. */
-  record Result(int status, String output) {}
+  public record Result(int status, String output) {}
 
   /** Runs a command and waits for it to exit. */
-  static Result run(String... command) {
+  public static Result run(String... command) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
       process.getOutputStream().close();
@@ -22,16 +21,16 @@ final class SystemCommands {
       return new Result(127, String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
   }
 
   /** True if the command exists and exits with 0. */
-  static boolean succeeds(String... command) {
+  public static boolean succeeds(String... command) {
     return run(command).status() == 0;
   }
 
-  static boolean isRoot() {
+  public static boolean isRoot() {
     return run("id", "-u").output().equals("0");
   }
 }

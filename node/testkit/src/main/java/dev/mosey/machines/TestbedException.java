@@ -1,9 +1,9 @@
-package dev.mosey.demo;
+package dev.mosey.machines;
 
 /** Thrown when a step of the demo, a benchmark or the chaos test fails. */
-public final class DemoFailure extends RuntimeException {
+public final class TestbedException extends RuntimeException {
   /** Creates a failure with a message for the user. */
-  public DemoFailure(String message) {
+  public TestbedException(String message) {
     super(message);
   }
 }

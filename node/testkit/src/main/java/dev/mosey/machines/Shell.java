@@ -1,4 +1,4 @@
-package dev.mosey.demo;
+package dev.mosey.machines;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.protocol.json.Json;
@@ -40,7 +40,8 @@ public final class Shell {
   /**
    * Creates a shell that runs every command through a wrapper, which resolves it in its own PATH.
    */
-  Shell(Path binDirectory, List<String> prefix, Path directory, Map<String, String> environment) {
+  public Shell(
+      Path binDirectory, List<String> prefix, Path directory, Map<String, String> environment) {
     this.binDirectory = binDirectory;
     this.prefix = List.copyOf(prefix);
     this.directory = directory;
@@ -78,11 +79,11 @@ public final class Shell {
       String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
-        throw new DemoFailure(
+        throw new TestbedException(
             String.join(" ", command) + " did not exit within " + TIMEOUT_SECONDS + " s");
       }
       if (process.exitValue() != 0) {
-        throw new DemoFailure(
+        throw new TestbedException(
             String.join(" ", command)
                 + " exited with "
                 + process.exitValue()
@@ -91,10 +92,10 @@ public final class Shell {
       }
       return output;
     } catch (IOException e) {
-      throw new DemoFailure(command[0] + " cannot be run: " + e.getMessage());
+      throw new TestbedException(command[0] + " cannot be run: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DemoFailure("interrupted");
+      throw new TestbedException("interrupted");
     }
   }
 
@@ -122,7 +123,7 @@ public final class Shell {
     try {
       return Json.MAPPER.readTree(output);
     } catch (IOException e) {
-      throw new DemoFailure(String.join(" ", commandLine) + " printed no JSON: " + output);
+      throw new TestbedException(String.join(" ", commandLine) + " printed no JSON: " + output);
     }
   }
 }

@@ -1,4 +1,4 @@
-package dev.mosey.demo;
+package dev.mosey.machines;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -21,7 +21,7 @@ public final class CleanUp implements AutoCloseable {
 
     private synchronized void add(CleanUp cleanUp) {
       if (isInterrupted) {
-        throw new DemoFailure("interrupted");
+        throw new TestbedException("interrupted");
       }
       cleanUps.push(cleanUp);
     }
@@ -46,7 +46,7 @@ public final class CleanUp implements AutoCloseable {
   /**
    * Registers the action. Call this before creating the resource that it removes.
    *
-   * @throws DemoFailure if shutdown has begun, because the resource would leak
+   * @throws TestbedException if shutdown has begun, because the resource would leak
    */
   public CleanUp(Runnable action) {
     this(GLOBAL_REGISTRY, action);

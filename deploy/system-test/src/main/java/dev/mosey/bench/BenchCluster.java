@@ -1,8 +1,9 @@
 package dev.mosey.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.Machine;
 import dev.mosey.machines.Shell;
+import dev.mosey.machines.Testbed;
 import dev.mosey.machines.TestbedException;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
@@ -13,22 +14,15 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 
-/**
- * A local cluster started from the distribution, with its own key and data. Closing it stops the
- * nodes and deletes their files.
- */
+/** Calls the HTTP API of a running {@link Testbed} on one machine, and measures its startup. */
 final class BenchCluster implements AutoCloseable {
   private static final long TIMEOUT_NANOS = 300_000_000_000L;
 
-  private final Path directory;
-  private final Path keyDirectory;
+  private final Testbed testbed;
   private final List<String> nodeNames;
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -39,9 +33,6 @@ final class BenchCluster implements AutoCloseable {
 
   /** The CPU time that each daemon used during startup. */
   final List<Double> startupCpuMillis;
-
-  /** Stops the nodes even if the benchmark is interrupted. */
-  private final CleanUp cleanUp;
 
   /** Starts 1 to 4 nodes and waits until they are ready. */
   BenchCluster(Path distribution, int nodeCount) throws IOException {
@@ -64,15 +55,13 @@ final class BenchCluster implements AutoCloseable {
 
   private BenchCluster(Path distribution, int nodeCount, Map<String, String> settings)
       throws IOException {
-    directory = Files.createTempDirectory("mosey-bench-");
+
     nodeNames = List.of("alpha", "beta", "gamma", "delta").subList(0, nodeCount);
-    Map<String, String> environment = new HashMap<>(settings);
-    environment.putAll(Shell.isolatedEnvironment(directory));
-    keyDirectory = Path.of(environment.get("MOSEY_KEY_DIR"));
-    shell = new Shell(distribution.resolve("bin"), directory, environment);
-    this.cleanUp = new CleanUp(this::stopAndDelete);
+    testbed = new Testbed(distribution, Machine.named(nodeNames), Testbed.Option.ONE_MACHINE);
+    testbed.environment().putAll(settings);
+    shell = testbed.shell("alpha");
     long startNanos = System.nanoTime();
-    shell.run("mosixd", "start", "--local", Integer.toString(nodeCount), "--patience", "150s");
+    testbed.start();
     startupMillis = (System.nanoTime() - startNanos) / 1e6;
     startupCpuMillis =
         daemons().stream().map(daemon -> ProcessUsage.cpuMillis(List.of(daemon))).toList();
@@ -80,7 +69,7 @@ final class BenchCluster implements AutoCloseable {
 
   /** Returns a temporary directory that is deleted with the cluster. */
   Path directory() {
-    return directory;
+    return testbed.directory();
   }
 
   List<String> nodeNames() {
@@ -89,9 +78,7 @@ final class BenchCluster implements AutoCloseable {
 
   /** Returns the daemon processes, without their descendants. */
   List<ProcessHandle> daemons() {
-    return nodeNames.stream()
-        .map(name -> ProcessHandle.of(readRunFile(name).path("pid").asLong()).orElseThrow())
-        .toList();
+    return nodeNames.stream().map(testbed::daemon).toList();
   }
 
   /** Sends a GET request to a node's API and returns the response body. */
@@ -141,20 +128,12 @@ final class BenchCluster implements AutoCloseable {
   }
 
   private URI uri(String node, String path) {
-    return URI.create(readRunFile(node).path("url").asText() + "/mosey/v1/" + path);
-  }
-
-  private JsonNode readRunFile(String node) {
-    try {
-      return Json.MAPPER.readTree(keyDirectory.resolve("run").resolve(node + ".json").toFile());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return URI.create(testbed.runFile(node).path("url").asText() + "/mosey/v1/" + path);
   }
 
   private JsonNode send(HttpRequest.Builder request, String node) {
     try {
-      String token = Files.readString(keyDirectory.resolve("token")).strip();
+      String token = Files.readString(testbed.keyDirectory(node).resolve("token")).strip();
       HttpResponse<String> response =
           client.send(
               request.header("Authorization", "Bearer " + token).build(),
@@ -172,18 +151,9 @@ final class BenchCluster implements AutoCloseable {
     }
   }
 
-  private void stopAndDelete() {
-    shell.run("mosixd", "stop");
-    try (Stream<Path> files = Files.walk(directory)) {
-      files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
   @Override
   public void close() {
     client.close();
-    cleanUp.close();
+    testbed.close();
   }
 }

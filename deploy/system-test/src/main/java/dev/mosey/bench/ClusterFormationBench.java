@@ -1,12 +1,11 @@
 package dev.mosey.bench;
 
 import dev.mosey.machines.CleanUp;
-import dev.mosey.machines.Shell;
+import dev.mosey.machines.Machine;
+import dev.mosey.machines.Testbed;
 import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,23 +22,24 @@ final class ClusterFormationBench implements AutoCloseable {
   private static final int TIMEOUT_SECONDS = 600;
   private static final int OBSERVATION_SECONDS = 60;
 
-  private final Path directory = Files.createTempDirectory("mosey-bench-");
+  private final Testbed testbed;
   private final List<String> names = new ArrayList<>();
   private final List<Process> daemons = new CopyOnWriteArrayList<>();
 
   /** Stops the nodes even if the benchmark is interrupted. */
   private final CleanUp cleanUp;
 
-  private ClusterFormationBench() throws IOException {
+  private ClusterFormationBench(Path distribution) {
+    this.testbed = new Testbed(distribution, List.of(), Testbed.Option.ONE_MACHINE);
     this.cleanUp = new CleanUp(this::killAndDelete);
   }
 
   static List<BenchResult> run(Path distribution, boolean quick, BenchReport report)
       throws IOException {
     int nodeCount = quick ? QUICK_NODES : NODES;
-    try (ClusterFormationBench bench = new ClusterFormationBench()) {
+    try (ClusterFormationBench bench = new ClusterFormationBench(distribution)) {
       long startNanos = System.nanoTime();
-      bench.start(distribution, nodeCount);
+      bench.start(nodeCount);
       for (int converged = 0; converged < nodeCount; converged = bench.countConverged()) {
         report.step("nodes that see all others:", converged, nodeCount);
         if (System.nanoTime() - startNanos > TIMEOUT_SECONDS * 1e9) {
@@ -65,20 +65,14 @@ final class ClusterFormationBench implements AutoCloseable {
     }
   }
 
-  private void start(Path distribution, int nodeCount) throws IOException {
-    Shell shell =
-        new Shell(distribution.resolve("bin"), directory, Shell.isolatedEnvironment(directory));
-    String seedPort;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      seedPort = Integer.toString(socket.getLocalPort());
-    }
+  private void start(int nodeCount) throws IOException {
+
     for (int i = 0; i < nodeCount; i++) {
       String name = "n%02d".formatted(i);
-      ProcessBuilder daemon =
-          shell.builder(
-              "mosd", "--name", name, "--http-port", "0", "--port", i == 0 ? seedPort : "0");
-      daemon.command().addAll(List.of("--seed", "127.0.0.1:" + seedPort));
-      daemon.redirectErrorStream(true).redirectOutput(directory.resolve(name).toFile());
+      testbed.add(Machine.named(name));
+      ProcessBuilder daemon = testbed.shell(name).builder("mosd", "--seed", testbed.address("n00"));
+      daemon.command().addAll(testbed.daemonOptions(name));
+      daemon.redirectErrorStream(true).redirectOutput(testbed.directory().resolve(name).toFile());
       names.add(name);
       daemons.add(daemon.start());
     }
@@ -99,7 +93,7 @@ final class ClusterFormationBench implements AutoCloseable {
 
   private String readLog(String name) {
     try {
-      return Files.readString(directory.resolve(name));
+      return Files.readString(testbed.directory().resolve(name));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -108,11 +102,7 @@ final class ClusterFormationBench implements AutoCloseable {
   private void killAndDelete() {
     daemons.forEach(Process::destroyForcibly);
     daemons.forEach(daemon -> daemon.onExit().join());
-    try {
-      HomeBench.deleteRecursively(directory);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    testbed.close();
   }
 
   @Override

@@ -2,15 +2,15 @@ package dev.mosey.bench;
 
 import com.sun.security.auth.module.UnixSystem;
 import dev.mosey.machines.CleanUp;
-import dev.mosey.machines.MachineNodes;
+import dev.mosey.machines.Machine;
 import dev.mosey.machines.SeparateMachines;
+import dev.mosey.machines.TestPorts;
+import dev.mosey.machines.Testbed;
 import dev.mosey.machines.TestbedException;
-import dev.mosey.protocol.image.Trees;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,16 +67,20 @@ final class FilesBench implements AutoCloseable {
               "dd if=/dev/zero of=written bs=1M count=$mebibytes",
               0));
 
-  private final Path directory = Files.createTempDirectory("mosey-bench-");
+  private final Testbed testbed;
+  private final Path directory;
   private final SeparateMachines machines;
   private final List<DelayProxy> proxies = new ArrayList<>();
-  private final CleanUp cleanUp = new CleanUp(this::tearDown);
+  private final CleanUp cleanUp;
   private final boolean isQuick;
   private final int mebibytes;
   private int sampleNumber;
 
-  private FilesBench(Path distribution, boolean isQuick) throws IOException {
-    this.machines = new SeparateMachines(directory.resolve("machines"), distribution, MACHINES);
+  private FilesBench(Path distribution, boolean isQuick) {
+    this.testbed = new Testbed(distribution, Machine.named(MACHINES));
+    this.directory = testbed.directory();
+    this.machines = testbed.machines();
+    this.cleanUp = new CleanUp(this::tearDown);
     this.isQuick = isQuick;
     this.mebibytes = isQuick ? 16 : 1024;
   }
@@ -99,8 +103,9 @@ final class FilesBench implements AutoCloseable {
   }
 
   private void start(Duration delay) throws IOException, InterruptedException {
-    List<Integer> ports = freePorts(5);
-    int sshPort = ports.getLast();
+    int sshPort = TestPorts.allocate(1).getFirst();
+    List<Integer> ports = new ArrayList<>(List.of(sshPort));
+    MACHINES.forEach(name -> ports.addAll(List.of(testbed.port(name), testbed.httpPort(name))));
     String address = delay.isZero() ? LOOPBACK : PROXY_ADDRESS;
     for (int port : delay.isZero() ? List.<Integer>of() : ports) {
       proxies.add(
@@ -109,9 +114,8 @@ final class FilesBench implements AutoCloseable {
               new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
               delay));
     }
-    ProcessBuilder nodeBuilder = new ProcessBuilder();
-    nodeBuilder.environment().putAll(Map.of("MOSD_HOST", address, "MOSD_BIND_HOST", LOOPBACK));
-    MachineNodes.start(machines, nodeBuilder, ports.subList(0, 4));
+    testbed.environment().putAll(Map.of("MOSD_HOST", address, "MOSD_BIND_HOST", LOOPBACK));
+    testbed.start();
     runOnHome(
         """
         mkdir work; cd work; cp -a %s .; /usr/bin/python3 -m compileall -q numpy
@@ -128,14 +132,6 @@ final class FilesBench implements AutoCloseable {
     runOutsideMachines(
         "mkdir sshfs; sshfs -o uid=0,gid=0 %s %s:%s sshfs"
             .formatted(SshServer.clientOptions(directory, sshPort), address, workDirectory));
-  }
-
-  private static List<Integer> freePorts(int count) throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      List<Integer> ports = new ArrayList<>(count > 1 ? freePorts(count - 1) : List.of());
-      ports.add(socket.getLocalPort());
-      return ports;
-    }
   }
 
   private void measure(String suffix, BenchReport report) throws IOException, InterruptedException {
@@ -241,13 +237,13 @@ final class FilesBench implements AutoCloseable {
 
   private void tearDown() {
     try {
-      machines.close();
+
       runOutsideMachines(
           "! mountpoint -q sshfs || umount sshfs; [ ! -e sshd.pid ] || kill $(cat sshd.pid)");
       for (DelayProxy proxy : proxies) {
         proxy.close();
       }
-      Trees.delete(directory);
+      testbed.close();
     } catch (IOException | TestbedException e) {
       System.err.println("bench: cannot remove " + directory + ": " + e.getMessage());
     } catch (InterruptedException e) {

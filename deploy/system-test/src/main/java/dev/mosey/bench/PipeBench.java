@@ -1,9 +1,9 @@
 package dev.mosey.bench;
 
-import dev.mosey.chaos.NodeNetworks;
 import dev.mosey.machines.CleanUp;
 import dev.mosey.machines.Shell;
 import dev.mosey.machines.TestbedException;
+import dev.mosey.machines.VirtualNetwork;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -31,18 +31,19 @@ final class PipeBench implements AutoCloseable {
 
   private final Path distribution;
   private final Path directory;
-  private final NodeNetworks networks = new NodeNetworks(List.of("alpha", "beta"));
+  private final VirtualNetwork networks = new VirtualNetwork();
   private final Map<String, Shell> shells = new HashMap<>();
   private final CleanUp cleanUp;
 
   private PipeBench(Path distribution) throws IOException {
     this.distribution = distribution;
+    List.of("alpha", "beta").forEach(networks::add);
     this.directory = Files.createTempDirectory("mosey-bench-");
     this.cleanUp = new CleanUp(this::tearDown);
   }
 
   static List<BenchResult> run(Path distribution, boolean quick) throws IOException {
-    if (!NodeNetworks.isSupported()) {
+    if (!VirtualNetwork.isSupported()) {
       return List.of(BenchResult.absent(NAME, "two machines (needs root and the command ip)"));
     }
     try (PipeBench bench = new PipeBench(distribution)) {

@@ -10,6 +10,7 @@ import dev.mosey.chaos.HistoryChecker.RunHistory;
 import dev.mosey.chaos.HistoryChecker.SubmittedTask;
 import dev.mosey.chaos.HistoryChecker.Violation;
 import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.Testbed;
 import dev.mosey.machines.TestbedException;
 import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.protocol.image.DirectoryImage;
@@ -80,7 +81,7 @@ public final class Chaos {
     }
     Path home = Files.createDirectory(directory.resolve("home"));
     this.testbed =
-        ChaosTestbed.of(directory, options.distribution(), NODE_NAMES, options.usesPostgres());
+        new ChaosTestbed(directory, options.distribution(), NODE_NAMES, options.usesPostgres());
     testbed.grantAccess(Files.createDirectory(keyDirectory));
     testbed.grantAccess(home);
     Files.writeString(settings, settings(options, testbed.database()));
@@ -198,21 +199,15 @@ public final class Chaos {
   }
 
   private ChaosNode createNode(String name, Path keyDirectory, Path settings) {
-    ChaosTestbed.NodeLocation location = testbed.locationOf(name);
-    List<String> command = new ArrayList<>(location.daemonCommand());
-    command.addAll(List.of("--name", name, "--slots", "3", "--speed", "1"));
-    command.addAll(List.of("--host", location.host(), "--port", Integer.toString(location.port())));
-    command.addAll(List.of("--http-port", Integer.toString(location.httpPort())));
-    command.addAll(List.of("--data", location.dataDirectory().toString()));
+    Testbed cluster = testbed.cluster();
+    Path data = testbed.dataDirectory(name);
+    List<String> command = new ArrayList<>(cluster.commandPrefix(name));
+    command.add(cluster.hasMachines() ? "mosd" : options.distribution() + "/bin/mosd");
+    command.addAll(cluster.daemonOptions(name));
+    command.addAll(List.of("--slots", "3", "--speed", "1", "--data", data.toString()));
     command.addAll(List.of("--key-dir", keyDirectory.toString(), "--config", settings.toString()));
-    for (String seed : NODE_NAMES) {
-      ChaosTestbed.NodeLocation seedLocation = testbed.locationOf(seed);
-      command.addAll(List.of("--seed", seedLocation.host() + ":" + seedLocation.port()));
-    }
-    String scheme = testbed.networks() == null ? "http://" : "https://";
-    String url = scheme + location.host() + ":" + location.httpPort();
-    return new ChaosNode(
-        name, url, command, location.dataDirectory(), directory.resolve(name + ".log"));
+    NODE_NAMES.forEach(seed -> command.addAll(List.of("--seed", cluster.address(seed))));
+    return new ChaosNode(name, cluster.url(name), command, data, directory.resolve(name + ".log"));
   }
 
   /** Runs the jobs and faults, and returns all violations. */
@@ -224,7 +219,7 @@ public final class Chaos {
     if (!missingRequirements.isEmpty()) {
       log("not running as root; skipping the faults that need " + missingRequirements);
     }
-    if (!testbed.hasMachines()) {
+    if (!testbed.cluster().hasMachines()) {
       log("namespaces are unavailable here; the nodes share one machine's files");
     }
     // The first node creates the shared key. It cannot form a cluster alone, so wait only for the

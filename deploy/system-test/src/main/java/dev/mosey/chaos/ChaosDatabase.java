@@ -2,6 +2,7 @@ package dev.mosey.chaos;
 
 import dev.mosey.machines.CleanUp;
 import dev.mosey.machines.SystemCommands;
+import dev.mosey.machines.TestPorts;
 import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,7 +44,7 @@ final class ChaosDatabase implements AutoCloseable {
                         "--store postgresql needs PostgreSQL here (Debian: postgresql)"));
     this.directory = Files.createDirectories(directory);
     this.host = host;
-    this.port = ChaosTestbed.freePorts(1).getFirst();
+    this.port = TestPorts.allocate(1).getFirst();
     if (SystemCommands.isRoot()) {
       // PostgreSQL refuses to run as root, so the user nobody needs access to the files.
       runChecked("chmod", "711", directory.getParent().toString());

@@ -1,6 +1,7 @@
 package dev.mosey.chaos;
 
 import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.SystemCommands;
 import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -182,11 +183,7 @@ final class ChaosNode implements AutoCloseable {
   }
 
   private static List<String> environmentOf(ProcessHandle workload) {
-    try {
-      return List.of(Files.readString(Path.of("/proc/" + workload.pid() + "/environ")).split("\0"));
-    } catch (IOException e) {
-      return List.of();
-    }
+    return List.of(SystemCommands.environmentOf(workload).split("\0"));
   }
 
   private static boolean isKeeper(ProcessHandle handle) {

@@ -1,14 +1,16 @@
 package dev.mosey.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.machines.Machine;
+import dev.mosey.machines.SeparateMachines;
 import dev.mosey.machines.Shell;
+import dev.mosey.machines.Testbed;
 import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -40,16 +42,21 @@ public final class Demo {
   private static final List<String> ROUTE_FROM_BETA = List.of("alpha", "gamma");
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  private final DemoCluster cluster;
+  private final Testbed cluster;
   private final Shell shell;
   private final Path directory;
   private final boolean onTerminal;
   private final long startNanos = System.nanoTime();
 
-  private Demo(DemoCluster cluster, boolean onTerminal) {
+  private Demo(Testbed cluster, boolean onTerminal) throws IOException {
     this.cluster = cluster;
-    this.shell = cluster.shell();
-    this.directory = cluster.workingDirectory();
+    SeparateMachines machines = cluster.machines();
+    boolean sharesNothing = cluster.hasMachines() && machines.hasFuse();
+    this.directory =
+        sharesNothing
+            ? machines.file("alpha", SeparateMachines.HOME)
+            : machines.share(cluster.directory().resolve("shared"));
+    this.shell = cluster.shell("alpha", sharesNothing ? SeparateMachines.HOME : directory);
     this.onTerminal = onTerminal;
   }
 
@@ -59,24 +66,21 @@ public final class Demo {
    */
   public static void main(String[] arguments) throws IOException {
     Path distribution = Path.of(arguments[0]).toAbsolutePath();
-    Path directory = Files.createTempDirectory("mosey-demo-");
     int status = 1;
-    try {
-      String summary;
-      try (DemoCluster cluster = new DemoCluster(distribution, directory)) {
-        Demo demo = new Demo(cluster, isTerminal());
-        try {
-          summary = demo.run();
-        } finally {
-          demo.clearProgress();
-        }
+    try (Testbed cluster =
+        new Testbed(distribution, Machine.named(List.of("alpha", "beta", "gamma")))) {
+      Demo demo = new Demo(cluster, isTerminal());
+      try {
+        String summary = demo.run();
+        demo.clearProgress();
+        System.out.println(summary);
+        status = 0;
+      } catch (TestbedException | IOException e) {
+        demo.clearProgress();
+        cluster.keepFiles();
+        System.err.println("demo: " + e.getMessage());
+        System.err.println("hint: the nodes' logs are kept in " + cluster.directory());
       }
-      System.out.println(summary);
-      deleteRecursively(directory);
-      status = 0;
-    } catch (TestbedException | IOException e) {
-      System.err.println("demo: " + e.getMessage());
-      System.err.println("hint: the nodes' logs are kept in " + directory);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -93,7 +97,7 @@ public final class Demo {
   private String run() throws IOException, InterruptedException {
     Path jdk = Path.of(System.getProperty("java.home"));
     List<Path> files = DemoWork.inputFiles(jdk);
-    log("starting three nodes on " + cluster.description());
+    log("starting three nodes on " + describeMachines());
     cluster.start();
     JsonNode nodes = shell.runJson("mosctl", "status").path("items");
     log(nodes.size() + " nodes are up: " + names(nodes));
@@ -202,7 +206,7 @@ public final class Demo {
                 "--cwd",
                 "/",
                 "--jar",
-                cluster.pathOnNodes(examples).toString(),
+                pathOnNodes(examples).toString(),
                 "--class",
                 "dev.mosey.examples.Queens",
                 "--",
@@ -436,9 +440,18 @@ public final class Demo {
     return String.join(", ", names);
   }
 
-  private static void deleteRecursively(Path directory) throws IOException {
-    try (Stream<Path> files = Files.walk(directory)) {
-      files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);
-    }
+  private String describeMachines() {
+    return cluster.hasMachines()
+        ? "three simulated machines that share "
+            + (cluster.machines().hasFuse() ? "no files" : "one directory (no FUSE here)")
+        : "this machine (no separate machines: " + cluster.unavailableReason() + ")";
+  }
+
+  /** Returns the path under which the nodes see a file of the distribution. */
+  private Path pathOnNodes(Path file) {
+    return cluster.hasMachines()
+        ? SeparateMachines.DISTRIBUTION.resolve(
+            Path.of(System.getProperty("mosey.home")).relativize(file))
+        : file;
   }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.deploy.Installation.CommandResult;
+import dev.mosey.machines.VirtualNetwork;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,6 +40,7 @@ class AddIT {
   private final Installation mosey = new Installation();
   private final Map<String, Process> machines = new TreeMap<>();
   private final List<Process> servers = new ArrayList<>();
+  private VirtualNetwork network;
 
   @BeforeEach
   void createNetwork() throws IOException {
@@ -49,9 +51,7 @@ class AddIT {
     assumeTrue(hasPrerequisites, "needs root, sshd, nft and fish");
     // Use the default settings on every machine, to prove that the documented ports are sufficient.
     mosey.environment().keySet().removeIf(name -> name.startsWith("MOSD_"));
-    createNamespaces("switch");
-    runOn("switch", "ip link add lab type bridge").ok();
-    runOn("switch", "ip link set lab up").ok();
+    network = new VirtualNetwork();
     createDirectory(".");
     mosey.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", path("key")).ok();
     Path sshWrapper = Files.createDirectories(mosey.folder().resolve("bin")).resolve("ssh");
@@ -72,6 +72,9 @@ class AddIT {
     mosey.close();
     servers.forEach(Process::destroyForcibly);
     machines.values().forEach(Process::destroyForcibly);
+    if (network != null) {
+      network.close();
+    }
   }
 
   private String path(String name) {
@@ -87,15 +90,11 @@ class AddIT {
   private void createNamespaces(String name) throws IOException {
     ProcessBuilder holder =
         new ProcessBuilder(
-            "unshare", "-n", "-u", "-m", "sh", "-c", "hostname " + name + "; exec sleep 1h");
+            "unshare", "-u", "-m", "sh", "-c", "hostname " + name + "; exec sleep 1h");
     holder.environment().putAll(mosey.environment());
+    network.addUnplugged(name);
+    holder.command().addAll(0, network.commandPrefix(name));
     machines.put(name, holder.start());
-    String testNamespace = mosey.run("readlink", "/proc/self/ns/net").line();
-    String namespaceLink = "/proc/" + machines.get(name).pid() + "/ns/net";
-    mosey.await(
-        "a network for " + name,
-        () -> mosey.run("readlink", namespaceLink).line(),
-        namespace -> !namespace.isEmpty() && !namespace.equals(testNamespace));
     mosey.await(name, () -> runOn(name, "hostname").line(), name::equals);
   }
 
@@ -114,12 +113,7 @@ class AddIT {
 
   private void createMachine(String name, int number, String ports) throws IOException {
     createNamespaces(name);
-    String pid = Long.toString(machines.get(name).pid());
-    runOn("switch", "ip link add " + name + " type veth peer name eth0 netns " + pid).ok();
-    runOn("switch", "ip link set " + name + " master lab up").ok();
-    runOn(name, "ip link set lo up").ok();
-    runOn(name, "ip addr add 198.18.5." + number + "/24 dev eth0").ok();
-    runOn(name, "ip link set eth0 up").ok();
+    network.plug(name, "eth0", "lab", "198.18.5." + number + "/24");
     Path rules = mosey.folder().resolve(name + ".nft");
     Files.writeString(
         rules,

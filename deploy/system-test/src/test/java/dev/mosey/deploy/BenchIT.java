@@ -89,7 +89,7 @@ class BenchIT {
   /** Returns the daemon of the benchmark's first node, or empty if that node is not running. */
   private static Optional<ProcessHandle> findAlphaDaemon(Path tempDirectory) {
     try (DirectoryStream<Path> directories =
-        Files.newDirectoryStream(tempDirectory, "mosey-bench-*")) {
+        Files.newDirectoryStream(tempDirectory, "mosey-test-*")) {
       for (Path bench : directories) {
         Path runFile = bench.resolve("mosey_key_dir/run/alpha.json");
         if (Files.exists(runFile)) {

@@ -3,6 +3,9 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.SystemCommands;
+import dev.mosey.machines.Testbed;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,13 +16,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -64,13 +65,11 @@ final class Installation implements AutoCloseable {
    */
   static final String USERS_LOCK = "the users of this machine";
 
-  /** Below Linux's ephemeral port range. */
-  private static final int FIRST_PORT = 20_000;
-
-  private static final int PORTS_PER_INSTALLATION = 100;
-  private static final AtomicInteger INSTALLATION_COUNT = new AtomicInteger();
+  static final Path DISTRIBUTION = Path.of(System.getProperty("mosey.root"), "deploy/target/mosey");
 
   private static Installation shared;
+  private final Testbed testbed;
+  private final CleanUp cleanUp;
 
   private final Path root = Path.of(System.getProperty("mosey.root"));
 
@@ -78,34 +77,26 @@ final class Installation implements AutoCloseable {
   private final Path nodesDirectory;
 
   private final Path home;
-  private final Map<String, String> environment = new TreeMap<>();
+  private final Map<String, String> environment;
 
+  /** Prepares this machine for a test that starts its nodes itself. */
   Installation() {
-    try {
-      home = Files.createTempDirectory("mosey-installed-");
-      nodesDirectory = home;
-      for (String name :
-          List.of("MOSEY_KEY_DIR", "XDG_STATE_HOME", "XDG_RUNTIME_DIR", "XDG_CONFIG_HOME")) {
-        environment.put(
-            name,
-            Files.createDirectories(home.resolve(name.toLowerCase(java.util.Locale.ROOT)))
-                .toString());
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    // Ignore the machine's system-wide node, if there is one.
-    environment.put("MOSEY_LOGIN", home.resolve("login").toString());
+    this(new Testbed(DISTRIBUTION, List.of(), Testbed.Option.ONE_MACHINE));
+  }
+
+  /** Takes over a testbed, and closes it with this installation. */
+  Installation(Testbed testbed) {
+    this.testbed = testbed;
+    home = testbed.directory();
+    nodesDirectory = home;
+    environment = testbed.environment();
+    cleanUp = new CleanUp(this::killProcesses);
     environment.put("PATH", binDirectory() + ":" + System.getenv("PATH"));
     // Shortens the wait until the cluster removes a killed node.
     environment.put("MOSD_CLUSTER_STABLE_AFTER", "3s");
     // Calibration costs one CPU second per node, and no test here needs the result.
     environment.put("MOSD_LOAD_CALIBRATION_DELAY", "1h");
-    // Use a private port range, so that another installation cannot take the ports of a stopped
-    // node.
-    int basePort = FIRST_PORT + PORTS_PER_INSTALLATION * INSTALLATION_COUNT.getAndIncrement();
-    environment.put("MOSD_PORT", Integer.toString(basePort));
-    environment.put("MOSD_HTTP_PORT", Integer.toString(basePort + PORTS_PER_INSTALLATION / 2));
+
     environment.put("COLUMNS", "100");
     environment.put("NO_COLOR", "1");
   }
@@ -117,7 +108,9 @@ final class Installation implements AutoCloseable {
     try {
       nodesDirectory = other.nodesDirectory;
       home = Files.createTempDirectory(nodesDirectory, "user-");
-      environment.putAll(other.environment);
+      testbed = other.testbed;
+      cleanUp = new CleanUp(this::killProcesses);
+      environment = new TreeMap<>(other.environment);
       environment.put("TEST_FOLDER", home.toString()); // lets close() find the test's processes
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -132,7 +125,7 @@ final class Installation implements AutoCloseable {
   static synchronized Installation shared() {
     if (shared == null) {
       Installation cluster = new Installation();
-      Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
+
       cluster.run("mosixd", "start", "--local", "3").ok();
       cluster.await(
           "three nodes to accept guests",
@@ -177,7 +170,7 @@ final class Installation implements AutoCloseable {
   }
 
   Path binDirectory() {
-    return root.resolve("deploy/target/mosey/bin");
+    return DISTRIBUTION.resolve("bin");
   }
 
   Path root() {
@@ -366,38 +359,17 @@ final class Installation implements AutoCloseable {
     if (!nodesDirectory.equals(home)) {
       run("mosq", "cancel", "all");
     }
-    // Repeat until none remain, because a supervisor may just have restarted a killed process.
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    for (List<ProcessHandle> remaining = startedProcesses();
-        !remaining.isEmpty();
-        remaining = startedProcesses()) {
-      remaining.forEach(ProcessHandle::destroyForcibly);
-      if (System.nanoTime() > deadline) {
-        throw new AssertionError("cannot kill processes: " + remaining);
-      }
-    }
-    try (Stream<Path> files = Files.walk(home)) {
-      files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);
-    } catch (IOException | UncheckedIOException e) {
-      System.err.println("could not remove " + home + ": " + e.getMessage());
+    cleanUp.close();
+    if (nodesDirectory.equals(home)) {
+      testbed.close();
+    } else {
+      SystemCommands.run("rm", "-rf", home.toString());
     }
   }
 
-  /**
-   * Returns the processes whose environment mentions this installation's directory: nodes, tasks
-   * and tools.
-   */
-  private List<ProcessHandle> startedProcesses() {
-    return ProcessHandle.allProcesses().filter(this::belongsToInstallation).toList();
-  }
-
-  private boolean belongsToInstallation(ProcessHandle process) {
-    try {
-      Path environ = Path.of("/proc", String.valueOf(process.pid()), "environ");
-      return new String(Files.readAllBytes(environ), StandardCharsets.ISO_8859_1)
-          .contains(home.toString());
-    } catch (IOException e) {
-      return false;
-    }
+  /** Kills the nodes, tasks and tools, whose environment mentions this installation's directory. */
+  private void killProcesses() {
+    SystemCommands.killAll(
+        process -> SystemCommands.environmentOf(process).contains(home.toString()));
   }
 }

@@ -2,7 +2,9 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.machines.Machine;
 import dev.mosey.machines.SeparateMachines;
+import dev.mosey.machines.Testbed;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.Trees;
 import java.io.BufferedReader;
@@ -36,8 +38,10 @@ final class LiveProcess implements AutoCloseable {
 
   private static final String REDIRECT = "exec \"$@\" 3<&0 4>&1 </dev/null >>../output 2>&1";
 
-  private final Installation installation = new Installation();
-  private final SeparateMachines machines;
+  private final Testbed testbed =
+      new Testbed(Installation.DISTRIBUTION, Machine.named(TestMachines.NODES));
+  private final Installation installation = new Installation(testbed);
+  private final SeparateMachines machines = testbed.machines();
   private final Path sharedDirectory;
   private final Path folder;
   private final Path image;
@@ -52,11 +56,7 @@ final class LiveProcess implements AutoCloseable {
 
   LiveProcess() {
     try {
-      machines =
-          new SeparateMachines(
-              installation.folder().resolve("machines"),
-              installation.binDirectory().getParent(),
-              TestMachines.NODES);
+
       sharedDirectory = machines.share(installation.folder().resolve("shared"));
       folder = machines.chownToUser(Files.createDirectory(sharedDirectory.resolve("work")));
       image = installation.folder().resolve("image");
@@ -269,7 +269,7 @@ final class LiveProcess implements AutoCloseable {
 
   @Override
   public void close() {
-    machines.close();
+
     installation.close();
   }
 }

@@ -2,6 +2,7 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.machines.VirtualNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -16,22 +17,25 @@ import java.util.regex.Pattern;
  */
 final class NetworkLab implements AutoCloseable {
   private final Map<String, Machine> machines = new LinkedHashMap<>();
-  private final Machine hub = new Machine();
-  private final Path hostsFile = hub.mosey.folder().resolve("hosts");
+  private final VirtualNetwork network = new VirtualNetwork();
+  private final Installation hub = new Installation();
+  private final Path hostsFile = hub.folder().resolve("hosts");
 
   /** Namespaces that last as long as the process that holds them. */
   private static final class Machine {
     final Installation mosey = new Installation();
     final Process holder;
 
-    Machine() {
+    Machine(List<String> networkPrefix) {
       mosey
           .environment()
           .keySet()
           .removeAll(List.of("MOSD_PORT", "MOSD_HTTP_PORT", "MOSD_CLUSTER_STABLE_AFTER"));
       try {
-        holder =
-            new ProcessBuilder("unshare", "-n", "-u", "-m", "sh", "-c", "echo; exec cat").start();
+        ProcessBuilder builder =
+            new ProcessBuilder("unshare", "-u", "-m", "sh", "-c", "echo; exec cat");
+        builder.command().addAll(0, networkPrefix);
+        holder = builder.start();
         assertThat(holder.getInputStream().read()).as("the namespaces exist").isEqualTo('\n');
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -58,24 +62,21 @@ final class NetworkLab implements AutoCloseable {
   }
 
   NetworkLab() {
-    hub.run("ip link add lab up type bridge; ip link add vpn up type bridge").ok();
+
     publishNames("");
   }
 
   /** Adds a machine whose first interface is a container bridge, as on many desktops. */
   void add(String name, String address) {
-    machines.put(name, new Machine());
-    on(name, "hostname " + name + "; ip link set lo up; mount --bind " + hostsFile + " /etc/hosts");
+    network.addUnplugged(name);
+    machines.put(name, new Machine(network.commandPrefix(name)));
+    on(name, "hostname " + name + "; mount --bind " + hostsFile + " /etc/hosts");
     on(name, "ip link add docker0 up type bridge; ip addr add 172.17.0.1/16 dev docker0");
     plug(name, "eth0", "lab", address);
   }
 
   void plug(String name, String device, String bridge, String address) {
-    hub.run(
-            "ip link add %s up master %s type veth peer name %s netns %d"
-                .formatted(name + device, bridge, device, machines.get(name).holder.pid()))
-        .ok();
-    on(name, "ip link set %s up; ip addr add %s dev %s".formatted(device, address, device));
+    network.plug(name, device, bridge, address);
   }
 
   void renumber(String name, String address) {
@@ -83,7 +84,8 @@ final class NetworkLab implements AutoCloseable {
   }
 
   void publishNames(String lines) {
-    hub.run("printf '127.0.0.1 localhost\\n%s\\n' >%s".formatted(lines, hostsFile)).ok();
+    hub.run("sh", "-c", "printf '127.0.0.1 localhost\\n%s\\n' >%s".formatted(lines, hostsFile))
+        .ok();
   }
 
   Installation.CommandResult run(String name, String script) {
@@ -112,5 +114,6 @@ final class NetworkLab implements AutoCloseable {
   public void close() {
     machines.values().forEach(Machine::close);
     hub.close();
+    network.close();
   }
 }

@@ -5,8 +5,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.deploy.Installation.CommandResult;
-import dev.mosey.machines.MachineNodes;
+import dev.mosey.machines.Machine;
 import dev.mosey.machines.SeparateMachines;
+import dev.mosey.machines.Testbed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 
 /**
  * A cluster of three {@link SeparateMachines} that share one directory. Commands run on alpha, in
@@ -31,41 +31,35 @@ final class TestMachines implements AutoCloseable {
       """
       mosd.resource.gpu.devices = [GPU-0]
       mosd.home.sweep-after = 1m
+      mosd.slots = 8
       """;
 
   private static final String LIVE = "any program moves here";
 
   private static TestMachines shared;
 
-  private final Installation installation = new Installation();
-  private SeparateMachines machines;
+  private final Testbed testbed = new Testbed(Installation.DISTRIBUTION, Machine.named(NODES));
+  private final Installation installation = new Installation(testbed);
+  private final SeparateMachines machines = testbed.machines();
   private Path folder;
 
   TestMachines() {
     try {
-      machines =
-          new SeparateMachines(
-              installation.folder().resolve("machines"),
-              installation.binDirectory().getParent(),
-              NODES);
-      String obstacle = machines.unavailableReason();
-      assumeTrue(obstacle == null, "needs user namespaces: " + obstacle);
+      assumeTrue(testbed.hasMachines(), "needs user namespaces: " + testbed.unavailableReason());
       assumeTrue(machines.hasFuse(), "needs FUSE");
       folder = machines.share(installation.folder().resolve("shared"));
       installation.environment().put("MOSD_PROCESSES_LIVE_CRIU", writeCriuWrapper().toString());
       installation
           .environment()
           .put("MOSD_CONFIG", Files.writeString(folder.resolve("mosd.conf"), CONFIG).toString());
-      start();
+      testbed.start();
+      NODES.forEach(this::awaitReady);
     } catch (RuntimeException | AssertionError e) {
       close();
       throw e;
     } catch (IOException e) {
       close();
       throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new AssertionError("interrupted", e);
     }
   }
 
@@ -79,7 +73,6 @@ final class TestMachines implements AutoCloseable {
   static synchronized TestMachines sharedForFiles() {
     if (shared == null) {
       shared = new TestMachines();
-      Runtime.getRuntime().addShutdownHook(new Thread(shared::close));
     }
     return shared;
   }
@@ -99,15 +92,6 @@ final class TestMachines implements AutoCloseable {
             .formatted(criu);
     Path wrapper = Files.writeString(folder.resolve("criu"), script);
     return Files.setAttribute(wrapper, "unix:mode", 0755);
-  }
-
-  private void start() throws IOException, InterruptedException {
-    int firstPort = Integer.parseInt(installation.environment().get("MOSD_PORT"));
-    ProcessBuilder builder = new ProcessBuilder();
-    builder.environment().putAll(installation.environment());
-    List<Integer> ports = IntStream.range(firstPort, firstPort + 2 * NODES.size()).boxed().toList();
-    MachineNodes.start(machines, builder, ports, "--slots", "8");
-    NODES.forEach(this::awaitReady);
   }
 
   /** Skips the test unless alpha can migrate programs. The other machines must then be able to. */
@@ -207,9 +191,7 @@ final class TestMachines implements AutoCloseable {
 
   @Override
   public void close() {
-    if (machines != null) {
-      machines.close();
-    }
+
     installation.close();
   }
 }

@@ -9,10 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -34,9 +35,9 @@ public final class SeparateMachines implements AutoCloseable {
   public static final Path JDK = DISTRIBUTION.resolveSibling("jdk");
 
   private static final String USER = "mosey-user";
+  private static final Path THIS_SYSTEM = Path.of("/");
   private static final Path FUSE = Path.of("/dev/fuse");
   private static final int USER_ID = 61_234;
-  private static final long KILL_TIMEOUT_SECONDS = 60;
   private static final List<String> PRIVATE_DIRECTORIES = List.of("home", "var/tmp", "tmp");
   private static final List<String> LIBRARY_DIRECTORIES =
       List.of("/usr/lib/x86_64-linux-gnu", "/usr/lib/aarch64-linux-gnu", "/usr/lib64", "/usr/lib");
@@ -45,6 +46,7 @@ public final class SeparateMachines implements AutoCloseable {
   private final Path directory;
   private final Path shmDirectory;
   private final List<String> names;
+  private final Map<String, Path> systems = new HashMap<>();
 
   /** Maps the in-machine path of each shared directory to its real path. */
   private final Map<Path, Path> mounts = new LinkedHashMap<>();
@@ -54,11 +56,13 @@ public final class SeparateMachines implements AutoCloseable {
    *
    * @param directory a new directory for their disks
    */
-  public SeparateMachines(Path directory, Path distribution, List<String> names)
-      throws IOException {
+  SeparateMachines(Path directory, Path distribution, List<Machine> machines) throws IOException {
     this.directory = Files.createDirectories(directory);
     this.shmDirectory = Files.createTempDirectory(Path.of("/dev/shm"), "mosey-machines-");
-    this.names = List.copyOf(names);
+    this.names = machines.stream().map(Machine::name).toList();
+    machines.forEach(
+        machine ->
+            systems.put(machine.name(), Objects.requireNonNullElse(machine.system(), THIS_SYSTEM)));
     mounts.put(DISTRIBUTION, distribution.toRealPath());
     mounts.put(JDK, Path.of(System.getProperty("java.home")));
     for (String name : names) {
@@ -73,7 +77,7 @@ public final class SeparateMachines implements AutoCloseable {
   }
 
   /** Returns why the machines do not work on this system, or null if they do. */
-  public String unavailableReason() throws IOException, InterruptedException {
+  String unavailableReason() throws IOException, InterruptedException {
     Process trial =
         new ProcessBuilder(command(names.getLast(), HOME, "true"))
             .redirectErrorStream(true)
@@ -127,15 +131,8 @@ public final class SeparateMachines implements AutoCloseable {
 
   /** Kills every process of a machine, as a power failure would, and waits until they are gone. */
   public void powerOff(String name) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(KILL_TIMEOUT_SECONDS);
-    for (List<ProcessHandle> survivors = processes(name);
-        !survivors.isEmpty();
-        survivors = processes(name)) {
-      survivors.forEach(ProcessHandle::destroyForcibly);
-      if (System.nanoTime() > deadline) {
-        throw new IllegalStateException("cannot kill the processes of " + name + ": " + survivors);
-      }
-    }
+    Path tmp = file(name, Path.of("/tmp"));
+    SystemCommands.killAll(process -> hasTmp(process, tmp));
   }
 
   /** Kills all processes and frees the shared memory. The caller deletes the disks. */
@@ -153,7 +150,7 @@ public final class SeparateMachines implements AutoCloseable {
     return caller.getUid() == 0;
   }
 
-  private List<ProcessHandle> processes(String name) {
+  List<ProcessHandle> processes(String name) {
     Path tmp = file(name, Path.of("/tmp"));
     return ProcessHandle.allProcesses().filter(process -> hasTmp(process, tmp)).toList();
   }
@@ -179,14 +176,16 @@ public final class SeparateMachines implements AutoCloseable {
     }
     Files.writeString(Files.createDirectories(disk.resolve("lib")).resolve("libextra.so.1"), name);
     Files.createDirectories(disk.resolve("dev"));
-    Path etc = Files.createDirectories(disk.resolve("etc"));
-    copyAndAppend(etc, "hosts", "127.0.1.1 pc-" + name);
-    copyAndAppend(etc, "group", USER + ":x:" + USER_ID + ":");
-    copyAndAppend(etc, "passwd", "%s:x:%d:%d::%s:/bin/sh".formatted(USER, USER_ID, USER_ID, HOME));
+    Files.createDirectories(disk.resolve("etc"));
+    copyAndAppend(name, "hosts", "127.0.1.1 pc-" + name);
+    copyAndAppend(name, "group", USER + ":x:" + USER_ID + ":");
+    copyAndAppend(name, "passwd", "%s:x:%d:%d::%s:/bin/sh".formatted(USER, USER_ID, USER_ID, HOME));
   }
 
-  private static void copyAndAppend(Path etc, String name, String line) throws IOException {
-    Files.writeString(etc.resolve(name), Files.readString(Path.of("/etc", name)) + line + "\n");
+  private void copyAndAppend(String machine, String name, String line) throws IOException {
+    Path original = systems.get(machine).resolve("etc", name);
+    String text = Files.exists(original) ? Files.readString(original) : "";
+    Files.writeString(file(machine, Path.of("/etc", name)), text + line + "\n");
   }
 
   private void writeScript(String name) throws IOException {
@@ -230,8 +229,25 @@ public final class SeparateMachines implements AutoCloseable {
   /** The paths are relative to the machine's disk, whose own path the last mounts may cover. */
   private List<String> mountCommands(String name) throws IOException {
     List<String> commands = new ArrayList<>();
+    for (Map.Entry<Path, Path> mount : mounts.entrySet()) {
+      // A directory that the machine's own directories do not cover is visible anyway.
+      if (PRIVATE_DIRECTORIES.stream()
+          .anyMatch(privatePath -> mount.getKey().startsWith("/" + privatePath))) {
+        Path target = Files.createDirectories(file(name, mount.getKey()));
+        commands.add("mount --rbind " + quoted(mount.getValue()) + " " + quoted(target));
+      }
+    }
+    Path system = systems.get(name);
+    if (!system.equals(THIS_SYSTEM)) {
+      commands.add("mount --bind " + quoted(system.resolve("usr")) + " /usr");
+    }
     if (isRoot()) {
-      commands.add("mount -t overlay -o xino=on,lowerdir=etc:/etc overlay /etc");
+      commands.add(
+          "mount -t overlay -o xino=on,lowerdir=etc:%s overlay /etc"
+              .formatted(quoted(system.resolve("etc"))));
+    }
+    if (!system.equals(THIS_SYSTEM)) {
+      commands.add("mount --bind " + quoted(system.resolve("opt")) + " /opt");
     }
     if (isRoot() && Files.exists(FUSE)) {
       // Distributions let every user open the device. A system without udev does not.
@@ -248,14 +264,6 @@ public final class SeparateMachines implements AutoCloseable {
       // than in /proc/PID/maps, which CRIU rejects.
       commands.add(
           "mount -t overlay -o xino=on,lowerdir=lib:%s overlay %s".formatted(libraries, libraries));
-    }
-    for (Map.Entry<Path, Path> mount : mounts.entrySet()) {
-      // A directory that the machine's own directories do not cover is visible anyway.
-      if (PRIVATE_DIRECTORIES.stream()
-          .anyMatch(privatePath -> mount.getKey().startsWith("/" + privatePath))) {
-        Path target = Files.createDirectories(file(name, mount.getKey()));
-        commands.add("mount --rbind " + quoted(mount.getValue()) + " " + quoted(target));
-      }
     }
     commands.add("mount --bind " + quoted(shmDirectory.resolve(name)) + " /dev/shm");
     return Stream.concat(

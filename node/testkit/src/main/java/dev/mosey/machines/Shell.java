@@ -2,15 +2,14 @@ package dev.mosey.machines;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.protocol.json.Json;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -40,41 +39,19 @@ public final class Shell {
   /**
    * Creates a shell that runs every command through a wrapper, which resolves it in its own PATH.
    */
-  public Shell(
-      Path binDirectory, List<String> prefix, Path directory, Map<String, String> environment) {
+  Shell(Path binDirectory, List<String> prefix, Path directory, Map<String, String> environment) {
     this.binDirectory = binDirectory;
     this.prefix = List.copyOf(prefix);
     this.directory = directory;
     this.environment = environment;
   }
 
-  /**
-   * Creates private key, data and settings directories and returns the variables that select them.
-   */
-  public static Map<String, String> isolatedEnvironment(Path directory) throws IOException {
-    Map<String, String> environment = new HashMap<>();
-    for (String variable :
-        List.of("MOSEY_KEY_DIR", "XDG_STATE_HOME", "XDG_RUNTIME_DIR", "XDG_CONFIG_HOME")) {
-      Path folder = Files.createDirectories(directory.resolve(variable.toLowerCase(Locale.ROOT)));
-      environment.put(variable, folder.toString());
-    }
-    return environment;
-  }
-
   /** Runs a command and returns its stdout. Throws with the command's output if it fails. */
   public String run(String... command) {
-    Path stderr = directory.resolve("stderr");
-    List<String> commandLine = new ArrayList<>(Arrays.asList(command));
-    if (prefix.isEmpty()) {
-      commandLine.set(0, binDirectory.resolve(command[0]).toString());
-    }
-    commandLine.addAll(0, prefix);
+    Path stderr = directory.resolve("stderr-" + Thread.currentThread().threadId());
     try {
-      ProcessBuilder builder = new ProcessBuilder(commandLine).directory(directory.toFile());
-      builder
-          .redirectError(stderr.toFile())
-          .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
-      builder.environment().putAll(environment);
+      ProcessBuilder builder =
+          builder(command).redirectError(stderr.toFile()).redirectInput(new File("/dev/null"));
       Process process = builder.start();
       String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
@@ -103,9 +80,10 @@ public final class Shell {
   public ProcessBuilder builder(String... command) {
     List<String> commandLine = new ArrayList<>(Arrays.asList(command));
     Path executable = binDirectory.resolve(command[0]);
-    if (Files.isExecutable(executable)) {
+    if (prefix.isEmpty() && Files.isExecutable(executable)) {
       commandLine.set(0, executable.toString());
     }
+    commandLine.addAll(0, prefix);
     ProcessBuilder builder = new ProcessBuilder(commandLine).directory(directory.toFile());
     builder.environment().putAll(environment);
     builder

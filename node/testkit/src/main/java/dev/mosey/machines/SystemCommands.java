@@ -2,8 +2,13 @@ package dev.mosey.machines;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
-/** Runs short system commands. */
+/** Runs short system commands, and finds and kills processes. */
 public final class SystemCommands {
   private SystemCommands() {}
 
@@ -32,5 +37,28 @@ public final class SystemCommands {
 
   public static boolean isRoot() {
     return run("id", "-u").output().equals("0");
+  }
+
+  /** Returns a process's variables, separated by NUL; empty if it has exited or is foreign. */
+  public static String environmentOf(ProcessHandle process) {
+    try {
+      return Files.readString(
+          Path.of("/proc/" + process.pid() + "/environ"), StandardCharsets.ISO_8859_1);
+    } catch (IOException e) {
+      return "";
+    }
+  }
+
+  /** Kills the selected processes until none remains, because a supervisor may restart one. */
+  public static void killAll(Predicate<ProcessHandle> filter) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
+    List<ProcessHandle> remaining;
+    do {
+      remaining = ProcessHandle.allProcesses().filter(filter).toList();
+      remaining.forEach(ProcessHandle::destroyForcibly);
+      if (System.nanoTime() > deadline) {
+        throw new TestbedException("cannot kill the processes " + remaining);
+      }
+    } while (!remaining.isEmpty());
   }
 }

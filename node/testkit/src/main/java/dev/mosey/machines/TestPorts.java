@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 
 /**
  * Allocates ports for test servers. The ports are below the ephemeral range and are never handed
@@ -17,7 +18,9 @@ import java.util.concurrent.ThreadLocalRandom;
  * down.
  */
 public final class TestPorts {
-  private static final int PORT_MIN = 20_000;
+  private static final int BLOCKS_MIN = 20_000;
+  private static final int BLOCK_SIZE = 100;
+  private static final int PORT_MIN = 30_000;
 
   /** The start of the range that Linux uses for outgoing connections. */
   private static final int EPHEMERAL_PORT_MIN = 32_768;
@@ -49,5 +52,31 @@ public final class TestPorts {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /**
+   * Consecutive ports for the nodes of one testbed, which keeps them while a node is down.
+   *
+   * @param claim a socket in the middle of the block, which keeps other testbeds and JVMs out
+   */
+  record Block(int firstPort, int firstHttpPort, ServerSocket claim) {}
+
+  static Block claimBlock() throws IOException {
+    for (int attempt = 0; attempt < 1_000; attempt++) {
+      int first =
+          ThreadLocalRandom.current().nextInt(BLOCKS_MIN, PORT_MIN) / BLOCK_SIZE * BLOCK_SIZE;
+      int middle = first + BLOCK_SIZE / 2;
+      try {
+        ServerSocket claim = new ServerSocket(middle - 1, 1, InetAddress.getLoopbackAddress());
+        if (IntStream.range(first, first + BLOCK_SIZE)
+            .allMatch(port -> port == middle - 1 || isFree(port))) {
+          return new Block(first, middle, claim);
+        }
+        claim.close();
+      } catch (BindException e) {
+        // Another testbed has this block.
+      }
+    }
+    throw new TestbedException("no block of free ports from " + BLOCKS_MIN + " to " + PORT_MIN);
   }
 }

@@ -1,13 +1,11 @@
 package dev.mosey.node.testcluster;
 
-import dev.mosey.machines.TestPorts;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.Machine;
+import dev.mosey.machines.Testbed;
+import dev.mosey.machines.VirtualNetwork;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.Comparator;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,13 +13,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
- * A cluster of daemon processes on this machine, with a temporary directory and a fresh key. The
- * nodes are killed by {@link #close}, or when the test JVM exits. {@link ClusterExtension} closes
- * clusters automatically and prints their logs when a test fails.
+ * Controls the daemons of a {@link Testbed} directly. They run from the class path. The nodes are
+ * killed by {@link #close}, or when the test JVM exits. {@link ClusterExtension} closes clusters
+ * automatically and prints their logs when a test fails.
  *
  * <pre>
  *   try (TestCluster cluster = TestCluster.of("alpha", "beta", "gamma").slots(2).start()) {
@@ -33,13 +29,6 @@ import java.util.stream.Stream;
 public final class TestCluster implements AutoCloseable {
   private static final List<TestCluster> OPEN_CLUSTERS = new CopyOnWriteArrayList<>();
 
-  static {
-    Runtime.getRuntime()
-        .addShutdownHook(
-            new Thread(
-                () -> OPEN_CLUSTERS.forEach(cluster -> cluster.forEachNode(TestNode::kill9))));
-  }
-
   /**
    * Inheritable because test classes run in parallel, each on a thread that starts a new thread per
    * test.
@@ -48,24 +37,15 @@ public final class TestCluster implements AutoCloseable {
 
   private final Class<?> owner = TEST_CLASS.get();
 
-  private final Path directory;
   private final Map<String, TestNode> nodes = new LinkedHashMap<>();
-  private final Function<String, TestNode.Location> locations;
-  private final TestNetwork network;
+  private final Testbed testbed;
+  private final CleanUp cleanUp;
 
-  private TestCluster(Collection<String> names, TestNetwork network) {
-    this.network = network;
-    this.locations = network == null ? name -> TestNode.Location.LOOPBACK : network::addNode;
-    try {
-      directory = Files.createTempDirectory("mosey-test");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  private TestCluster(Collection<String> names, Testbed.Option... options) {
+    this.testbed = new Testbed(/* distribution= */ null, List.of(), options);
+    this.cleanUp = new CleanUp(() -> forEachNode(TestNode::kill9));
     OPEN_CLUSTERS.add(this);
-    Iterator<Integer> ports = TestPorts.allocate(2 * names.size()).iterator();
-    for (String name : names) {
-      nodes.put(name, createNode(name, ports.next(), ports.next()));
-    }
+    names.forEach(name -> nodes.put(name, createNode(name)));
     TestNode seed = nodes.values().iterator().next();
     nodes.values().stream()
         .filter(node -> node != seed)
@@ -77,21 +57,25 @@ public final class TestCluster implements AutoCloseable {
    * of the others.
    */
   public static TestCluster of(String... names) {
-    return new TestCluster(List.of(names), null);
+    return new TestCluster(List.of(names), Testbed.Option.ONE_MACHINE);
   }
 
   /** Creates a cluster in which each node has its own network namespace. */
-  public static TestCluster inNetwork(TestNetwork network, String... names) {
-    return new TestCluster(List.of(names), network);
+  public static TestCluster inNetwork(String... names) {
+    return new TestCluster(List.of(names), Testbed.Option.ONE_MACHINE, Testbed.Option.OWN_NETWORKS);
+  }
+
+  public VirtualNetwork network() {
+    return testbed.network();
   }
 
   /**
    * Creates a node that removes unreachable members sooner than by default and skips the one-second
    * CPU calibration.
    */
-  private TestNode createNode(String name, int port, int httpPort) {
-    Path nodeDirectory = directory.resolve(name);
-    return new TestNode(name, port, httpPort, locations.apply(name), nodeDirectory, keyDirectory())
+  private TestNode createNode(String name) {
+    testbed.add(Machine.named(name));
+    return new TestNode(name, testbed, keyDirectory())
         .set("cluster.stable-after", "3s")
         .set("load.calibration-delay", "1h");
   }
@@ -163,17 +147,16 @@ public final class TestCluster implements AutoCloseable {
 
   /** Returns the temporary directory that holds all files of the cluster. */
   public Path directory() {
-    return directory;
+    return testbed.directory();
   }
 
   public Path keyDirectory() {
-    return directory.resolve("key");
+    return directory().resolve("key");
   }
 
   /** Adds a node that uses the first node as its seed, without starting it. */
   public TestNode add(String name) {
-    List<Integer> ports = TestPorts.allocate(2);
-    TestNode node = createNode(name, ports.getFirst(), ports.getLast());
+    TestNode node = createNode(name);
     node.argument("--seed", nodes().getFirst().address());
     nodes.put(name, node);
     return node;
@@ -184,8 +167,8 @@ public final class TestCluster implements AutoCloseable {
    * killed nodes, undrains all nodes and cancels the submitted jobs.
    */
   void reset() {
-    if (network != null) {
-      forEachNode(node -> network.heal(node.name()));
+    if (network() != null) {
+      forEachNode(node -> network().heal(node.name()));
     }
     List<TestNode> startedNodes = nodes().stream().filter(TestNode::wasStarted).toList();
     for (TestNode node : startedNodes) {
@@ -206,15 +189,9 @@ public final class TestCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    forEachNode(TestNode::kill9);
+    cleanUp.close();
     OPEN_CLUSTERS.remove(this);
-    try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(file);
-      }
-    } catch (IOException | UncheckedIOException e) {
-      System.err.println("cannot delete " + directory + ": " + e.getMessage());
-    }
+    testbed.close();
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.mosey.node.testcluster;
 
+import dev.mosey.machines.Testbed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -24,9 +25,7 @@ public final class TestNode {
   private static final int TAIL_LINES = 60;
 
   private final String name;
-  private final int port;
-  private final int httpPort;
-  private final Location location;
+  private final Testbed testbed;
   private final Path directory;
   private final Path keyDirectory;
   private final List<String> arguments = new ArrayList<>();
@@ -36,23 +35,10 @@ public final class TestNode {
   private Process process;
   private long sessionLogOffset;
 
-  /**
-   * The network location of a node.
-   *
-   * @param prefix a wrapper command, for example to enter a network namespace
-   * @param host the node's IP address
-   */
-  record Location(List<String> prefix, String host) {
-    static final Location LOOPBACK = new Location(List.of(), "127.0.0.1");
-  }
-
-  TestNode(
-      String name, int port, int httpPort, Location location, Path directory, Path keyDirectory) {
+  TestNode(String name, Testbed testbed, Path keyDirectory) {
     this.name = name;
-    this.location = location;
-    this.port = port;
-    this.httpPort = httpPort;
-    this.directory = directory;
+    this.testbed = testbed;
+    this.directory = testbed.directory().resolve(name);
     this.keyDirectory = keyDirectory;
   }
 
@@ -62,13 +48,12 @@ public final class TestNode {
 
   /** Returns the HOST:PORT that other nodes connect to. */
   public String address() {
-    return location.host() + ":" + port;
+    return testbed.address(name);
   }
 
   /** Returns an HTTP client for this node. */
   public TestHttp http() {
-    String scheme = location.equals(Location.LOOPBACK) ? "http" : "https";
-    return new TestHttp(scheme + "://" + location.host() + ":" + httpPort, keyDirectory);
+    return new TestHttp(testbed.url(name), keyDirectory);
   }
 
   /** Returns a job client that sends its requests to this node. */
@@ -112,11 +97,9 @@ public final class TestNode {
 
   /** Starts the daemon without waiting for it. The node must not be running. */
   public TestNode start() {
-    List<String> command = new ArrayList<>(location.prefix());
+    List<String> command = new ArrayList<>(testbed.commandPrefix(name));
     command.addAll(TestJvm.get().command(jvmOptions));
-    command.addAll(List.of("--name", name, "--port", String.valueOf(port)));
-    command.addAll(List.of("--host", location.host()));
-    command.addAll(List.of("--http-port", String.valueOf(httpPort)));
+    command.addAll(testbed.daemonOptions(name));
     command.addAll(List.of("--data", directory.resolve("data").toString()));
     command.addAll(List.of("--key-dir", keyDirectory.toString()));
     command.addAll(arguments);

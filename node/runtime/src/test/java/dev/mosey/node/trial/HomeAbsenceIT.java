@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.machines.VirtualNetwork;
 import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestJobs;
-import dev.mosey.node.testcluster.TestNetwork;
 import dev.mosey.node.testcluster.TestNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,16 +39,15 @@ final class HomeAbsenceIT {
     PARTITIONED
   }
 
-  private TestNetwork network;
   private TestCluster cluster;
   private ExecutionLog log;
   private TestNode home;
   private TestJobs jobs;
 
   private void start(String... names) {
-    assumeTrue(TestNetwork.isSupported(), "network namespaces require root and the ip command");
-    network = new TestNetwork();
-    cluster = TestCluster.inNetwork(network, names).slots(6).start();
+    assumeTrue(VirtualNetwork.isSupported(), "network namespaces require root and the ip command");
+
+    cluster = TestCluster.inNetwork(names).slots(6).start();
     cluster.awaitUp(names.length);
     log = new ExecutionLog(cluster);
     home = cluster.node("alpha");
@@ -62,9 +61,6 @@ final class HomeAbsenceIT {
   void stop() {
     if (cluster != null) {
       cluster.close();
-    }
-    if (network != null) {
-      network.close();
     }
   }
 
@@ -95,7 +91,7 @@ final class HomeAbsenceIT {
     start("alpha", "beta");
     String id = submit("never", "extend", "finish");
     String suspended = submit("restart", "suspend", "never");
-    network.partition("alpha");
+    cluster.network().partition("alpha");
     awaitSuspended(suspended);
     log.release("finish");
     log.awaitExit(log.await(id, "ended", 1));
@@ -103,7 +99,7 @@ final class HomeAbsenceIT {
     host.terminate();
     host.awaitExit();
     host.start();
-    network.heal("alpha");
+    cluster.network().heal("alpha");
     cluster.awaitUp(2);
     assertRanOnce(id);
   }
@@ -112,7 +108,7 @@ final class HomeAbsenceIT {
   void suspendedTaskSurvivesReplacementOfHostDaemon() {
     start("alpha", "beta");
     String id = submit("restart", "suspend", "back");
-    network.partition("alpha");
+    cluster.network().partition("alpha");
     awaitSuspended(id);
     TestNode host = cluster.node("beta");
     host.http().send("POST", "/nodes/beta/restart", new byte[0], Map.of());
@@ -121,7 +117,7 @@ final class HomeAbsenceIT {
         "the new daemon has started",
         () -> host.sessionLog().matches("(?s).*event=restarting.*event=books-open .*"));
     awaitSuspended(id);
-    network.heal("alpha");
+    cluster.network().heal("alpha");
     log.release("back");
     assertRanOnce(id);
   }
@@ -155,7 +151,7 @@ final class HomeAbsenceIT {
     switch (absence) {
       case KILLED -> home.kill9();
       case STOPPED -> home.sigstop();
-      case PARTITIONED -> network.partition("alpha");
+      case PARTITIONED -> cluster.network().partition("alpha");
     }
     // The other tasks have shorter leases, so the home's grants to them have expired too.
     awaitSuspended(suspended);
@@ -166,7 +162,7 @@ final class HomeAbsenceIT {
     switch (absence) {
       case KILLED -> home.start().awaitUp();
       case STOPPED -> home.sigcont();
-      case PARTITIONED -> network.heal("alpha");
+      case PARTITIONED -> cluster.network().heal("alpha");
     }
     assertRanOnce(finishing);
     assertRanOnce(suspended);

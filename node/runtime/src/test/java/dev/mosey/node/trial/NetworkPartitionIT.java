@@ -3,13 +3,13 @@ package dev.mosey.node.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mosey.machines.VirtualNetwork;
 import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.StartLatencyProbe;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestJobs;
-import dev.mosey.node.testcluster.TestNetwork;
 import dev.mosey.node.testcluster.TestNode;
 import java.time.Duration;
 import java.util.HashMap;
@@ -42,16 +42,15 @@ final class NetworkPartitionIT {
   private static final int LONG_COUNT = 120;
   private static final int SHORT_COUNT = 30;
   private static final Set<String> ALL_NODES = Set.of("alpha", "beta", "gamma");
-  private static TestNetwork network;
   private static TestCluster cluster;
   private static ExecutionLog executionLog;
 
   @BeforeAll
   static void start() {
-    assumeTrue(TestNetwork.isSupported(), "network namespaces require root and the ip command");
-    network = new TestNetwork();
+    assumeTrue(VirtualNetwork.isSupported(), "network namespaces require root and the ip command");
+
     cluster =
-        TestCluster.inNetwork(network, "alpha", "beta", "gamma")
+        TestCluster.inNetwork("alpha", "beta", "gamma")
             .slots(6)
             .set("guests.checkpoint-before", "3s")
             .start();
@@ -62,9 +61,6 @@ final class NetworkPartitionIT {
   static void stop() {
     if (cluster != null) {
       cluster.close();
-    }
-    if (network != null) {
-      network.close();
     }
   }
 
@@ -100,7 +96,7 @@ final class NetworkPartitionIT {
     String thirdNode = host.name().equals("beta") ? "gamma" : "beta";
     alpha.controlNode(thirdNode, "block");
     StartLatencyProbe latencyProbe = new StartLatencyProbe(cluster.node("alpha"), executionLog);
-    network.partition(host.name());
+    cluster.network().partition(host.name());
     long partitionedAtMillis = System.currentTimeMillis();
     int storedCount = ExecutionLog.storedCheckpoints(host, remoteJob).getLast().count();
     alpha.await(
@@ -124,7 +120,7 @@ final class NetworkPartitionIT {
             remoteJob,
             "is requeued after lease expiry",
             job -> job.path("state").asText().equals("waiting"));
-    network.heal(host.name());
+    cluster.network().heal(host.name());
     cluster.forEachNode(node -> node.awaitMembers(ALL_NODES));
     executionLog.release("healed");
     assertAllNodesShowResults(newJobs);
@@ -177,7 +173,7 @@ final class NetworkPartitionIT {
     try {
       StartLatencyProbe latencyProbe = new StartLatencyProbe(nodes.getFirst(), executionLog);
       StartLatencyProbe peerLatencyProbe = new StartLatencyProbe(nodes.getLast(), executionLog);
-      network.partition("beta");
+      cluster.network().partition("beta");
       long partitionedAtMillis = System.currentTimeMillis();
       List<ExecutionLog.Event> restarts =
           remoteJobs.stream().map(id -> executionLog.awaitStartAfter(id, 1)).toList();
@@ -201,7 +197,7 @@ final class NetworkPartitionIT {
             .isEqualTo(ExecutionLog.expectedOutput(SHORT_COUNT));
       }
     } finally {
-      network.heal("beta");
+      cluster.network().heal("beta");
       gamma.start();
     }
     cluster.awaitUp(3);
@@ -228,7 +224,7 @@ final class NetworkPartitionIT {
     Map<TestNode, Integer> logOffsets = new HashMap<>();
     cluster.forEachNode(node -> logOffsets.put(node, node.sessionLog().length()));
 
-    network.breakRoute("alpha", "beta");
+    cluster.network().breakRoute("alpha", "beta");
     try {
       alpha.awaitMembers(Set.of("alpha", "gamma"));
       cluster.node("beta").awaitMembers(Set.of("beta", "gamma"));
@@ -238,7 +234,7 @@ final class NetworkPartitionIT {
       assertThat(gamma.jobs().output(id)).isEqualTo(ExecutionLog.expectedOutput(count));
       assertThat(executionLog.events(id, "started")).hasSize(1);
     } finally {
-      network.repairRoute("alpha", "beta");
+      cluster.network().repairRoute("alpha", "beta");
     }
 
     cluster.awaitUp(3);

@@ -1,6 +1,5 @@
 package dev.mosey.policy.host;
 
-
 /** Classifies a guest's access to its home's files for the balancer. */
 public enum FileUse {
   ORDINARY,

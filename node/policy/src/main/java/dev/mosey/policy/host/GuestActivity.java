@@ -1,6 +1,5 @@
 package dev.mosey.policy.host;
 
-
 /** A guest's phase as the scheduler sees it. */
 public enum GuestActivity {
   /** Starting, or fetching the blobs needed to start. */

@@ -7,6 +7,7 @@ import dev.mosey.protocol.wire.KeptRoom;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,14 +43,16 @@ public final class OfferRecipients {
     List<NodeName> idleHomes = new ArrayList<>(peers);
     idleHomes.removeIf(allocation.sharesByHome()::containsKey);
     Collections.shuffle(idleHomes, random);
-    idleHomes.sort(Comparator.comparing(name -> !previousRecipients.contains(name)));
+    Set<NodeName> preferred = new HashSet<>(previousRecipients);
     Stream<NodeName> claimants =
         allocation.sharesByHome().keySet().stream().filter(name -> !name.equals(self));
     Map<NodeName, Share> shares = new LinkedHashMap<>();
     previousRecipients.forEach(name -> shares.put(name, allocation.shareOf(name).withdrawn()));
     Stream.concat(
             claimants.sorted(Comparator.comparing(name -> allocation.shareOf(name).isEmpty())),
-            idleHomes.stream())
+            Stream.concat(
+                idleHomes.stream().filter(preferred::contains),
+                idleHomes.stream().filter(name -> !preferred.contains(name))))
         .limit(recipientsMax)
         .forEach(name -> shares.put(name, allocation.shareOf(name)));
     shares.put(self, allocation.shareOf(self));

@@ -68,8 +68,9 @@ public final class ClusterView {
             IN_FLIGHT_MAX);
   }
 
+  /** Keeps the set of members, because thousands of simulated nodes share one. */
   void setMembers(Set<NodeName> newMembers, Set<NodeName> newUnreachable) {
-    members = Set.copyOf(newMembers);
+    members = newMembers;
     unreachable = Set.copyOf(newUnreachable);
   }
 

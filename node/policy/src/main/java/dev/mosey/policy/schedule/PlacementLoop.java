@@ -141,7 +141,9 @@ public final class PlacementLoop {
     scheduleOffers();
   }
 
-  /** Applies the current members and which of them are unreachable. */
+  /**
+   * Applies the current members and which of them are unreachable. The sets must not change later.
+   */
   public void onMembersChanged(Set<NodeName> members, Set<NodeName> unreachable) {
     cluster.setMembers(members, unreachable);
     scheduleOffers();

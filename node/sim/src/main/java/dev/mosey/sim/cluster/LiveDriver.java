@@ -22,6 +22,7 @@ import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -119,7 +120,7 @@ final class LiveDriver implements Driver, StepClock.Listener {
           new SimulatedNode(names.get(i), cluster.machines[i], home, settings.tableCapacity());
     }
     phases = Math.min(PHASES_MAX, count);
-    schedulers = new SchedulerNetwork(cluster, this, Set.copyOf(names));
+    schedulers = new SchedulerNetwork(cluster, this, new HashSet<>(names));
     clock = new StepClock(cluster, phases, skipsIdleTime, this);
     clock.start();
     if (count <= settings.tableCapacity() && count <= 2_048) {

@@ -19,6 +19,7 @@ import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.image.Trees;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
@@ -31,8 +32,6 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +40,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -93,7 +91,7 @@ final class HomeBench {
         }
       }
     } finally {
-      deleteRecursively(directory);
+      Trees.delete(directory);
     }
     return List.of(
         new BenchResult(
@@ -258,15 +256,5 @@ final class HomeBench {
         /* beginMillis= */ 0,
         /* jar= */ null,
         /* className= */ null);
-  }
-
-  static void deleteRecursively(Path directory) throws IOException {
-    List<Path> paths = new ArrayList<>();
-    try (Stream<Path> files = Files.walk(directory)) {
-      files.sorted(Comparator.reverseOrder()).forEach(paths::add);
-    }
-    for (Path file : paths) {
-      Files.delete(file);
-    }
   }
 }

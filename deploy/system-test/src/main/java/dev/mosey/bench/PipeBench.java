@@ -4,19 +4,18 @@ import dev.mosey.machines.CleanUp;
 import dev.mosey.machines.Shell;
 import dev.mosey.machines.TestbedException;
 import dev.mosey.machines.VirtualNetwork;
+import dev.mosey.protocol.image.Trees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Compares the throughput of {@code a | mosrun -r beta cat | c} and {@code a | ssh beta cat | c} in
@@ -146,9 +145,7 @@ final class PipeBench implements AutoCloseable {
       for (String machine : shells.keySet()) {
         runOn(machine, "mosixd stop; [ ! -e sshd.pid ] || kill $(cat sshd.pid); rm -f sshd.pid");
       }
-      try (Stream<Path> files = Files.walk(directory)) {
-        files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);
-      }
+      Trees.delete(directory);
     } catch (IOException | TestbedException e) {
       System.err.println("bench: " + directory + " could not be removed: " + e.getMessage());
     }

@@ -2,6 +2,7 @@ package dev.mosey.bench;
 
 import dev.mosey.node.home.Home;
 import dev.mosey.node.store.NodeStore;
+import dev.mosey.protocol.image.Trees;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +69,7 @@ final class SizeBench {
         return cost;
       }
     } finally {
-      HomeBench.deleteRecursively(directory);
+      Trees.delete(directory);
     }
   }
 

@@ -15,6 +15,7 @@ import dev.mosey.machines.TestbedException;
 import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.DirectoryImage.Bounds;
+import dev.mosey.protocol.image.Trees;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Help;
 import dev.mosey.protocol.option.Parsed;
@@ -39,7 +40,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 
 /**
  * Runs jobs on five local nodes while injecting faults, then checks the history. Exits with 0 only
@@ -184,7 +184,7 @@ public final class Chaos {
               && (violations.get().isEmpty() || options.disabledMechanism() != null);
       chaos.tearDown(hasPassed);
       if (hasPassed) {
-        deleteRecursively(directory);
+        Trees.delete(directory);
       }
       logHint.close();
     }
@@ -474,12 +474,6 @@ public final class Chaos {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new TestbedException("interrupted");
-    }
-  }
-
-  private static void deleteRecursively(Path directory) throws IOException {
-    try (Stream<Path> files = Files.walk(directory)) {
-      files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);
     }
   }
 }

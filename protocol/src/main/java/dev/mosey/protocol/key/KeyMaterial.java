@@ -1,11 +1,10 @@
 package dev.mosey.protocol.key;
 
+import dev.mosey.protocol.id.Sha256;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -103,11 +102,7 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
   }
 
   static byte[] sha256(byte[] bytes) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(bytes);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+    return Sha256.newDigest().digest(bytes);
   }
 
   private static String encodePemBlock(String label, byte[] bytes) {

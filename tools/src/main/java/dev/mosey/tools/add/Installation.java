@@ -3,6 +3,7 @@ package dev.mosey.tools.add;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.mosey.protocol.id.Sha256;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Help;
 import dev.mosey.protocol.text.FileTrouble;
@@ -15,7 +16,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -65,7 +65,7 @@ final class Installation {
   /** Returns a checksum that distinguishes builds of one version, as {@code there.sh} does. */
   String build() {
     try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      MessageDigest digest = Sha256.newDigest();
       try (Stream<Path> files = Files.walk(home.resolve("lib"))) {
         for (Path file : files.sorted().toList()) {
           if (OWN_CODE.matcher(home.relativize(file).toString()).matches()) {
@@ -74,7 +74,7 @@ final class Installation {
         }
       }
       return HexFormat.of().formatHex(digest.digest(), 0, BUILD_BYTES);
-    } catch (IOException | NoSuchAlgorithmException e) {
+    } catch (IOException e) {
       throw Failure.refused(
           "cannot read the local Mosey installation: " + e.getMessage(), /* hint= */ null);
     }

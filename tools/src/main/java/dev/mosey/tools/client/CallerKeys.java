@@ -1,5 +1,6 @@
 package dev.mosey.tools.client;
 
+import dev.mosey.protocol.id.Sha256;
 import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.key.KeyMaterial;
 import dev.mosey.protocol.key.Pass;
@@ -18,8 +19,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -28,7 +27,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
@@ -225,7 +223,8 @@ public final class CallerKeys {
   public boolean isMultiUserKey(KeyMaterial key) {
     return Login.of(caller)
         .filter(
-            credential -> digest(key.certificate()).equals(certificateDigest(credential.token())))
+            credential ->
+                Sha256.hex(key.certificate()).equals(certificateDigest(credential.token())))
         .isPresent();
   }
 
@@ -294,21 +293,13 @@ public final class CallerKeys {
       throws CertificateException {
     byte[] certificate = peerCertificate.getEncoded();
     if (pinnedDigest != null) {
-      return pinnedDigest.equals(digest(certificate));
+      return pinnedDigest.equals(Sha256.hex(certificate));
     }
     try {
       return directory.accepted().stream()
           .anyMatch(key -> Arrays.equals(certificate, key.certificate()));
     } catch (IOException e) {
       throw new CertificateException(e.getMessage(), e);
-    }
-  }
-
-  private static String digest(byte[] certificate) {
-    try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(certificate));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.mosey.tools.submit;
 
+import dev.mosey.protocol.id.Sha256;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.FileTrouble;
@@ -13,7 +14,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +71,7 @@ final class InputFiles {
   }
 
   private JsonValue upload(Map<String, Path> filesByName) throws IOException {
-    MessageDigest digest = sha256();
+    MessageDigest digest = Sha256.newDigest();
     long bytes;
     try (InputStream image = DirectoryImage.packWithTimes(filesByName, DirectoryImage.Bounds.ANY)) {
       bytes = image.transferTo(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
@@ -87,13 +87,5 @@ final class InputFiles {
       }
     }
     return new JsonValue.Members().put("sha256", hash).put("bytes", bytes);
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
   }
 }

@@ -281,11 +281,6 @@ public final class SubmitCommand {
     return explicitKey;
   }
 
-  /** Returns the request body for the given arguments, without submitting it. */
-  public static JsonValue.Members requestBody(CommandContext context) {
-    return prepare(context).body();
-  }
-
   /** Returns the given options among those that {@code mosq update} shares, as request fields. */
   public static JsonValue.Members updatableFields(CommandContext context) {
     return new SubmitCommand(context).updatableFields(/* allowsZero= */ true);

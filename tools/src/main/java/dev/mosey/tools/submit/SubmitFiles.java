@@ -1,16 +1,14 @@
 package dev.mosey.tools.submit;
 
+import dev.mosey.protocol.id.Sha256;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.Map;
 
 /** Resolves and uploads the local files that a submission refers to. */
@@ -53,7 +51,7 @@ public final class SubmitFiles {
 
   /** Uploads content unless the node already has it, and returns the blob reference. */
   JsonValue upload(byte[] content) {
-    String hash = sha256(content);
+    String hash = Sha256.hex(content);
     boolean isStored = context.client().execute(Request.get("/blobs/" + hash).head()).isOk();
     if (!isStored) {
       Request request =
@@ -66,13 +64,5 @@ public final class SubmitFiles {
   /** Reads a file, or standard input for {@code -}. */
   byte[] read(String path) {
     return new FileArgument(context.caller(), path).readBytes();
-  }
-
-  private static String sha256(byte[] content) {
-    try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
   }
 }

@@ -9,14 +9,13 @@ import dev.mosey.node.store.disk.DataDirectory;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.Sha256;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -182,12 +181,8 @@ final class StandbyHomes implements AutoCloseable {
   }
 
   private static long rendezvousHash(NodeName home, NodeName node) {
-    try {
-      byte[] names = (home + " " + node).getBytes(StandardCharsets.UTF_8);
-      return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(names)).getLong();
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    byte[] names = (home + " " + node).getBytes(StandardCharsets.UTF_8);
+    return ByteBuffer.wrap(Sha256.newDigest().digest(names)).getLong();
   }
 
   private synchronized void takeOver(NodeName home) {

@@ -1,8 +1,7 @@
 package dev.mosey.node.config;
 
+import dev.mosey.protocol.id.Sha256;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.HexFormat;
 
@@ -58,13 +57,9 @@ public record ClusterSettings(
   public String digest() {
     String input =
         heartbeatInterval + " " + heartbeatPause + " " + stableAfter + " " + messageBytes;
-    try {
-      byte[] hash =
-          MessageDigest.getInstance("SHA-256").digest(input.getBytes(StandardCharsets.UTF_8));
-      return (shared ? SHARED_PREFIX : "")
-          + HexFormat.of().formatHex(hash).substring(0, DIGEST_CHARACTERS);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+
+    byte[] hash = Sha256.newDigest().digest(input.getBytes(StandardCharsets.UTF_8));
+    return (shared ? SHARED_PREFIX : "")
+        + HexFormat.of().formatHex(hash).substring(0, DIGEST_CHARACTERS);
   }
 }

@@ -24,6 +24,7 @@ import dev.mosey.node.user.Users;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.host.HostEffect.StartWorkload;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.id.Sha256;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
@@ -31,11 +32,8 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -118,10 +116,9 @@ public final class WorkloadFactory {
   private void addTrustedJars(Path directory) {
     try (Stream<Path> jars = Files.list(directory)) {
       for (Path jar : (Iterable<Path>) jars::iterator) {
-        MessageDigest digest = MessageDigest.getInstance("SHA-256");
-        trustedJars.add(HexFormat.of().formatHex(digest.digest(Files.readAllBytes(jar))));
+        trustedJars.add(Sha256.hex(Files.readAllBytes(jar)));
       }
-    } catch (IOException | NoSuchAlgorithmException e) {
+    } catch (IOException e) {
       LOG.warn(
           "event=trusted-jars-unreadable path={} reason=\"{}\"", directory, ErrorMessages.of(e));
     }

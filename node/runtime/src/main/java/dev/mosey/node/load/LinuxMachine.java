@@ -3,11 +3,10 @@ package dev.mosey.node.load;
 import dev.mosey.node.kernel.KernelFile;
 import dev.mosey.node.kernel.KernelText;
 import dev.mosey.node.kernel.RunQueue;
+import dev.mosey.protocol.id.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -119,12 +118,10 @@ public final class LinuxMachine implements MachineProbe {
   private String readMachineId() {
     try {
       byte[] bootId = Files.readAllBytes(procRoot.resolve("sys/kernel/random/boot_id"));
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(bootId);
+      byte[] hash = Sha256.newDigest().digest(bootId);
       return HexFormat.of().formatHex(hash).substring(0, ID_CHARACTERS);
     } catch (IOException e) {
       return null;
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
     }
   }
 

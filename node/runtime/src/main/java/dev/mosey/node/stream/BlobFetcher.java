@@ -4,6 +4,7 @@ import dev.mosey.node.cluster.StreamEndpoint;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.Sha256;
 import dev.mosey.protocol.job.Blob;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -12,7 +13,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -240,21 +240,13 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   /** Verifies the blob's checksum before returning its last bytes. */
   private static final class VerifyingStream extends FilterInputStream {
     private final Blob blob;
-    private final MessageDigest digest = sha256();
+    private final MessageDigest digest = Sha256.newDigest();
     private long remainingBytes;
 
     VerifyingStream(InputStream in, Blob blob) {
       super(in);
       this.blob = blob;
       this.remainingBytes = blob.bytes();
-    }
-
-    private static MessageDigest sha256() {
-      try {
-        return MessageDigest.getInstance("SHA-256");
-      } catch (NoSuchAlgorithmException e) {
-        throw new IllegalStateException("SHA-256 is not available in this JDK", e);
-      }
     }
 
     @Override

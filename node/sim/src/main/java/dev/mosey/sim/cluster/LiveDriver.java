@@ -259,10 +259,6 @@ final class LiveDriver implements Driver, StepClock.Listener {
     return selfState(node, /* useLocalLoad= */ false);
   }
 
-  SimulatedNode node(int number) {
-    return nodes[number];
-  }
-
   SimulatedNode node(NodeName name) {
     return nodes[indexOf(name)];
   }

@@ -62,13 +62,6 @@ public final class OptionTable {
     return new OptionTable(command, optionsByKey, /* stopsAtOperand= */ true);
   }
 
-  /** Returns a copy without the options that have these keys. */
-  public OptionTable without(String... keys) {
-    Map<String, SlurmOption> options = new LinkedHashMap<>(optionsByKey);
-    options.keySet().removeAll(List.of(keys));
-    return new OptionTable(command, options, stopsAtOperand);
-  }
-
   /** Returns a copy with more input variables, given as whitespace-separated VARIABLE=KEY pairs. */
   public OptionTable withVariables(String pairs) {
     Map<String, SlurmOption> options = new LinkedHashMap<>(optionsByKey);

@@ -62,10 +62,4 @@ public record Partitions(Map<String, List<JsonValue>> nodes) {
   public static String ofJob(JsonValue job) {
     return job.text(JobKey.PARTITION, DEFAULT);
   }
-
-  /** True if the job is in a partition of the comma-separated list, or if the list is null. */
-  public static boolean matches(String partitionList, JsonValue job) {
-    return partitionList == null
-        || Stream.of(ofJob(job).split(",")).anyMatch(List.of(partitionList.split(","))::contains);
-  }
 }

@@ -1,12 +1,11 @@
 package dev.mosey.node.gateway.http;
 
 import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.protocol.id.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -154,12 +153,8 @@ public final class WebPage {
   }
 
   private static String digest(byte[] bytes) {
-    try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(bytes);
-      return HexFormat.of().formatHex(digest, 0, 12);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+    byte[] digest = Sha256.newDigest().digest(bytes);
+    return HexFormat.of().formatHex(digest, 0, 12);
   }
 
   private static String resourcePath(String name) throws IOException {

@@ -1,14 +1,13 @@
 package dev.mosey.node.host.live;
 
 import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.protocol.id.Sha256;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -82,10 +81,8 @@ final class CompatibilityProbe {
     try (Stream<Path> walk = Files.find(directory, 1, collector, FileVisitOption.FOLLOW_LINKS)) {
       walk.forEach(file -> {});
       byte[] text = libraries.toString().getBytes(StandardCharsets.UTF_8);
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(text);
+      byte[] digest = Sha256.newDigest().digest(text);
       return HexFormat.of().formatHex(digest, 0, 6);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available in this JDK", e);
     }
   }
 

@@ -7,6 +7,7 @@ import dev.mosey.node.store.disk.AtomicFile;
 import dev.mosey.node.store.disk.BackgroundWriter;
 import dev.mosey.node.store.table.Spool;
 import dev.mosey.policy.host.Guest;
+import dev.mosey.policy.host.GuestBuilder;
 import dev.mosey.policy.lease.Lease;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
@@ -255,37 +256,26 @@ public final class DurableHostStateStore implements HostStateStore {
         !hasExited
             ? Guest.Phase.LEFT
             : record.outputTaken() ? Guest.Phase.ENDED : Guest.Phase.DRAINING;
-    return new Guest(
-        record.id(),
-        record.incarnation(),
-        record.spec(),
-        phase,
-        /* bodyThere= */ false,
-        Lease.NONE,
-        /* startImage= */ null,
-        /* imageReady= */ true,
-        /* entry= */ null,
-        /* lastMove= */ 0,
-        /* move= */ null,
-        record.image(),
-        record.ends(),
-        record.exit(),
-        record.outputTaken(),
-        /* refusal= */ null,
-        Reason.of(record.cause(), record.why()),
-        /* leaving= */ null,
-        record.arrivedAtMillis(),
-        record.startedAtMillis(),
-        record.endedAtMillis(),
-        record.cpuMillis(),
-        /* rssBytes= */ 0,
-        record.progress(),
-        /* savedAtMillis= */ 0,
-        record.cutOff(),
-        record.frozen(),
-        /* devices= */ Map.of(),
-        /* wroteAtMillis= */ 0,
-        /* checkpointFailure= */ null);
+    return GuestBuilder.builder()
+        .phase(phase)
+        .lease(Lease.NONE)
+        .imageReady(true)
+        .why(Reason.of(record.cause(), record.why()))
+        .id(record.id())
+        .incarnation(record.incarnation())
+        .spec(record.spec())
+        .image(record.image())
+        .ends(record.ends())
+        .exit(record.exit())
+        .outputTaken(record.outputTaken())
+        .arrivedAtMillis(record.arrivedAtMillis())
+        .startedAtMillis(record.startedAtMillis())
+        .endedAtMillis(record.endedAtMillis())
+        .cpuMillis(record.cpuMillis())
+        .progress(record.progress())
+        .cutOff(record.cutOff())
+        .frozen(record.frozen())
+        .build();
   }
 
   @Override

@@ -5,6 +5,7 @@ import dev.mosey.node.store.disk.Disk;
 import dev.mosey.node.store.disk.DiskSpaceMonitor;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.disk.StoreSettings;
+import dev.mosey.protocol.id.Sha256;
 import dev.mosey.protocol.job.Blob;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
@@ -20,7 +21,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -122,7 +122,7 @@ public final class FileBlobStore implements BlobStore {
    */
   @Override
   public Blob put(byte[] content) {
-    String name = HexFormat.of().formatHex(sha256().digest(content));
+    String name = HexFormat.of().formatHex(Sha256.newDigest().digest(content));
     synchronized (renameLock) {
       IndexEntry entry = index.get(name);
       if (entry != null && entry.generation() > 0 && space.admitsNewWork()) {
@@ -158,7 +158,7 @@ public final class FileBlobStore implements BlobStore {
     long reservedBytes = 0;
     Blob blob = null;
     try (Disk.DiskFile file = create(temporary)) {
-      MessageDigest digest = sha256();
+      MessageDigest digest = Sha256.newDigest();
       long size = 0;
       byte[] chunk = new byte[CHUNK_BYTES];
       for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
@@ -226,7 +226,7 @@ public final class FileBlobStore implements BlobStore {
   }
 
   private static String hash(Path file) throws IOException {
-    MessageDigest digest = sha256();
+    MessageDigest digest = Sha256.newDigest();
     ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
     try (FileChannel in = FileChannel.open(file, StandardOpenOption.READ)) {
       while (in.read(chunk) >= 0) {
@@ -451,18 +451,10 @@ public final class FileBlobStore implements BlobStore {
   @Override
   public void close() {}
 
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this JDK does not provide SHA-256", e);
-    }
-  }
-
   /** Hashes the bytes as they are read, and verifies the hash at the end of the stream. */
   private final class VerifyingInputStream extends FilterInputStream {
     private final String name;
-    private final MessageDigest digest = sha256();
+    private final MessageDigest digest = Sha256.newDigest();
     private boolean isHashChecked;
 
     VerifyingInputStream(InputStream in, String name) {

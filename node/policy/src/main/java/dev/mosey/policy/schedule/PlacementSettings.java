@@ -23,15 +23,17 @@ public record PlacementSettings(
     Duration visibleAfter,
     Duration migrationTimeout) {
   /** The daemon's defaults. */
-  public static final PlacementSettings DEFAULTS = withOfferLifetime(Duration.ofSeconds(10));
+  public static final PlacementSettings DEFAULTS =
+      withOfferTiming(Duration.ofMillis(20), Duration.ofSeconds(10));
 
-  /** Returns the defaults with another lifetime for offers and reservation requests. */
-  public static PlacementSettings withOfferLifetime(Duration invitationAgeMax) {
+  /** Returns the defaults with another rate limit and lifetime for offers. */
+  public static PlacementSettings withOfferTiming(
+      Duration invitationPause, Duration invitationAgeMax) {
     return new PlacementSettings(
         /* lookAhead= */ 64,
         /* offerRecipientsMax= */ 4,
         /* invitationInterval= */ Duration.ofSeconds(2),
-        /* invitationPause= */ Duration.ofMillis(20),
+        invitationPause,
         /* probesMax= */ 16,
         /* probeTimeout= */ Duration.ofMillis(20),
         invitationAgeMax,

@@ -8,6 +8,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.load.LoadReport;
 import dev.mosey.protocol.wire.HomeUse;
 import dev.mosey.protocol.wire.NextJob;
+import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,9 +27,12 @@ final class SchedulerNetwork {
 
   private static final long STALL_MILLIS = 60_000;
 
-  /** Offers are not renewed during skipped time, so they must not expire. */
+  /**
+   * Offers are not renewed during skipped time, so they must not expire. Their renewal just before
+   * the next event must not start a pause that delays this event.
+   */
   private static final PlacementSettings SKIPPING_SETTINGS =
-      PlacementSettings.withOfferLifetime(ChronoUnit.MILLENNIA.getDuration());
+      PlacementSettings.withOfferTiming(Duration.ZERO, ChronoUnit.MILLENNIA.getDuration());
 
   final PlacementSettings settings;
   final Set<NodeName> members;

@@ -97,7 +97,10 @@ public final class ShellSyntaxCheck {
 
   private boolean isOnPath(String program) {
     String path = context.caller().variable("PATH");
-    for (String pathEntry : path == null || program.isEmpty() ? new String[0] : path.split(":")) {
+    if (path == null || program.isEmpty() || program.contains("/")) {
+      return false;
+    }
+    for (String pathEntry : path.split(":")) {
       Path file = resolveOrNull(pathEntry + "/" + program);
       if (file != null && Files.isRegularFile(file) && Files.isExecutable(file)) {
         return true;

@@ -75,7 +75,7 @@ class ShellSyntaxCheckTest {
 
   @Test
   void acceptsOrdinaryCommandWithoutWarning() {
-    for (String line : List.of("ls -l", "/opt/elsewhere/run", "nowhere", "sh -c a|b")) {
+    for (String line : List.of("ls -l", "./ls", "/opt/elsewhere/run", "nowhere", "sh -c a|b")) {
       assertThat(cli.run("mosq submit " + line)).isEqualTo(new CliResult(0, "alpha.19\n", ""));
     }
   }

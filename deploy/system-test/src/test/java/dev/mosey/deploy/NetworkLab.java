@@ -69,7 +69,7 @@ final class NetworkLab implements AutoCloseable {
   /** Adds a machine whose first interface is a container bridge, as on many desktops. */
   void add(String name, String address) {
     network.addUnplugged(name);
-    machines.put(name, new Machine(network.commandPrefix(name)));
+    machines.put(name, new Machine(network.commandPrefixWithHardware(name)));
     on(name, "hostname " + name + "; mount --bind " + hostsFile + " /etc/hosts");
     on(name, "ip link add docker0 up type bridge; ip addr add 172.17.0.1/16 dev docker0");
     plug(name, "eth0", "lab", address);

@@ -83,6 +83,14 @@ public final class VirtualNetwork implements AutoCloseable {
     return List.of("ip", "netns", "exec", namespace(name));
   }
 
+  /**
+   * Like {@link #commandPrefix}, but {@code /sys} still shows this machine's network cards. A node
+   * needs their addresses to tell a renamed machine from a clone.
+   */
+  public List<String> commandPrefixWithHardware(String name) {
+    return List.of("nsenter", "--net=/run/netns/" + namespace(name));
+  }
+
   /** Pulls a machine's cable. */
   public void partition(String name) {
     ipOn(HUB, "link set %s down".formatted(hubLink(name, "eth0")));

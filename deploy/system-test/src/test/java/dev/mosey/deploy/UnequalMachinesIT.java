@@ -45,6 +45,23 @@ class UnequalMachinesIT {
           .isEqualTo("20000\n80000\n");
       assertThat(lab.shell("beta").run("mosctl", "status", "-o", "json"))
           .contains("\"cores\":4", "\"slots\":4", "\"speed\":0.2");
+      checkDryRunsWithoutBeta(lab);
+    } finally {
+      Files.delete(system.resolve("usr"));
+      Files.delete(system.resolve("etc"));
     }
+  }
+
+  private static void checkDryRunsWithoutBeta(Testbed lab) {
+    String awaitAnswer =
+        "for i in $(seq 200); do mosq submit --dry-run --on beta true | grep \"$0\" && exit; sleep"
+            + " 0.2; done; exit 1";
+    Shell alpha = lab.shell("alpha");
+    alpha.run("mosctl", "drain", "beta");
+    assertThat(alpha.run("sh", "-c", awaitAnswer, "would wait"))
+        .contains("no suitable node is accepting tasks");
+    lab.kill("beta");
+    assertThat(alpha.run("sh", "-c", awaitAnswer, "would wait.*unreachable"))
+        .contains("unreachable: beta");
   }
 }

@@ -50,6 +50,13 @@ public final class PlacementObstacles {
     return candidates;
   }
 
+  /** True if some nodes suit a job, but all of those are drained, blocked or otherwise closed. */
+  public static boolean areAllClosed(List<Candidate> nodes) {
+    List<Candidate> suitable = nodes.stream().filter(node -> !node.lasting()).toList();
+    return !suitable.isEmpty()
+        && suitable.stream().allMatch(node -> node.cause() == Cause.NODE_CLOSED);
+  }
+
   /**
    * Explains why none of the hosts can ever run the job as configured. Returns empty if one can,
    * even if only later.

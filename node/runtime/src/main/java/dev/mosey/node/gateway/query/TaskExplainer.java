@@ -5,6 +5,7 @@ import static java.time.temporal.ChronoUnit.SECONDS;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.policy.home.queue.PendingReason;
+import dev.mosey.policy.place.PlacementObstacles;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MoveView;
@@ -227,9 +228,7 @@ public final class TaskExplainer {
     if (nodes.stream().anyMatch(Candidate::could)) {
       return "a node has free capacity";
     }
-    List<Candidate> suitable = nodes.stream().filter(node -> !node.lasting()).toList();
-    if (!suitable.isEmpty()
-        && suitable.stream().allMatch(node -> node.cause() == Cause.NODE_CLOSED)) {
+    if (PlacementObstacles.areAllClosed(nodes)) {
       return "no suitable node is accepting tasks";
     }
     if (nodes.isEmpty() || !nodes.stream().allMatch(Candidate::lasting)) {

@@ -1,9 +1,12 @@
 package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.gateway.query.ActorQueries;
+import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.place.BestNodes;
+import dev.mosey.policy.place.PlacementObstacles;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.job.JobSpec;
 import java.util.LinkedHashMap;
@@ -17,7 +20,8 @@ final class PlacementPreview {
   private PlacementPreview() {}
 
   /** Describes where a task would be placed now, for {@code --dry-run}. */
-  static CompletableFuture<Map<String, Object>> describe(ActorQueries queries, JobSpec spec) {
+  static CompletableFuture<Map<String, Object>> describe(
+      ActorQueries queries, JobSpec spec, ClusterQueries cluster) {
     record Preview(
         List<BestNodes.Choice> choices,
         List<Candidate> candidates,
@@ -39,7 +43,8 @@ final class PlacementPreview {
                   "message",
                   preview.choices().isEmpty()
                       ? "the job would wait: "
-                          + preview.unschedulableReason().orElse("no node has free capacity")
+                          + preview.unschedulableReason().orElse(describeWait(preview.candidates()))
+                          + describeUnreachable(spec, cluster)
                       : "the job would start on " + preview.choices().getFirst().node());
               DirectoryRules.singleNodeNotice(spec).ifPresent(note -> body.put("note", note));
               body.put("nodes", preview.candidates());
@@ -54,5 +59,23 @@ final class PlacementPreview {
   static CompletableFuture<Optional<String>> unschedulableReason(
       ActorQueries queries, JobSpec spec) {
     return queries.queryScheduler(view -> view.explainUnschedulable(spec));
+  }
+
+  private static String describeWait(List<Candidate> nodes) {
+    return PlacementObstacles.areAllClosed(nodes)
+        ? "no suitable node is accepting tasks"
+        : "no node has free capacity";
+  }
+
+  /** Names the unreachable nodes that suit the job, which the scheduler does not consider. */
+  static String describeUnreachable(JobSpec spec, ClusterQueries cluster) {
+    List<String> names =
+        cluster.nodes().stream()
+            .filter(node -> !node.reachable() && !cluster.isSelf(node.name()))
+            .map(node -> new NodeProfile.Member(node.name(), node.resources()))
+            .filter(Eligibility.of(spec)::allows)
+            .map(node -> node.name().value())
+            .toList();
+    return names.isEmpty() ? "" : "; unreachable: " + String.join(", ", names);
   }
 }

@@ -327,7 +327,7 @@ public final class SubmitApi {
   private CompletableFuture<ApiResponse> sendToHome(
       ApiRequest request, SubmitRequest submission, JobSpec spec) {
     if (request.flag("dry_run")) {
-      return PlacementPreview.describe(queries, spec).thenApply(ApiResponse::ok);
+      return PlacementPreview.describe(queries, spec, clusterQueries).thenApply(ApiResponse::ok);
     }
     for (Blob blob : blobsOf(spec)) {
       if (!blobs.has(blob)) {
@@ -440,7 +440,13 @@ public final class SubmitApi {
     return runsAnywhere
         ? CompletableFuture.completedFuture(Optional.empty())
         : PlacementPreview.unschedulableReason(queries, spec)
-            .thenApply(reason -> reason.map(text -> "no node can currently run this job: " + text))
+            .thenApply(
+                reason ->
+                    reason.map(
+                        text ->
+                            "no node can currently run this job: "
+                                + text
+                                + PlacementPreview.describeUnreachable(spec, clusterQueries)))
             .exceptionally(failure -> Optional.empty()) // The job has been accepted regardless.
             .thenApply(warning -> joinNotes(warning, DirectoryRules.singleNodeNotice(spec)));
   }

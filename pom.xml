@@ -209,7 +209,6 @@
             <properties>
               <configurationParameters>
                 ${test.parameters}
-                junit.jupiter.execution.timeout.default = 6 m
                 junit.jupiter.execution.parallel.enabled = ${it.parallel}
                 junit.jupiter.execution.parallel.config.fixed.parallelism = ${it.classes}
                 junit.jupiter.execution.parallel.config.fixed.max-pool-size = ${it.classes}

@@ -32,7 +32,7 @@
           <properties>
             <configurationParameters>
               ${test.parameters}
-              junit.jupiter.execution.timeout.default = 20 m
+              junit.jupiter.execution.timeout.default = 10 m
             </configurationParameters>
           </properties>
         </configuration>

@@ -12,15 +12,21 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Checks that with {@code MOSEY_FORMAT=json} every command prints one value that matches its
- * published schema.
+ * published schema. The tests share one cluster, which the last one discards.
  */
 @Order(1) // Starts first because this is one of the slowest classes.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class JsonIT {
   private static Installation mosey;
   private static Schemas schemas;
@@ -106,8 +112,16 @@ class JsonIT {
     return schemas.index().get(command);
   }
 
+  @AfterEach
+  void reportProblems() {
+    List<String> found = List.copyOf(problems);
+    problems.clear();
+    assertThat(found).isEmpty();
+  }
+
   @Test
-  void everyCommandPrintsOneValueMatchingSchema() throws IOException {
+  @Order(1)
+  void jobCommandsMatchSchemas() throws IOException {
     check("mosq submit -J patient --hold -m 200M --on alpha -- sleep 600");
     check("mosq submit -a 1-3 -- sh -c", "exit $((MOSEY_TASK / 3))");
     checkFailure("mosq wait alpha.2");
@@ -154,16 +168,11 @@ class JsonIT {
     check("mosq show alpha.3");
     check("mosq why alpha.3");
     check("moskillall -CONT");
-    checkNodeCommands();
-    check("mosq cancel alpha.3");
-    check("mosq cancel alpha.1 alpha.3");
-    checkSimulatorCommands();
-    checkServiceCommands();
-    assertThat(problems).isEmpty();
-    assertThat(coveredCommands).isEqualTo(new TreeSet<>(schemas.index().keySet()));
   }
 
-  private void checkNodeCommands() {
+  @Test
+  @Order(2)
+  void nodeCommandsMatchSchemas() {
     check("mosctl status");
     check("mosctl status alpha -o json");
     for (String command :
@@ -197,9 +206,13 @@ class JsonIT {
     check("tune costs");
     check("tune_mosix");
     check("prep_tune");
+    check("mosq cancel alpha.3");
+    check("mosq cancel alpha.1 alpha.3");
   }
 
-  private void checkSimulatorCommands() {
+  @Test
+  @Order(3)
+  void simulatorCommandsMatchSchemas() {
     check("mosim run bag --tasks 20");
     check("mosim compare bag --tasks 20 --seeds 2");
     check("mosim curve bag --values 0,1 --tasks 20 --seeds 2");
@@ -208,7 +221,9 @@ class JsonIT {
     checkFailure("mosim protocol --nodes 1");
   }
 
-  private void checkServiceCommands() throws IOException {
+  @Test
+  @Order(4)
+  void serviceCommandsMatchSchemas() throws IOException {
     check("moskey show");
     check("moskey show --token");
     checkFailure("moskey token");
@@ -257,5 +272,6 @@ class JsonIT {
     check("mosctl shutdown beta");
     check("mosixd stop alpha");
     check("mosixd discard --force");
+    assertThat(coveredCommands).isEqualTo(new TreeSet<>(schemas.index().keySet()));
   }
 }

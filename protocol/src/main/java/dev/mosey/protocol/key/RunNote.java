@@ -13,14 +13,21 @@ import java.util.Optional;
  *
  * @param name the node's name
  * @param pid the daemon's process id
- * @param startedAtMillis the process's start time in epoch milliseconds, which guards against pid
- *     reuse
+ * @param startedAtMillis the process's start time in epoch milliseconds
  * @param bootId the machine's boot id, because several machines may share the home directory
  * @param url the URL of the HTTP API
  * @param here the URL without TLS for local tools; null if written by the first release
+ * @param startTicks the process's start time in clock ticks since boot, which guards against pid
+ *     reuse even if the wall clock is set; 0 if written by an older release
  */
 public record RunNote(
-    String name, long pid, long startedAtMillis, String bootId, String url, String here) {
+    String name,
+    long pid,
+    long startedAtMillis,
+    String bootId,
+    String url,
+    String here,
+    long startTicks) {
   private static final long START_TOLERANCE_MILLIS = 2_000;
 
   /**
@@ -28,6 +35,14 @@ public record RunNote(
    * /proc/PID/stat}.
    */
   private static final int THREAD_COUNT_FIELD = 17;
+
+  private static final int START_TICKS_FIELD = 19;
+
+  /** Creates a note that identifies its process by the wall clock. */
+  public RunNote(
+      String name, long pid, long startedAtMillis, String bootId, String url, String here) {
+    this(name, pid, startedAtMillis, bootId, url, here, /* startTicks= */ 0);
+  }
 
   /** Creates a note without a separate local URL. */
   public RunNote(String name, long pid, long startedAtMillis, String bootId, String url) {
@@ -37,7 +52,23 @@ public record RunNote(
   /** Creates a note for the current process. */
   public static RunNote ofThisProcess(String name, String url, String localUrl) {
     ProcessHandle self = ProcessHandle.current();
-    return new RunNote(name, self.pid(), startMillis(self), currentBootId(), url, localUrl);
+    return new RunNote(
+        name,
+        self.pid(),
+        startMillis(self),
+        currentBootId(),
+        url,
+        localUrl,
+        startTicksOf(self.pid()));
+  }
+
+  /** Returns a process's start time in clock ticks since boot, or 0 if it does not exist. */
+  public static long startTicksOf(long pid) {
+    try {
+      return Long.parseLong(statFields(readStat(pid))[START_TICKS_FIELD]);
+    } catch (IOException e) {
+      return 0;
+    }
   }
 
   /** Returns the URL that local tools should use. */
@@ -77,16 +108,28 @@ public record RunNote(
     return currentBootId().equals(bootId)
         && ProcessHandle.of(pid)
             .filter(ProcessHandle::isAlive)
-            .filter(
-                process ->
-                    Math.abs(startMillis(process) - startedAtMillis) < START_TOLERANCE_MILLIS)
+            .filter(this::hasSameStart)
             .filter(process -> !isZombie(process.pid()))
             .isPresent();
   }
 
+  private boolean hasSameStart(ProcessHandle process) {
+    return startTicks == 0
+        ? Math.abs(startMillis(process) - startedAtMillis) < START_TOLERANCE_MILLIS
+        : startTicks == startTicksOf(pid);
+  }
+
+  private static String readStat(long pid) throws IOException {
+    return Files.readString(Path.of("/proc/" + pid + "/stat"));
+  }
+
+  private static String[] statFields(String stat) {
+    return stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+  }
+
   private static boolean isZombie(long pid) {
     try {
-      return isZombie(Files.readString(Path.of("/proc/" + pid + "/stat")));
+      return isZombie(readStat(pid));
     } catch (IOException e) {
       return true;
     }
@@ -98,7 +141,7 @@ public record RunNote(
    * state and the thread count must come from one read.
    */
   static boolean isZombie(String stat) {
-    String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+    String[] fields = statFields(stat);
     return fields[0].equals("Z") && fields[THREAD_COUNT_FIELD].equals("1");
   }
 

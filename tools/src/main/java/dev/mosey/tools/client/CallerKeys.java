@@ -274,7 +274,8 @@ public final class CallerKeys {
           (long) note.number("started_at_millis"),
           note.text("boot_id", ""),
           note.text("url", ""),
-          note.text("here"));
+          note.text("here"),
+          (long) note.number("start_ticks"));
     } catch (IllegalArgumentException e) {
       return null;
     }

@@ -153,7 +153,7 @@ final class Daemons {
     long startedAt = process.info().startInstant().map(Instant::toEpochMilli).orElse(0L);
     JsonValue.Members json = new JsonValue.Members().put("name", name).put("pid", process.pid());
     json.put("started_at_millis", startedAt).put("boot_id", CallerKeys.bootId()).put("url", "");
-    json.put("log_from", logOffset);
+    json.put("log_from", logOffset).put("start_ticks", RunNote.startTicksOf(process.pid()));
     Files.writeString(nodes.startFile(name), json + "\n");
   }
 

@@ -7,6 +7,7 @@ import dev.mosey.machines.Shell;
 import dev.mosey.machines.Testbed;
 import dev.mosey.machines.TestbedException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,7 +65,7 @@ public final class Demo {
    * Runs the demo with the distribution in the first argument. Exits with 0 only if all steps
    * succeed.
    */
-  public static void main(String[] arguments) throws IOException {
+  public static void main(String[] arguments) {
     Path distribution = Path.of(arguments[0]).toAbsolutePath();
     int status = 1;
     try (Testbed cluster =
@@ -81,6 +82,9 @@ public final class Demo {
         System.err.println("demo: " + e.getMessage());
         System.err.println("hint: the nodes' logs are kept in " + cluster.directory());
       }
+    } catch (TestbedException | IOException | UncheckedIOException e) {
+      System.err.println("demo: " + e.getMessage());
+      status = 1;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -37,6 +37,8 @@ const char *prepare_checkpoint(const struct options *options, bool includes_lock
     reason = stop_once(options, includes_locks, stopped, snapshot, &is_transient);
   }
   if (!reason) timerfds_prepare(snapshot);
+  if (!reason) epoll_drop_files(snapshot);
   if (!reason) reason = deleted_files_replace(snapshot);
+  if (!reason) reason = deleted_files_check_restorable(snapshot);
   return reason;
 }

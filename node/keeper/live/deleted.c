@@ -11,6 +11,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -236,4 +237,34 @@ const char *deleted_files_replace(struct snapshot *snapshot) {
   CLEAR(replacements);
   if (!reason) snapshot_take(snapshot);
   return reason;
+}
+
+/* CRIU restores a deleted file by creating it again, in the nearest directory that still exists. */
+static bool can_recreate(const char *path) {
+  if (*path != '/' || starts_with(path, "/memfd:") || is_kernel_path(path)) return true;
+  char copy[PATH_MAX];
+  snprintf(copy, sizeof copy, "%s", path);
+  char *directory = dirname(copy);
+  while (directory[1] && access(directory, F_OK) < 0) directory = dirname(directory);
+  return access(directory, W_OK) == 0;
+}
+
+static const char *deleted_program(pid_t pid) {
+  static char path[PATH_MAX];
+  ssize_t size = readlink(format("/proc/%d/exe", pid), path, sizeof path - 1);
+  path[size > 0 ? size : 0] = 0;
+  return strip_deleted(path) ? path : NULL;
+}
+
+const char *deleted_files_check_restorable(const struct snapshot *snapshot) {
+  const char *lost = NULL;
+  EACH(mapping, snapshot->mappings) {
+    if (lost || (mapping != snapshot->mappings.items && mapping[-1].pid == mapping->pid)) continue;
+    const char *program = deleted_program(mapping->pid);
+    if (program && !can_recreate(program)) lost = program;
+  }
+  EACH(descriptor, snapshot->descriptors) {
+    if (!lost && descriptor->is_deleted && !can_recreate(descriptor->path)) lost = descriptor->path;
+  }
+  return lost ? format("the job uses %s, which has been replaced or deleted and could not be restored", lost) : NULL;
 }

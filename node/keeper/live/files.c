@@ -91,7 +91,7 @@ static bool fresh_stat(const char *path, struct stat *file) {
 /* ---- at a checkpoint ---- */
 
 static void add(const char *path, enum use use) {
-  if (*path != '/' || is_below(path, SHM_DIR) || is_below(path, "/proc") || is_below(path, "/sys")) return;
+  if (*path != '/' || is_below(path, SHM_DIR) || is_kernel_path(path)) return;
   /* The mappings of one file are adjacent, so searching backwards is quick. */
   for (size_t i = records.count; i-- > 0;) {
     if (strcmp(records.items[i].path, path) != 0) continue;

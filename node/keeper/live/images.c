@@ -198,7 +198,7 @@ static bool write_notes(const struct options *options, const char *directory, co
   waits_write_notes(file);
   attributes_write_notes(file, snapshot);
   files_write_notes(file, snapshot, options->directory);
-  scratch_write_notes(file, snapshot, image->started_ns, options->directory);
+  scratch_write_notes(file, snapshot, image->started_ns, options);
   bool written = (!request.includes_libraries || libraries_write(file, directory, snapshot, request.base_image)) && !ferror(file);
   return fclose(file) == 0 && written;
 }
@@ -331,6 +331,7 @@ static bool read_note(const char *name, char *value, const char *directory, stru
   if (strcmp(name, "library") == 0) return libraries_read_note(value);
   if (strcmp(name, "program") == 0) return libraries_read_legacy_note(value, directory);
   if (strcmp(name, "scratch") == 0) return scratch_read_note(value);
+  if (strcmp(name, "scratch-created-ns") == 0) scratch_read_creation_time(value);
   if (strcmp(name, "call") == 0) waits_read_note(value);
   if (strcmp(name, "wipe-on-fork") == 0) attributes_read_wipe_on_fork(value);
   if (strcmp(name, "scheduling") == 0) attributes_read_scheduling(value);

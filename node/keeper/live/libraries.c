@@ -150,8 +150,16 @@ static bool redirect(struct library *library, int source, off_t offset) {
   return library->is_redirected;
 }
 
+/* The job would fail when it loads more of that software. Only a library's name may differ, since it has a version. */
+static bool is_software_missing(const struct library *library) {
+  const char *name = strrchr(library->path, '/');
+  bool is_executable = (library->mode & 0111) && !strstr(name, ".so");
+  return access(is_executable ? library->path : format("%.*s/", (int)(name - library->path), library->path), F_OK) < 0;
+}
+
 const char *libraries_restore(const char *image) {
   EACH(library, libraries) {
+    if (is_software_missing(library)) return format("the job uses %s, which is not installed on this node", library->path);
     bool is_in_this_image = library->base_offset == IN_THIS_IMAGE;
     int source = is_in_this_image ? open(format("%s/%s", image, library->name), O_RDONLY | O_CLOEXEC) : dup(base_image_descriptor());
     off_t offset = is_in_this_image ? 0 : library->base_offset;

@@ -37,6 +37,7 @@ struct options {
   const char *export;      /* a directory on the mount of the home's files; NULL: there is no mount */
   char *input_file;        /* the path of stdin if that is a regular file, otherwise NULL */
   bool is_root;            /* root on the host needs no user namespace */
+  LIST(const char *) portable_directories; /* files below these do not tie the job to this machine */
   char **argv;
 };
 
@@ -111,6 +112,7 @@ void resume_all(struct stopped *stopped);
  * lines of the file "live" in an image. A function that reads one gets the line without its first word.
  */
 
+struct descriptor;
 struct snapshot;
 
 /* checkpoint.c: on success the job is stopped and the snapshot describes it. The caller resumes the job either way. */
@@ -151,6 +153,7 @@ void waits_read_note(const char *words);
 
 const char *deleted_files_obstacle(const struct snapshot *snapshot);
 const char *deleted_files_replace(struct snapshot *snapshot);
+const char *deleted_files_check_restorable(const struct snapshot *snapshot);
 
 /* attributes.c: restore while the job is still stopped */
 
@@ -158,6 +161,11 @@ void attributes_write_notes(FILE *notes, const struct snapshot *snapshot);
 void attributes_read_wipe_on_fork(const char *words);
 void attributes_read_scheduling(const char *words);
 const char *attributes_restore(void);
+
+/* polling.c */
+
+bool is_eventfd_semaphore(const struct descriptor *descriptor);
+void epoll_drop_files(const struct snapshot *snapshot);
 
 /* timerfds.c: both run while the job is stopped */
 
@@ -173,7 +181,8 @@ const char *files_restore(const char *shared_directory, bool *is_stale);
 
 /* scratch.c */
 
-void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t job_started_ns, const char *working_directory);
+void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t job_started_ns, const struct options *options);
+void scratch_read_creation_time(const char *words);
 bool scratch_read_note(char *words);
 const char *scratch_check(void);
 

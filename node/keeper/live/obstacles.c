@@ -42,6 +42,7 @@ static const char *descriptor_obstacle(const struct descriptor *descriptor) {
   if (starts_with(path, "anon_inode:[io_uring]")) return "the job uses io_uring";
   if (starts_with(path, "anon_inode:[userfaultfd]")) return "the job uses userfaultfd";
   if (starts_with(path, "anon_inode:inotify") && getuid()) return "the job watches files with inotify";
+  if (is_eventfd_semaphore(descriptor)) return "the job uses an eventfd as a semaphore";
   if (starts_with(path, "/dev/ptmx") || starts_with(path, "/dev/pts/")) return TERMINAL;
   if (S_ISBLK(descriptor->file.st_mode) || (S_ISCHR(descriptor->file.st_mode) && major(descriptor->file.st_rdev) != MEMORY_DEVICES))
     return format("the job has the device %s open", path);
@@ -131,6 +132,9 @@ static const char *transient_descriptor_obstacle(const struct descriptor *descri
     return format("the job uses the named pipe %s, whose other end is outside the job", path);
   if (S_ISDIR(descriptor->file.st_mode) && is_private && descriptor->position != 0)
     return format("the job is reading the directory %s, and a copy would list its files in another order", path);
+  /* Programs that walk a tree compare device numbers, which differ between nodes. libuv keeps "/" open as a spare. */
+  if (S_ISDIR(descriptor->file.st_mode) && !is_private && !is_kernel_path(path) && strcmp(path, "/") != 0)
+    return format("the job has the directory %s open, and could miss files after a migration", path);
   return NULL;
 }
 
@@ -159,6 +163,16 @@ static int check_robust_mutexes(pid_t thread) {
   return 0;
 }
 
+/* These have no directory open, but skip a file whose device number changes between stat and open. */
+static int check_copying(pid_t pid) {
+  char name[32];
+  read_proc_file(pid, "comm", name, sizeof name);
+  name[strcspn(name, "\n")] = 0;
+  bool copies = strcmp(name, "cp") == 0 || strcmp(name, "mv") == 0 || strcmp(name, "install") == 0;
+  if (!obstacle && copies && state_of(pid) != 'Z') obstacle = format("the job is running %s, which could skip a file after a migration", name);
+  return 0;
+}
+
 const char *transient_obstacle(const struct snapshot *snapshot) {
   job = snapshot;
   obstacle = deleted_files_obstacle(snapshot);
@@ -166,6 +180,7 @@ const char *transient_obstacle(const struct snapshot *snapshot) {
     if (!obstacle) obstacle = transient_descriptor_obstacle(descriptor);
   }
   each_thread(check_robust_mutexes);
+  each_process(check_copying);
   job = NULL;
   return obstacle;
 }

@@ -14,7 +14,7 @@
 
 static struct snapshot *current;
 
-static bool strip_deleted(char *path) {
+bool strip_deleted(char *path) {
   static const char suffix[] = " (deleted)";
   size_t size = strlen(path), suffix_size = sizeof suffix - 1;
   struct stat file;

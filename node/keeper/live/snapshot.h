@@ -40,6 +40,8 @@ struct snapshot {
 void snapshot_take(struct snapshot *snapshot);
 void snapshot_free(struct snapshot *snapshot);
 
+/* Removes the suffix with which /proc marks a deleted file, and returns whether there was one. */
+bool strip_deleted(char *path);
 /* The path under /proc that opens the descriptor's file, even a deleted one. */
 const char *descriptor_link(const struct descriptor *descriptor);
 /* Returns a duplicate of another process's descriptor, or -1. */

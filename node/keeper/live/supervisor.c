@@ -12,6 +12,7 @@
  * input is in flight. If save or keep is refused, the reply is "unable REASON" and the job continues unaffected.
  */
 #define _GNU_SOURCE
+#include "../view/view.h"
 #include "live.h"
 #include "snapshot.h"
 
@@ -117,6 +118,7 @@ static const char *setup_mounts(void) {
   int cache = open_criu_cache();
   if (mount("tmpfs", SHM_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777") < 0) return "cannot mount a private " SHM_DIR " for the job";
   if (mkdir(INTERNAL_DIR, 0700) < 0) return "cannot create " INTERNAL_DIR;
+  cover_ssh_config(INTERNAL_DIR);
   char fd_path[64];
   snprintf(fd_path, sizeof fd_path, "/proc/self/fd/%d", cache);
   if (cache >= 0) bind_directory(fd_path, CRIU_CACHE_DIR);
@@ -189,8 +191,9 @@ static char *translate_path(char *path) {
 
 static void use_private_dir(void) {
   char *directory = translate_path(options->directory);
+  const char *chosen = getenv("TMPDIR");
   if (directory != options->directory && chdir(directory) == 0) setenv("PWD", directory, 1);
-  if (access(PRIVATE_DIR "/tmp", X_OK) == 0) setenv("TMPDIR", PRIVATE_DIR "/tmp", 1);
+  if (access(PRIVATE_DIR "/tmp", X_OK) == 0) setenv("TMPDIR", PRIVATE_DIR "/tmp", !chosen || !*chosen);
   if (getenv("MOSEY_STEP_DIR") && access(PRIVATE_DIR, W_OK) == 0) {
     setenv("MOSEY_STEP_DIR", PRIVATE_DIR, 1);
     setenv("MOSEY_STEP_LIVE", "1", 1);

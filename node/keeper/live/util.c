@@ -96,3 +96,5 @@ bool copy_file(const char *from, const char *to) {
   if (out_fd >= 0) close(out_fd);
   return copied;
 }
+
+bool is_kernel_path(const char *path) { return is_below(path, "/proc") || is_below(path, "/sys"); }

@@ -51,6 +51,8 @@ bool write_text(const char *path, const char *text);
 bool starts_with(const char *text, const char *prefix);
 /* Whether the path is the directory or is inside it. */
 bool is_below(const char *path, const char *directory);
+/* Whether the path is in /proc or /sys. */
+bool is_kernel_path(const char *path);
 int64_t nanos(struct timespec time);
 int64_t now_ns(clockid_t clock);
 

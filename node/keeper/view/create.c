@@ -158,6 +158,7 @@ _Noreturn void create(char **arguments) {
   bind_host_copies(exports, count, private);
   if (user != own_user) prepend_line("/etc/passwd", join_path(private, "passwd"), arguments[2]);
   if (group != own_group) prepend_line("/etc/group", join_path(private, "group"), arguments[3]);
+  cover_ssh_config(private);
   bind_exports(exports, count, staging);
   _exit(send(channel[0], "", 1, MSG_NOSIGNAL) != 1);
 }

@@ -34,4 +34,7 @@ void make_mount_point(const char *path);
 /* Covers /etc/passwd or /etc/group with a copy that begins with the line. */
 void prepend_line(const char *file, const char *copy, const char *line);
 
+/* ssh_config.c: the directory for the copies is private to the mount namespace */
+void cover_ssh_config(const char *copies);
+
 #endif

@@ -155,6 +155,10 @@ public final class CriuCheckpointer extends Checkpointer {
         && origin.path().equals(request.spec().cwd())) {
       command.add("-s");
     }
+    if (request.spec().exports() != null) {
+      request.spec().exports().directories().forEach(path -> command.addAll(List.of("-x", path)));
+    }
+    command.addAll(List.of("-x", request.visiblePath(request.directory()).toString()));
     if (request.files() != null) {
       command.addAll(List.of("-m", request.files().mount().anyExport()));
     }

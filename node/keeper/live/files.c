@@ -228,10 +228,11 @@ static const char *check(struct record *record, const char *directory, bool *is_
   return format("%s was changed after the checkpoint", record->path);
 }
 
-const char *files_restore(const char *directory, bool *is_stale) {
+const char *files_restore(const char *directory, bool may_truncate, bool *is_stale) {
   const char *reason = NULL;
   EACH(record, records) {
     if (!reason) reason = check(record, directory, is_stale);
+    if (!reason && record->must_truncate && !may_truncate) reason = format("%s was changed after the checkpoint", record->path);
   }
   /* No file is truncated unless all have passed the check. */
   EACH(record, records) {

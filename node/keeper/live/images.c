@@ -380,7 +380,7 @@ static const char *restore_files(const struct options *options, struct image *im
   if (!reason && !memory_prepare(source)) reason = "the checkpoint is damaged";
   if (!reason) reason = libraries_restore(source);
   if (!reason) reason = scratch_check();
-  if (!reason) reason = files_restore(options->shares_directory ? options->directory : NULL, &image->is_stale);
+  if (!reason) reason = files_restore(options->shares_directory ? options->directory : NULL, !options->is_staged, &image->is_stale);
   if (!reason && !criu_apply_edits(source)) reason = "the checkpoint is damaged";
   libraries_clear();
   return reason;

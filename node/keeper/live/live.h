@@ -36,6 +36,7 @@ struct options {
   bool shares_directory;   /* every node that runs the job sees the same working directory */
   const char *export;      /* a directory on the mount of the home's files; NULL: there is no mount */
   char *input_file;        /* the path of stdin if that is a regular file, otherwise NULL */
+  bool is_staged;          /* the job still exists on another node, and may continue there */
   bool is_root;            /* root on the host needs no user namespace */
   LIST(const char *) portable_directories; /* files below these do not tie the job to this machine */
   char **argv;
@@ -137,6 +138,8 @@ const char *locks_adopt(const struct options *options, bool *is_stale);
 const char *permanent_obstacle(const struct snapshot *snapshot);
 const char *transient_obstacle(const struct snapshot *snapshot);
 bool has_unmovable_connection(const struct snapshot *snapshot);
+/* Whether a second copy of the job would share or compete for a port, a named socket or a named pipe. */
+bool has_exclusive_endpoint(const struct snapshot *snapshot);
 /* Explains CRIU's refusal of a Unix socket. */
 const char *external_socket_obstacle(const struct snapshot *snapshot);
 
@@ -177,7 +180,7 @@ void timerfds_restore(void);
 void files_write_notes(FILE *notes, const struct snapshot *snapshot, const char *job_directory);
 bool files_read_note(char *words);
 bool files_read_legacy_note(const char *words);
-const char *files_restore(const char *shared_directory, bool *is_stale);
+const char *files_restore(const char *shared_directory, bool may_truncate, bool *is_stale);
 
 /* scratch.c */
 

@@ -4,13 +4,14 @@
  *   warden -- mosd-live -- supervisor -- guard -- PROGRAM -- descendants
  *                          \___________ private namespaces ____________/
  *
- * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-x DIR]... [-s] IMAGES PROGRAM ARGUMENT...
+ * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-x DIR]... [-s] [-h] IMAGES PROGRAM ARGUMENT...
  * mosd-live [-c CRIU] [-g GUARD] [-w MILLISECONDS] -p
  *
  *   -t  a directory that migrates with the job, which sees it as /dev/shm/job on every node
  *   -m  a directory on the mount of the home's files
  *   -x  a directory that is not local scratch space: an export, or one of Mosey's own
  *   -s  the working directory is known to be shared between nodes
+ *   -h  keep the restored job stopped until the command "resume", because it still exists on another node
  *   -p  test whether live migration works on this node, and print the result
  *   -w  the timeout for each step of that test
  *
@@ -19,6 +20,7 @@
  * writes replies to descriptor 4, one per line:
  *
  *   up            the job is running
+ *   staged        with -h, the job is restored and stopped
  *   refused N     the program cannot be started; N is the errno
  *   plain REASON  the job runs, but cannot be migrated
  *   lost REASON   the job cannot be set up or restored on this node
@@ -128,12 +130,13 @@ int main(int count, char **arguments) {
   struct options options = {.criu = "criu", .guard = "mosd-guard", .is_root = geteuid() == 0, .probe_timeout_ms = 10000};
   bool is_probe = false;
   syscall(SYS_close_range, REPLY_FD + 1, ~0u, 0); /* leaked descriptors could not be checkpointed */
-  for (int option; (option = getopt(count, arguments, "+c:g:t:m:w:x:ps")) > 0;) {
+  for (int option; (option = getopt(count, arguments, "+c:g:t:m:w:x:psh")) > 0;) {
     if (option == 'c') options.criu = optarg;
     if (option == 'g') options.guard = optarg;
     if (option == 't') options.private_dir = optarg;
     if (option == 'm') options.export = optarg;
     if (option == 'x') *APPEND(options.portable_directories) = optarg;
+    if (option == 'h') options.is_staged = true;
     if (option == 's') options.shares_directory = true;
     if (option == 'w') options.probe_timeout_ms = atoi(optarg);
     if (option == 'p') is_probe = true;

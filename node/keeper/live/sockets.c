@@ -3,6 +3,7 @@
 #include "live.h"
 #include "snapshot.h"
 
+#include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
@@ -83,4 +84,29 @@ const char *external_socket_obstacle(const struct snapshot *snapshot) {
                                                  : "");
   }
   return "the job is connected to a service on this node through a Unix socket";
+}
+
+static bool has_public_name(const struct descriptor *descriptor) {
+  union {
+    struct sockaddr any;
+    struct sockaddr_in internet;
+    struct sockaddr_un local;
+    struct sockaddr_storage storage;
+  } address;
+  memset(&address, 0, sizeof address);
+  socklen_t size = sizeof address;
+  int borrowed = borrow_descriptor(descriptor->pid, descriptor->fd);
+  if (borrowed < 0) return true;
+  getsockname(borrowed, &address.any, &size);
+  close(borrowed);
+  if (address.any.sa_family == AF_UNIX) return size > sizeof(sa_family_t) && !is_below(address.local.sun_path, SHM_DIR);
+  return (address.any.sa_family != AF_INET && address.any.sa_family != AF_INET6) || address.internet.sin_port != 0;
+}
+
+bool has_exclusive_endpoint(const struct snapshot *snapshot) {
+  EACH(descriptor, snapshot->descriptors) {
+    if (S_ISSOCK(descriptor->file.st_mode) && has_public_name(descriptor)) return true;
+    if (S_ISFIFO(descriptor->file.st_mode) && *descriptor->path == '/' && !descriptor->is_deleted && !is_below(descriptor->path, SHM_DIR)) return true;
+  }
+  return false;
 }

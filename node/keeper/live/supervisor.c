@@ -6,6 +6,10 @@
  *   save PATH  Like save, but write only the changes since the base image at PATH.
  *   keep       Stop the job and write an image. Reply "kept", and resume the job once the reply has been read.
  *   carry      Include the system's libraries and programs in the next image, for a node that has other builds.
+ *   hold       Let the next save keep the job stopped instead of killing it, and reply "held". A job whose ports or
+ *              named pipes the restored copy needs is still killed.
+ *   resume     Continue a job that is held or staged.
+ *   echo N     Reply with the same line, which proves that the warden has handled all earlier frames.
  *   locks      Let the next save migrate the job's locks on its home's files.
  *
  * If stdin is a pipe, the supervisor sends "input" once the job is stopped, and the daemon answers "all" when no more
@@ -45,6 +49,7 @@ enum {
   PID_RANGE_SMALL = 15013,
   PID_RANGE_LARGE = 2000003,
   INPUT_TIMEOUT_MS = 5000,
+  MIGRATION_OUTPUT_TIMEOUT_MS = 10000,
   OUTPUT_TIMEOUT_MS = 500, /* bounds the downtime while the home is not accepting output */
 };
 
@@ -234,22 +239,6 @@ static int start_job(void) {
   return guard_pid < 0 ? EAGAIN : error;
 }
 
-static const char *restore_job(struct image *image) {
-  int inherited[3];
-  announce_hold();
-  for (int i = 0; i < 3; i++) inherited[i] = fcntl(streams[i], F_DUPFD, FIRST_FREE_FD);
-  const char *reason = image_restore(options, image, inherited, &guard_pid);
-  for (int i = 0; i < 3; i++) close(inherited[i]);
-  if (!reason && !restore_unread_input(options->source, streams[0])) reason = "cannot restore the job's unread stdin";
-  /* CRIU has run with the lowest PIDs, which the job never has: after a wrap-around the kernel starts at 300. */
-  if (!reason) reason = set_last_pid(image->last_pid);
-  if (!reason) reason = locks_adopt(options, &image->is_stale);
-  if (reason) return reason;
-  image_delete(options);
-  resume_all(&image->stopped);
-  return NULL;
-}
-
 /* ---- commands ---- */
 
 /* Reads one command line. Returns false on timeout or end of file. */
@@ -263,7 +252,9 @@ static bool next_command(char command[COMMAND_LINE_BYTES], int timeout_ms) {
       snprintf(command, COMMAND_LINE_BYTES, "%.*s", COMMAND_LINE_BYTES - 1, text);
       buffered -= (size_t)(end + 1 - text);
       memmove(text, end + 1, buffered);
-      return true;
+      if (!starts_with(command, "echo ")) return true;
+      reply("%s", command);
+      continue;
     }
     struct pollfd polled = {command_fd, POLLIN, 0};
     if (poll(&polled, 1, timeout_ms) <= 0) return false;
@@ -274,6 +265,33 @@ static bool next_command(char command[COMMAND_LINE_BYTES], int timeout_ms) {
     }
     buffered += (size_t)received;
   }
+}
+
+/* Without this command, the job never runs here again. */
+static void await_resume(void) {
+  char command[COMMAND_LINE_BYTES];
+  while (!next_command(command, -1) || strcmp(command, "resume") != 0)
+    if (command_fd < 0) _exit(0);
+}
+
+static const char *restore_job(struct image *image) {
+  int inherited[3];
+  announce_hold();
+  for (int i = 0; i < 3; i++) inherited[i] = fcntl(streams[i], F_DUPFD, FIRST_FREE_FD);
+  const char *reason = image_restore(options, image, inherited, &guard_pid);
+  for (int i = 0; i < 3; i++) close(inherited[i]);
+  if (!reason && !restore_unread_input(options->source, streams[0])) reason = "cannot restore the job's unread stdin";
+  /* CRIU has run with the lowest PIDs, which the job never has: after a wrap-around the kernel starts at 300. */
+  if (!reason) reason = set_last_pid(image->last_pid);
+  if (!reason && options->is_staged) {
+    reply("staged");
+    await_resume();
+  }
+  if (!reason) reason = locks_adopt(options, &image->is_stale);
+  if (reason) return reason;
+  image_delete(options);
+  resume_all(&image->stopped);
+  return NULL;
 }
 
 /* Waits for the daemon to confirm that all input sent so far is in the stdin pipe. */
@@ -293,8 +311,8 @@ static int unread_bytes(int stream) {
 }
 
 /* Waits until the output pipes are empty, so that the daemon knows which output precedes the checkpoint. */
-static bool await_output_drained(void) {
-  for (int waited = 0; waited < OUTPUT_TIMEOUT_MS; waited++) {
+static bool await_output_drained(int timeout_ms) {
+  for (int waited = 0; waited < timeout_ms; waited++) {
     if (unread_bytes(1) + unread_bytes(2) == 0) return true;
     usleep(1000);
   }
@@ -306,12 +324,15 @@ static void kill_all(void) {
   while (waitpid(-1, NULL, 0) > 0 || errno == EINTR) continue;
 }
 
-static void checkpoint_job(struct image_request request) {
+static void checkpoint_job(struct image_request request, bool may_hold) {
   struct image image = {.started_ns = started_ns};
   struct snapshot snapshot = {0};
   memcpy(image.streams, stream_names, sizeof stream_names);
   const char *reason = prepare_checkpoint(options, request.includes_locks, &image.stopped, &snapshot);
-  if (!reason && !request.kills_job && !await_output_drained()) reason = "the home node is not accepting the job's output right now";
+  bool holds = !reason && may_hold && request.kills_job && !has_exclusive_endpoint(&snapshot);
+  if (holds) request.kills_job = false;
+  if (!reason && !request.kills_job && !await_output_drained(holds ? MIGRATION_OUTPUT_TIMEOUT_MS : OUTPUT_TIMEOUT_MS))
+    reason = "the home node is not accepting the job's output right now";
   if (!reason && !await_input_flushed()) reason = "the job's stdin is still being transferred";
   if (!reason) reason = image_write(options, guard_pid, &image, &snapshot, request, *stream_names[0] ? streams[0] : -1);
   snapshot_free(&snapshot);
@@ -323,25 +344,29 @@ static void checkpoint_job(struct image_request request) {
   }
   if (reason) {
     reply("unable %s", reason);
-    if (request.includes_locks) mount_command(options->export, "stay");
+  } else if (holds) {
+    reply("held");
+    await_resume();
   } else {
     /* The daemon counts all output before this reply as part of the image, so later output must not overtake it. */
     reply("kept");
     await_replies_read();
   }
+  if (request.includes_locks) mount_command(options->export, "stay");
   resume_all(&image.stopped);
 }
 
 static void handle_commands(void) {
-  static bool includes_libraries, includes_locks;
+  static bool includes_libraries, includes_locks, may_hold;
   char command[COMMAND_LINE_BYTES];
   while (next_command(command, 0)) {
     bool saves = strncmp(command, "save", 4) == 0;
     if (strcmp(command, "carry") == 0) includes_libraries = true;
+    if (strcmp(command, "hold") == 0) may_hold = true;
     if (strcmp(command, "locks") == 0) includes_locks = options->export;
     if (!saves && strcmp(command, "keep") != 0) continue;
-    checkpoint_job((struct image_request){saves, includes_libraries, saves && includes_locks, saves && command[4] == ' ' ? command + 5 : NULL});
-    includes_libraries = includes_locks = false;
+    checkpoint_job((struct image_request){saves, includes_libraries, saves && includes_locks, saves && command[4] == ' ' ? command + 5 : NULL}, may_hold);
+    includes_libraries = includes_locks = may_hold = false;
   }
 }
 
@@ -418,6 +443,7 @@ _Noreturn void supervisor_run(const struct options *job_options, int socket_fd) 
   reply("up");
   set_autogroup_nice();
   for (int i = 0; i < 3; i++) close(i);
+  handle_commands(); /* await_resume may have read ahead */
 
   sigset_t children;
   sigemptyset(&children);

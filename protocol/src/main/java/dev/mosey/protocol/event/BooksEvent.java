@@ -178,6 +178,7 @@ public sealed interface BooksEvent {
    *
    * @param incarnation the new attempt number
    * @param image the image to resume from, or null if the task restarts
+   * @param witnesses the new attempt's witnesses, or null if the target may not extend its lease
    */
   record Moved(
       long job,
@@ -190,8 +191,37 @@ public sealed interface BooksEvent {
       String reason,
       double predictedGainSeconds,
       long pausedAt,
-      long at)
-      implements BooksEvent {}
+      long at,
+      Witnesses witnesses)
+      implements BooksEvent {
+    /** Creates a migration whose lease the target may not extend. */
+    public Moved(
+        long job,
+        int task,
+        HostId from,
+        HostId to,
+        int incarnation,
+        int move,
+        Image image,
+        String reason,
+        double predictedGainSeconds,
+        long pausedAt,
+        long at) {
+      this(
+          job,
+          task,
+          from,
+          to,
+          incarnation,
+          move,
+          image,
+          reason,
+          predictedGainSeconds,
+          pausedAt,
+          at,
+          /* witnesses= */ null);
+    }
+  }
 
   /**
    * The task's migrations with numbers up to and including {@code move} will never be committed.

@@ -19,8 +19,13 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** A job without such options. */
   public static final JobOptions NONE = new JobOptions(Map.of());
 
-  /** The options of this version. Each check throws {@link IllegalArgumentException} or returns. */
+  /**
+   * The options that clients may set. Each check throws {@link IllegalArgumentException} or
+   * returns.
+   */
   private static final Map<String, Consumer<String>> CHECKS = Map.of();
+
+  private static final String CHECKPOINT_LEASE = "checkpoint_lease_ms";
 
   /** Copies the values, and sorts them by name. */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
@@ -41,5 +46,24 @@ public record JobOptions(@JsonValue Map<String, String> values) {
           }
           CHECKS.get(name).accept(Objects.requireNonNullElse(value, ""));
         });
+  }
+
+  /**
+   * Returns the lease that applies while the task has a recent checkpoint, or 0 if there is none.
+   */
+  public long checkpointLeaseMillis() {
+    String value = values.get(CHECKPOINT_LEASE);
+    return value == null ? 0 : Long.parseLong(value);
+  }
+
+  /** Returns a copy with this {@link #checkpointLeaseMillis}, which only nodes set. */
+  public JobOptions withCheckpointLease(long millis) {
+    return with(CHECKPOINT_LEASE, Long.toString(millis));
+  }
+
+  private JobOptions with(String name, String value) {
+    Map<String, String> changed = new TreeMap<>(values);
+    changed.put(name, value);
+    return new JobOptions(changed);
   }
 }

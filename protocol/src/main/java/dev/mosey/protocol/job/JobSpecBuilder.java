@@ -30,6 +30,8 @@ public final class JobSpecBuilder {
   private Boolean singleton;
   private Placeholders placeholders;
   private ExpiryAction onExpiry;
+  private MoveMode move;
+  private JobOptions options;
   private Long submittedAtMillis;
 
   JobSpecBuilder(JobSpec original) {
@@ -58,6 +60,8 @@ public final class JobSpecBuilder {
     this.singleton = original.singleton();
     this.placeholders = original.placeholders();
     this.onExpiry = original.onExpiry();
+    this.move = original.move();
+    this.options = original.options();
     this.submittedAtMillis = original.submittedAtMillis();
   }
 
@@ -205,6 +209,18 @@ public final class JobSpecBuilder {
     return this;
   }
 
+  /** Sets the migration mode. */
+  public JobSpecBuilder move(MoveMode value) {
+    move = value;
+    return this;
+  }
+
+  /** Sets the further options. */
+  public JobSpecBuilder options(JobOptions value) {
+    options = value;
+    return this;
+  }
+
   /** Sets the submit time for a host. */
   public JobSpecBuilder submittedAtMillis(long value) {
     submittedAtMillis = value;
@@ -231,7 +247,7 @@ public final class JobSpecBuilder {
         original.graceMillis(),
         original.leaseMillis(),
         retries,
-        original.move(),
+        move,
         nodeLoss,
         original.lock(),
         on,
@@ -254,6 +270,6 @@ public final class JobSpecBuilder {
         placeholders,
         onExpiry,
         submittedAtMillis,
-        original.options());
+        options);
   }
 }

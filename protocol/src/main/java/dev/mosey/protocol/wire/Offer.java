@@ -20,6 +20,7 @@ import dev.mosey.protocol.job.JobSpec;
  * @param byBalancer true if the balancer initiated the migration, which then must not use capacity
  *     reserved for a job; false from older nodes
  * @param forFiles true if the task is returning to its home because it mostly waits for files there
+ * @param task the state that the target needs before the commit; null from older nodes
  */
 public record Offer(
     ProcessId id,
@@ -29,8 +30,31 @@ public record Offer(
     long imageBytes,
     Blob base,
     boolean byBalancer,
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean forFiles)
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean forFiles,
+    @JsonInclude(JsonInclude.Include.NON_NULL) Task task)
     implements WireMessage {
+  /**
+   * The facts about a task that are not in its job's specification.
+   *
+   * @param entry the task's line from {@code --each-line}, or null
+   * @param forced true if the task was started regardless of free slots, and so needs none
+   * @param demand the number of cores that the task has recently tried to use, or 0 if unknown
+   */
+  public record Task(String entry, boolean forced, double demand) {}
+
+  /** Creates an offer as an older node sends it. */
+  public Offer(
+      ProcessId id,
+      int incarnation,
+      int move,
+      JobSpec spec,
+      long imageBytes,
+      Blob base,
+      boolean byBalancer,
+      boolean forFiles) {
+    this(id, incarnation, move, spec, imageBytes, base, byBalancer, forFiles, /* task= */ null);
+  }
+
   /** Creates an offer for a migration that is not caused by file access. */
   public Offer(
       ProcessId id,

@@ -1,5 +1,6 @@
 package dev.mosey.protocol.wire;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.mosey.protocol.id.BooksId;
@@ -95,10 +96,26 @@ public record Orders(
      * @param witnesses permits the host to extend the lease through these nodes; null if it may not
      * @param unlessExpired true if the renewal must not resume a suspended attempt, because job
      *     records that are now lost may have superseded it
+     * @param shortLease replaces the lease even if that shortens it, or null; older hosts ignore it
      */
     record Renew(
-        ProcessId id, int incarnation, long leaseMillis, Witnesses witnesses, boolean unlessExpired)
+        ProcessId id,
+        int incarnation,
+        long leaseMillis,
+        Witnesses witnesses,
+        boolean unlessExpired,
+        @JsonInclude(JsonInclude.Include.NON_NULL) ShortLease shortLease)
         implements Order {
+      /** Creates a renewal for the job's full lease. */
+      public Renew(
+          ProcessId id,
+          int incarnation,
+          long leaseMillis,
+          Witnesses witnesses,
+          boolean unlessExpired) {
+        this(id, incarnation, leaseMillis, witnesses, unlessExpired, /* shortLease= */ null);
+      }
+
       /** Creates a renewal that the host cannot extend. */
       public Renew(ProcessId id, int incarnation, long leaseMillis) {
         this(id, incarnation, leaseMillis, /* witnesses= */ null, /* unlessExpired= */ false);

@@ -86,6 +86,7 @@ public record Report(
    * @param wroteAtMillis the time of its last output on this host, in epoch milliseconds on the
    *     host's clock; 0 if none
    * @param checkpointFailure the attempt's last failed checkpoint, or null
+   * @param shortLease the ID of the {@link ShortLease} that the keeper enforces, or 0
    */
   public record Guest(
       ProcessId id,
@@ -95,7 +96,30 @@ public record Report(
       long rssBytes,
       String progress,
       long wroteAtMillis,
-      @JsonInclude(JsonInclude.Include.NON_NULL) CheckpointFailure checkpointFailure) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) CheckpointFailure checkpointFailure,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long shortLease) {
+    /** Creates a guest with its job's full lease. */
+    public Guest(
+        ProcessId id,
+        int incarnation,
+        GuestState state,
+        long cpuMillis,
+        long rssBytes,
+        String progress,
+        long wroteAtMillis,
+        CheckpointFailure checkpointFailure) {
+      this(
+          id,
+          incarnation,
+          state,
+          cpuMillis,
+          rssBytes,
+          progress,
+          wroteAtMillis,
+          checkpointFailure,
+          /* shortLease= */ 0);
+    }
+
     /** Creates a guest without failed checkpoints. */
     public Guest(
         ProcessId id,
@@ -126,7 +150,8 @@ public record Report(
           rssBytes,
           progress,
           wroteAtMillis,
-          checkpointFailure);
+          checkpointFailure,
+          shortLease);
     }
 
     /** Creates a guest that has written no output. */

@@ -698,7 +698,8 @@ public final class BooksView {
   public long recoveryMillisMax(Job job, int position) {
     return isLeased(job.taskState(position))
             && !LeaseExpiry.lacksConfirmation(books, links, new TaskKey(job.number(), position))
-        ? HomeLinks.leaseMillis(job.spec(), books.limits()) + RESTART_DELAY_MILLIS
+        ? links.enforcedLeaseMillis(books, new TaskKey(job.number(), position))
+            + RESTART_DELAY_MILLIS
         : 0;
   }
 

@@ -12,6 +12,7 @@ import dev.mosey.policy.lease.HomeConnectivity;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.PeerTable;
 import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.policy.lease.ShortLeases;
 import dev.mosey.policy.lease.WitnessEvidence;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
@@ -22,6 +23,7 @@ import dev.mosey.protocol.job.ExpiryAction;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.Witnesses;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -91,6 +93,7 @@ public final class HomeLinks {
   private PeerTable peers = PeerTable.EMPTY;
   private HomeConnectivity connectivity = new HomeConnectivity();
   private WitnessEvidence evidence = new WitnessEvidence();
+  private ShortLeases<TaskKey> shortLeases = new ShortLeases<>();
 
   /**
    * Records that a host lacks something that a job needs.
@@ -179,6 +182,7 @@ public final class HomeLinks {
     copy.reachableSinceMillis.putAll(reachableSinceMillis);
     copy.connectivity = connectivity.copy();
     copy.evidence = evidence.copy();
+    copy.shortLeases = shortLeases.copy();
     return copy;
   }
 
@@ -359,6 +363,18 @@ public final class HomeLinks {
     return leases;
   }
 
+  /** Returns the leases that are shortened because of a recent checkpoint. */
+  public ShortLeases<TaskKey> shortLeases() {
+    return shortLeases;
+  }
+
+  /** Returns the longest lease that the task's host can hold. */
+  long enforcedLeaseMillis(Books books, TaskKey task) {
+    return shortLeases.isConfirmed(task)
+        ? shortLeases.requested(task).millis()
+        : leaseMillis(books.job(task.job()).spec(), books.limits());
+  }
+
   /** Returns the circuit breaker that excludes failing hosts. */
   public HostCircuitBreaker circuitBreaker() {
     return circuitBreaker;
@@ -392,6 +408,12 @@ public final class HomeLinks {
   public long leaseExpiryMillis(TaskKey task, TaskState taskState, long leaseMillis) {
     GrantedLeases.Grant grant = leases.latestGrant(task, taskState.incarnation());
     long timeoutMillis = leaseRules.homeWaitMillis(leaseMillis);
+    if (grant != null && shortLeases.isConfirmed(task)) {
+      // Grants are recorded with the full duration.
+      return grant.untilMillis()
+          - timeoutMillis
+          + leaseRules.homeWaitMillis(shortLeases.requested(task).millis());
+    }
     if (grant == null || grant.placedMillis() == Long.MIN_VALUE) {
       // A lease may have been granted just before the job records were reopened.
       long earliestExpiry =
@@ -623,6 +645,7 @@ public final class HomeLinks {
   /** Drops the leases and pending orders of a task that has left its host. */
   void onTaskLeftHost(TaskKey task) {
     leases.remove(task);
+    shortLeases.withdraw(task);
     if (!pendingOrders.isEmpty()) {
       pendingOrders.removeIf(pendingOrder -> pendingOrder.task().equals(task));
     }
@@ -656,5 +679,16 @@ public final class HomeLinks {
   /** Returns the peak memory usage of any process of the job, or 0 if it is small or unknown. */
   public long peakBytes(long job) {
     return peakBytesByJob.getOrDefault(job, 0L);
+  }
+
+  /**
+   * Job records in a shared database may be taken over by an older node, which ignores witnesses.
+   */
+  Witnesses witnessesFor(JobSpec spec, NodeName host) {
+    boolean isExtensible =
+        spec.onExpiry() == ExpiryAction.EXTEND
+            && spec.leaseMillis() > 0
+            && !leaseRules().requiresLocalLeases();
+    return isExtensible ? peers().witnessesFor(host) : null;
   }
 }

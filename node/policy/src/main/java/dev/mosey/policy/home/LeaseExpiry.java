@@ -5,9 +5,9 @@ import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.home.message.Decision;
-import dev.mosey.policy.lease.AbsenceRule;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.GrantedLeases;
+import dev.mosey.policy.lease.ProtocolRule;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.event.BooksEvent.Proof;
 import dev.mosey.protocol.id.NodeName;
@@ -62,7 +62,7 @@ final class LeaseExpiry {
           Reason reason =
               hasReported
                   ? InterruptionReasons.missingOnHost(node)
-                  : expiryReason(node, leaseMillis);
+                  : expiryReason(node, links.enforcedLeaseMillis(books, task));
           reconciler.onAttemptLost(
               task,
               taskState,
@@ -103,9 +103,9 @@ final class LeaseExpiry {
     if (needsContact(books, links, task) && links.connectivity().contactMillis() < expiryMillis) {
       return false;
     }
-    long waitMillis = links.leaseRules().homeWaitMillis(links.leaseMillis(books, task));
+    long waitMillis = links.leaseRules().homeWaitMillis(links.enforcedLeaseMillis(books, task));
     return !links.mayBeExtended(task, taskState)
-        || !links.rules().enforces(AbsenceRule.HOME_CONSULTS_WITNESSES)
+        || !links.rules().enforces(ProtocolRule.HOME_CONSULTS_WITNESSES)
         || links
             .evidence()
             .confirmsExpiry(
@@ -125,7 +125,7 @@ final class LeaseExpiry {
         && !taskState.cancelled()
         && links.peers().isRemote(taskState.host().node())
         && !links.leaseRules().requiresLocalLeases()
-        && links.rules().enforces(AbsenceRule.HOME_NEEDS_CONTACT);
+        && links.rules().enforces(ProtocolRule.HOME_NEEDS_CONTACT);
   }
 
   /** True if, as things stand, no other node would confirm the loss of a placed task's host. */

@@ -8,6 +8,8 @@ import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.GrantedLeases;
+import dev.mosey.policy.lease.ProtocolRule;
+import dev.mosey.policy.lease.ShortLeases;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.HostId;
@@ -264,8 +266,10 @@ final class OrdersWriter {
     }
     long leaseMillis = links.leaseMillis(books, task);
     boolean lacksWitnesses = taskState.witnesses() != null && !links.mayBeExtended(task, taskState);
+    boolean awaitsShortLease = leaseMillis > 0 && updateShortLease(task, taskState, guest);
     if (!hasStarted
         || lacksWitnesses
+        || awaitsShortLease
         || isRenewalDue(task, taskState, leaseMillis, link.receivedMillis())) {
       orders.add(grantRenewal(task, guest, leaseMillis, link.receivedMillis()));
     }
@@ -289,7 +293,41 @@ final class OrdersWriter {
             && books.backupRecovery().contains(task.job(), guest.incarnation())
             && links.awaitsBackupRecovery(books, job, now);
     return new Order.Renew(
-        guest.id(), guest.incarnation(), leaseMillis, witnesses, mayBeSuperseded);
+        guest.id(),
+        guest.incarnation(),
+        leaseMillis,
+        witnesses,
+        mayBeSuperseded,
+        links.shortLeases().requested(task));
+  }
+
+  /**
+   * Shortens the lease while recovering from the checkpoint would cost less than waiting for the
+   * host. {@link #renew} must not do this, because its orders overtake those of a pending write.
+   *
+   * @return true if the host has yet to confirm the shorter lease
+   */
+  private boolean updateShortLease(TaskKey task, TaskState taskState, Report.Guest guest) {
+    JobSpec spec = books.job(task.job()).spec();
+    Image checkpoint = taskState.checkpoint();
+    ShortLeases<TaskKey> shortLeases = links.shortLeases();
+    boolean hasRecentCheckpoint =
+        checkpoint != null
+            && checkpoint.equals(taskState.resumeFrom())
+            && now.epochMillis() - checkpoint.takenAtMillis() < spec.leaseMillis();
+    if (!hasRecentCheckpoint
+        || spec.options().checkpointLeaseMillis() == 0
+        || books.backupRecovery().contains(task.job(), taskState.incarnation())) {
+      shortLeases.withdraw(task);
+      return false;
+    }
+    shortLeases.request(task, spec.options().checkpointLeaseMillis(), books.id().opening());
+    shortLeases.confirm(
+        task,
+        links.rules().enforces(ProtocolRule.HOST_CONFIRMS_SHORT_LEASE)
+            ? guest.shortLease()
+            : shortLeases.requested(task).id());
+    return !shortLeases.isConfirmed(task);
   }
 
   private boolean isStopDeferred(Report.Guest guest) {
@@ -369,6 +407,7 @@ final class OrdersWriter {
 
   private Order startOrder(TaskKey task, TaskState taskState, ProcessId id, HostLink link) {
     long leaseMillis = links.leaseMillis(books, task);
+    links.shortLeases().withdraw(task);
     if (link.hasReported()) {
       recordGrant(task, taskState, leaseMillis, link.receivedMillis());
     }
@@ -390,7 +429,9 @@ final class OrdersWriter {
     }
     long untilMillis = receivedMillis + links.leaseRules().homeWaitMillis(leaseMillis);
     return untilMillis - lastGrant.untilMillis()
-        >= Math.min(books.limits().renewMillis(), leaseMillis / 8);
+        >= Math.min(
+            books.limits().renewMillis(),
+            Math.min(leaseMillis, links.enforcedLeaseMillis(books, task)) / 8);
   }
 
   private void recordGrant(

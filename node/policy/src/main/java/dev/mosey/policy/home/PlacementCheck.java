@@ -18,9 +18,6 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
-import dev.mosey.protocol.job.ExpiryAction;
-import dev.mosey.protocol.job.JobSpec;
-import dev.mosey.protocol.job.Witnesses;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.UserLoad;
@@ -179,17 +176,6 @@ final class PlacementCheck {
                     assignment.host(),
                     incarnation,
                     now.epochMillis(),
-                    witnessesFor(job.spec(), assignment.host().node()))));
-  }
-
-  /**
-   * Job records in a shared database may be taken over by an older node, which ignores witnesses.
-   */
-  private Witnesses witnessesFor(JobSpec spec, NodeName host) {
-    boolean isExtensible =
-        spec.onExpiry() == ExpiryAction.EXTEND
-            && spec.leaseMillis() > 0
-            && !links.leaseRules().requiresLocalLeases();
-    return isExtensible ? links.peers().witnessesFor(host) : null;
+                    links.witnessesFor(job.spec(), assignment.host().node()))));
   }
 }

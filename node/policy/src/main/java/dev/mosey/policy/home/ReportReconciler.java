@@ -80,7 +80,13 @@ final class ReportReconciler {
             && taskState.host().session() < host.session()
             && !reconciledTasks.contains(task)) {
           Reason reason = InterruptionReasons.hostRestarted(host.node());
-          onAttemptLost(task, taskState, Proof.HOST_WORD, reason, now.epochMillis());
+          if (wasMissedInHandover(task, taskState, link)) {
+            emit(
+                new Requeue(task, taskState, Proof.REFUSED, reason)
+                    .resumingFrom(taskState.resumeFrom()));
+          } else {
+            onAttemptLost(task, taskState, Proof.HOST_WORD, reason, now.epochMillis());
+          }
         } else if (isAuthoritative && links.isPlacementExpired(books, task, now)) {
           onUnacknowledged(task, taskState, InterruptionReasons.notAcknowledged(host.node()));
         }
@@ -167,6 +173,16 @@ final class ReportReconciler {
     return events.size() > previousEventCount;
   }
 
+  /** A daemon hands over every task that it has started, so a missing one never resumed there. */
+  private boolean wasMissedInHandover(TaskKey task, TaskState taskState, HostLink link) {
+    return link != null
+        && link.coversSession(taskState.host())
+        && taskState.arrivedByMigration()
+        && taskState.image() != null
+        && !taskState.cancelled()
+        && !mayHaveRun(task, taskState);
+  }
+
   private boolean isAssignedTo(TaskState taskState, HostId host) {
     HostLink link = links.host(host.node());
     return link == null ? taskState.host().equals(host) : link.coversSession(taskState.host());
@@ -196,7 +212,8 @@ final class ReportReconciler {
             moveRequest.reason(),
             moveRequest.predictedGainSeconds(),
             moveRequest.pausedAtMillis(),
-            now.epochMillis()));
+            now.epochMillis(),
+            links.witnessesFor(books.job(task.job()).spec(), moveRequest.target().node())));
   }
 
   private String migrationObstacle(TaskState taskState, HostId target) {

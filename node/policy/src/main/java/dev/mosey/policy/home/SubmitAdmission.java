@@ -87,10 +87,12 @@ final class SubmitAdmission {
           "put the command into a script, or its input into a file");
     }
 
-    if (spec.leaseMillis() != 0 && spec.leaseMillis() < limits.leaseMillisMin()) {
+    long shortMillis = spec.options().checkpointLeaseMillis();
+    long leaseMillis = shortMillis > 0 ? shortMillis : spec.leaseMillis();
+    if (leaseMillis != 0 && leaseMillis < limits.leaseMillisMin()) {
       return Decision.refused(
           "bad-request",
-          "a lease of " + spec.leaseMillis() + " ms is too short",
+          "a lease of " + leaseMillis + " ms is too short",
           "use " + limits.leaseMillisMin() / 1000.0 + " s or more");
     }
     if (books.liveJobs() >= limits.jobsMax()

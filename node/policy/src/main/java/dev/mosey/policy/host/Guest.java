@@ -2,8 +2,10 @@ package dev.mosey.policy.host;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mosey.policy.lease.Lease;
+import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -55,6 +57,8 @@ import java.util.Map;
  * @param devices the assigned device IDs by resource; older daemons omit this
  * @param wroteAtMillis when the task last produced output here, in epoch milliseconds, or 0
  * @param checkpointFailure the last checkpoint failure, or null
+ * @param forced true if the task was started regardless of free slots
+ * @param cpuUsage the recent use of the CPU, which the next daemon measures again
  */
 @RecordBuilder
 @RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
@@ -88,10 +92,13 @@ public record Guest(
     FrozenBy frozen,
     Map<String, List<String>> devices,
     long wroteAtMillis,
-    Report.CheckpointFailure checkpointFailure) {
-  /** Replaces an absent device map with an empty one. */
+    Report.CheckpointFailure checkpointFailure,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean forced,
+    @JsonIgnore CpuUsage cpuUsage) {
+  /** Supplies defaults for absent values. */
   public Guest {
     devices = devices == null ? Map.of() : devices;
+    cpuUsage = cpuUsage == null ? CpuUsage.NONE : cpuUsage;
   }
 
   static GuestBuilder arriving(ProcessId id, int incarnation, long epochMillis) {
@@ -147,7 +154,7 @@ public record Guest(
     OFFERING,
     /** The workload has been asked to pause for a migration, freeze or checkpoint. */
     PAUSING,
-    /** Paused and checkpointed while the migration target fetches the image. */
+    /** Paused and checkpointed while the migration target fetches and restores the image. */
     PACKED,
     /**
      * Paused until the home commits or aborts the migration; see {@link Guest#isRequestingCommit}.

@@ -1,6 +1,7 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.policy.balance.BalanceDecision.Departure;
+import dev.mosey.policy.lease.ProtocolRule;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -16,6 +17,9 @@ import dev.mosey.protocol.wire.TakeImage;
 
 /** Implements the host's side of the migration protocol, as source and as target. */
 final class GuestMigrations {
+  /** For a smaller command, a second checkpoint takes longer than sending all of its memory. */
+  private static final long PRE_COPY_BYTES_MIN = 16 << 20;
+
   private final HostTransition transition;
   private final GuestTable table;
 
@@ -44,6 +48,9 @@ final class GuestMigrations {
             request.predictedGainSeconds(),
             transition.now.bootMillis()
                 + preCopyWaitMillis(guest)
+                + (guest.spec().movesAsItIs()
+                    ? HostPolicySettings.preCopyMillis(guest.rssBytes())
+                    : 0)
                 + table.settings.offerTimeoutMillis(),
             /* pausedAtMillis= */ 0));
     table.put(builder.build());
@@ -66,7 +73,11 @@ final class GuestMigrations {
         lastImage == null
             ? Long.MAX_VALUE - 1
             : transition.now.epochMillis() - lastImage.wholeAtMillis();
-    return guest.spec().move() == MoveMode.LIVE && ageMillis >= table.settings.baseAgeMillis();
+    boolean isSmall =
+        guest.spec().movesAsItIs() && guest.rssBytes() > 0 && guest.rssBytes() < PRE_COPY_BYTES_MIN;
+    return guest.spec().move() == MoveMode.LIVE
+        && !isSmall
+        && ageMillis >= table.settings.baseAgeMillis();
   }
 
   /**
@@ -112,7 +123,8 @@ final class GuestMigrations {
             bytes,
             lastImage == null ? null : lastImage.blob(),
             Departure.isAutomatic(guest.move().reason()),
-            Departure.FILES.equals(guest.move().reason())));
+            Departure.FILES.equals(guest.move().reason()),
+            new Offer.Task(guest.entry(), guest.forced(), guest.cpuUsage().wantedCores())));
   }
 
   private void sendImage(Guest guest, Image image) {
@@ -192,6 +204,12 @@ final class GuestMigrations {
   void onImageTaken(ImageTaken reply) {
     Guest guest = table.guest(reply.id(), reply.incarnation());
     if (!isCurrentMigration(guest, Guest.Phase.PACKED, reply.move(), reply.target().node())) {
+      return;
+    }
+    if (reply.restoreFailed()) {
+      transition.abortOnRestoreFailure(
+          guest, reply.target().node() + " cannot restore the task: " + reply.failed());
+      transition.resume(guest);
       return;
     }
     boolean sameSession = reply.target().equals(guest.move().target());
@@ -299,7 +317,8 @@ final class GuestMigrations {
     if (table.unsuitableReason(offer.spec()) != null) {
       return table.unsuitableReason(offer.spec());
     }
-    if (existing != null) {
+    if (existing != null
+        || offer.task() != null && offer.task().forced() && table.canOverload(offer.spec())) {
       return null;
     }
     if (!table.hasCapacity(offer.spec())) {
@@ -330,7 +349,7 @@ final class GuestMigrations {
     }
     boolean hasImage = incoming.hasImage(request.image());
     boolean isFetching = !hasImage && request.image().equals(incoming.sourceImage());
-    if (isFetching) {
+    if (isFetching || hasImage && incoming.isRestoring()) {
       return;
     }
     long deadlineMillis =
@@ -362,8 +381,25 @@ final class GuestMigrations {
             && incoming.incarnation() == event.incarnation()
             && incoming.sourceImage() != null
             && incoming.sourceImage().blob().equals(event.image().blob());
-    if (isExpected) {
+    if (!isExpected) {
+      return;
+    }
+    if (incoming.task() != null
+        && incoming.spec().movesAsItIs()
+        && table.rules.enforces(ProtocolRule.TARGET_RESTORES_FIRST)) {
+      IncomingMigration restoring = incoming.restoring(event.image());
+      table.put(restoring);
+      transition.addEffect(new HostEffect.StageWorkload(restoring));
+    } else {
       acknowledge(incoming.source(), incoming.fetched(event.image()));
+    }
+  }
+
+  void onStaged(HostInput.WorkloadStaged event) {
+    IncomingMigration staged = event.migration();
+    IncomingMigration incoming = table.incomingMigration(staged.id());
+    if (matches(incoming, staged.incarnation(), staged.moveNumber()) && incoming.isRestoring()) {
+      acknowledge(incoming.source(), incoming.restored(event.failure()));
     }
   }
 
@@ -398,8 +434,15 @@ final class GuestMigrations {
 
   private void acknowledge(NodeName source, IncomingMigration incoming) {
     table.put(incoming);
-    sendImageTaken(
-        source, incoming.id(), incoming.incarnation(), incoming.moveNumber(), /* failure= */ null);
+    transition.send(
+        source,
+        new ImageTaken(
+            incoming.id(),
+            incoming.incarnation(),
+            incoming.moveNumber(),
+            table.self,
+            incoming.restoreFailure(),
+            incoming.restoreFailure() != null));
   }
 
   private void sendImageTaken(

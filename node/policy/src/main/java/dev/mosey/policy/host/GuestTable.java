@@ -269,6 +269,16 @@ final class GuestTable {
         && request.lackedBy(capacity.resources()) == null;
   }
 
+  /** True if a task that needs neither a free slot nor free cores can join the guests. */
+  boolean canOverload(JobSpec spec) {
+    return !spec.resources().exclusive()
+        && !allocatedResources.exclusive()
+        && spec.resources()
+            .consumable()
+            .with(Resources.CORES, 0)
+            .fits(freeResources().with(Resources.CORES, 0));
+  }
+
   /** True if the task fits without delaying the job for which capacity is reserved. */
   boolean canBackfill(JobSpec spec, long epochMillis) {
     if (reservation == null) {

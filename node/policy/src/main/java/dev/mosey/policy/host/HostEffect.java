@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.balance.StayReason;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -56,6 +57,13 @@ public sealed interface HostEffect {
     }
   }
 
+  /**
+   * Restores an incoming task, and keeps it stopped. The result is {@link
+   * HostInput.WorkloadStaged}. The {@link StartWorkload} that follows the commit continues these
+   * processes; they are killed if the reservation ends without one.
+   */
+  record StageWorkload(IncomingMigration migration) implements HostEffect {}
+
   /** Pauses the workload at a safe point. The result is {@link HostInput.WorkloadPaused}. */
   record PauseWorkload(ProcessId id, int incarnation) implements HostEffect {}
 
@@ -90,6 +98,12 @@ public sealed interface HostEffect {
    * one.
    */
   record SetLease(ProcessId id, int incarnation, long deadlineBootMillis) implements HostEffect {}
+
+  /**
+   * Requests {@link HostInput.LeaseConfirmed} once the keeper has applied every earlier {@link
+   * SetLease}. There may be no answer.
+   */
+  record ConfirmLease(ProcessId id, int incarnation, long shortLeaseId) implements HostEffect {}
 
   /** Sends a signal to the workload. {@code step} is the only job step to signal, or null. */
   record SignalWorkload(
@@ -130,8 +144,7 @@ public sealed interface HostEffect {
    * @param failure a one-line error, or null if the home committed the migration
    * @param pauseMillis how long the task was paused here until the home's decision
    * @param imageBytes the image size, or 0 if the task restarts on the target
-   * @param isCheckpointFailure true if the migration failed at the source, so the target is not at
-   *     fault
+   * @param obstacle set if the task's own state caused the failure, so the target is not at fault
    */
   record MigrationFinished(
       ProcessId id,
@@ -139,7 +152,7 @@ public sealed interface HostEffect {
       String failure,
       long pauseMillis,
       long imageBytes,
-      boolean isCheckpointFailure)
+      StayReason obstacle)
       implements HostEffect {
     static MigrationFinished notStarted(ProcessId id, String obstacle) {
       return new MigrationFinished(
@@ -148,17 +161,12 @@ public sealed interface HostEffect {
           obstacle,
           /* pauseMillis= */ 0,
           /* imageBytes= */ 0,
-          /* isCheckpointFailure= */ false);
+          /* obstacle= */ null);
     }
 
     static MigrationFinished checkpointFailed(ProcessId id, HostId target, String failure) {
       return new MigrationFinished(
-          id,
-          target,
-          failure,
-          /* pauseMillis= */ 0,
-          /* imageBytes= */ 0,
-          /* isCheckpointFailure= */ true);
+          id, target, failure, /* pauseMillis= */ 0, /* imageBytes= */ 0, StayReason.CANNOT_MOVE);
     }
   }
 

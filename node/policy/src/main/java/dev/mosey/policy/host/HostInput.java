@@ -57,6 +57,12 @@ public sealed interface HostInput {
    */
   record Cancel(ProcessId id, String user) implements HostInput {}
 
+  /** The result of {@link HostEffect.StageWorkload}. The failure is null on success. */
+  record WorkloadStaged(IncomingMigration migration, String failure) implements HostInput {}
+
+  /** The answer to {@link HostEffect.ConfirmLease}. */
+  record LeaseConfirmed(ProcessId id, int incarnation, long shortLeaseId) implements HostInput {}
+
   /** The workload has started. */
   record WorkloadStarted(ProcessId id, int incarnation, long epochMillis) implements HostInput {}
 

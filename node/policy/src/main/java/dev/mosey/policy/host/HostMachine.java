@@ -122,6 +122,8 @@ public final class HostMachine {
           new GuestMigrations(transition).onNodeUnreachable(node);
       case HostInput.WorkloadStarted e -> new WorkloadEventHandler(transition).onStarted(e);
       case HostInput.WorkloadStartFailed e -> new WorkloadEventHandler(transition).onStartFailed(e);
+      case HostInput.WorkloadStaged e -> new GuestMigrations(transition).onStaged(e);
+      case HostInput.LeaseConfirmed e -> new WorkloadEventHandler(transition).onLeaseConfirmed(e);
       case HostInput.WorkloadDumped e -> new GuestMigrations(transition).onImageWritten(e);
       case HostInput.WorkloadPaused e -> new WorkloadEventHandler(transition).onPaused(e);
       case HostInput.WorkloadPauseFailed e -> new WorkloadEventHandler(transition).onPauseFailed(e);

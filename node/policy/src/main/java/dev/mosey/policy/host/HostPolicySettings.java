@@ -69,4 +69,9 @@ public record HostPolicySettings(
   private static long transferMillis(Image image) {
     return image == null || image.blob() == null ? 0 : image.blob().bytes() / BYTES_PER_MILLI;
   }
+
+  /** Returns how much longer an offer may take while a base image of this size is copied. */
+  public static long preCopyMillis(long bytes) {
+    return bytes / (10 * BYTES_PER_MILLI);
+  }
 }

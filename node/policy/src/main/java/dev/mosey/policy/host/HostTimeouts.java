@@ -1,6 +1,6 @@
 package dev.mosey.policy.host;
 
-import dev.mosey.policy.lease.AbsenceRule;
+import dev.mosey.policy.lease.ProtocolRule;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
@@ -30,7 +30,7 @@ final class HostTimeouts {
 
   /** True if the lease is so close to expiry that a checkpoint is due. */
   static boolean isLeaseExpiring(Guest guest, HostTransition transition) {
-    long requestedLeaseMillis = guest.spec().leaseMillis();
+    long requestedLeaseMillis = guest.lease().durationMillis(guest.spec());
     long defaultMarginMillis = transition.table.settings.checkpointMarginMillis();
     long marginMillis =
         requestedLeaseMillis > 0
@@ -122,7 +122,7 @@ final class HostTimeouts {
     return hasUnsavedWork
         && transition.isSuspendedForHome(guest)
         && !table.isForgotten(guest.id().home())
-        && table.rules.enforces(AbsenceRule.HOST_KEEPS_SUSPENDED_GUESTS);
+        && table.rules.enforces(ProtocolRule.HOST_KEEPS_SUSPENDED_GUESTS);
   }
 
   /**

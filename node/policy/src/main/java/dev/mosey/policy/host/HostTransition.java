@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.Lease;
 import dev.mosey.policy.reason.InterruptionReasons;
@@ -195,18 +196,24 @@ final class HostTransition {
     }
   }
 
+  void abortOnRestoreFailure(Guest guest, String reason) {
+    Guest.Move move = guest.move();
+    send(move.node(), new OfferWithdrawn(guest.id(), guest.incarnation(), move.number()));
+    reportMigrationResult(guest, move, reason, StayReason.OTHER_MACHINES);
+  }
+
   void reportMigrationResult(Guest guest, Guest.Move move, String failure) {
+    reportMigrationResult(guest, move, failure, /* obstacle= */ null);
+  }
+
+  private void reportMigrationResult(
+      Guest guest, Guest.Move move, String failure, StayReason obstacle) {
     HostId target = move.target();
     long pauseMillis = move.pausedAtMillis() == 0 ? 0 : now.epochMillis() - move.pausedAtMillis();
     long imageBytes = guest.image() == null ? 0 : guest.image().blob().bytes();
     effects.add(
         new HostEffect.MigrationFinished(
-            guest.id(),
-            target,
-            failure,
-            Math.max(0, pauseMillis),
-            imageBytes,
-            /* isCheckpointFailure= */ false));
+            guest.id(), target, failure, Math.max(0, pauseMillis), imageBytes, obstacle));
   }
 
   /**
@@ -270,7 +277,8 @@ final class HostTransition {
         guest.rssBytes(),
         guest.progress(),
         guest.wroteAtMillis(),
-        guest.checkpointFailure());
+        guest.checkpointFailure(),
+        guest.lease().confirmed() ? guest.lease().shortened().id() : 0);
   }
 
   private static GuestState toReportedState(GuestTable table, Guest guest) {

@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
@@ -20,6 +21,8 @@ import dev.mosey.protocol.wire.Offer;
  * @param image the verified local copy, or null
  * @param isAcknowledged true once the transfer has been acknowledged to the source
  * @param expiresAtMillis when the reservation expires, in boot-time milliseconds
+ * @param task the offer's facts about the task; null from an older source
+ * @param restoreFailure why the image cannot be restored here, or null
  */
 public record IncomingMigration(
     ProcessId id,
@@ -30,7 +33,9 @@ public record IncomingMigration(
     Image sourceImage,
     Image image,
     boolean isAcknowledged,
-    long expiresAtMillis) {
+    long expiresAtMillis,
+    Offer.Task task,
+    String restoreFailure) {
 
   /** Returns the state after this host has accepted an offer. */
   static IncomingMigration reserved(Offer offer, NodeName source, long expiresAtMillis) {
@@ -43,7 +48,9 @@ public record IncomingMigration(
         /* sourceImage= */ null,
         /* image= */ null,
         /* isAcknowledged= */ false,
-        expiresAtMillis);
+        expiresAtMillis,
+        offer.task(),
+        /* restoreFailure= */ null);
   }
 
   /** Starts a transfer, which supersedes any image that was fetched earlier. */
@@ -54,6 +61,36 @@ public record IncomingMigration(
   /** Completes the transfer with the verified local copy. */
   IncomingMigration fetched(Image localCopy) {
     return with(sourceImage, localCopy, /* isAcknowledged= */ true, expiresAtMillis);
+  }
+
+  /** Completes the transfer of an image that is restored before the reply. */
+  IncomingMigration restoring(Image localCopy) {
+    return with(sourceImage, localCopy, /* isAcknowledged= */ false, expiresAtMillis);
+  }
+
+  boolean isRestoring() {
+    return image != null && !isAcknowledged;
+  }
+
+  /** Records the result of the restore, which also answers repeated requests. */
+  IncomingMigration restored(String failure) {
+    return new IncomingMigration(
+        id,
+        incarnation,
+        moveNumber,
+        source,
+        spec,
+        sourceImage,
+        image,
+        /* isAcknowledged= */ true,
+        expiresAtMillis,
+        task,
+        failure);
+  }
+
+  /** Returns what the source has measured. */
+  public CpuUsage cpuUsage() {
+    return task == null ? CpuUsage.NONE : CpuUsage.expecting(task.demand());
   }
 
   /** Accepts a request that needs no transfer, because {@link #hasImage} is true for it. */
@@ -77,6 +114,8 @@ public record IncomingMigration(
         sourceImage,
         image,
         isAcknowledged,
-        expiresAtMillis);
+        expiresAtMillis,
+        task,
+        restoreFailure);
   }
 }

@@ -1,8 +1,8 @@
 package dev.mosey.policy.host;
 
-import dev.mosey.policy.lease.AbsenceRule;
 import dev.mosey.policy.lease.ExtensionLog;
 import dev.mosey.policy.lease.Lease;
+import dev.mosey.policy.lease.ProtocolRule;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.WitnessReply;
 import dev.mosey.protocol.wire.WitnessRequest;
@@ -65,20 +65,21 @@ final class LeaseExtension {
         || table.isForgotten(guest.id().home())) {
       return false;
     }
-    long leaseMillis = guest.spec().leaseMillis();
+    long leaseMillis = guest.lease().durationMillis(guest.spec());
     long ageMillis = leaseMillis - lease.remainingMillis(nowMillis);
     return ageMillis >= Math.min(OVERDUE_MILLIS, leaseMillis / 2)
         && (lease.isValidAt(nowMillis)
-            || !table.rules.enforces(AbsenceRule.EXTENDS_ONLY_VALID_LEASES));
+            || !table.rules.enforces(ProtocolRule.EXTENDS_ONLY_VALID_LEASES));
   }
 
   private void extend(Guest guest) {
     NodeName home = guest.id().home();
     long sentMillis = log.acknowledgedMillis(home, guest.lease().witnesses(), nowMillis);
-    Lease extension = Lease.granted(sentMillis, guest.spec().leaseMillis());
+    Lease extension = Lease.granted(sentMillis, guest.lease().durationMillis(guest.spec()));
     if (extension.deadlineMillis() > guest.lease().deadlineMillis()) {
       log.recordExtension(home, table.self.node(), nowMillis);
-      new OrdersHandler(transition).renewLease(guest, extension);
+      new OrdersHandler(transition)
+          .renewLease(guest, guest.lease().until(extension.deadlineMillis()));
     }
   }
 }

@@ -10,6 +10,7 @@ import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report.RefusalCode;
+import dev.mosey.protocol.wire.ShortLease;
 import java.util.Map;
 
 /** Applies a home's orders to the guests on this host. */
@@ -164,11 +165,13 @@ final class OrdersHandler {
             .entry(start.entry())
             .lease(lease)
             .lastMove(start.move())
+            .forced(ignoresLoad(start, spec))
             .startImage(start.image());
     IncomingMigration incoming = table.incomingMigration(start.id());
     boolean isMigration = incoming != null && incoming.incarnation() < start.incarnation();
     if (isMigration) {
       table.remove(incoming);
+      builder.cpuUsage(incoming.cpuUsage());
     } else if (!table.admits(start.id().home())) {
       transition.refuse(
           builder, RefusalCode.BLOCKED, table.self.node() + " is not accepting guests");
@@ -237,8 +240,21 @@ final class OrdersHandler {
 
   private void onRenew(Order.Renew renew, Guest guest, long sentAt) {
     if (guest != null && !(renew.unlessExpired() && transition.isSuspendedForHome(guest))) {
-      long deadlineMillis = Lease.granted(sentAt, renew.leaseMillis()).deadlineMillis();
-      renewLease(guest, new Lease(deadlineMillis, renew.witnesses()));
+      ShortLease shortened = renew.shortLease();
+      if (shortened != null && sentAt < 0) {
+        return;
+      }
+      long deadlineMillis =
+          Lease.granted(sentAt, shortened == null ? renew.leaseMillis() : shortened.millis())
+              .deadlineMillis();
+      Lease lease = new Lease(deadlineMillis, renew.witnesses(), shortened, /* confirmed= */ false);
+      renewLease(guest, lease);
+      if (shortened != null
+          && guest.phase() == Guest.Phase.RUNNING
+          && !guest.lease().max(lease).confirmed()) {
+        transition.addEffect(
+            new HostEffect.ConfirmLease(guest.id(), guest.incarnation(), shortened.id()));
+      }
     }
   }
 

@@ -5,6 +5,7 @@ import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.RefusalCode;
+import dev.mosey.protocol.wire.ShortLease;
 import java.util.Collection;
 import java.util.List;
 
@@ -31,6 +32,14 @@ final class WorkloadEventHandler {
       builder.phase(Guest.Phase.RUNNING);
     }
     transition.put(builder);
+  }
+
+  void onLeaseConfirmed(HostInput.LeaseConfirmed event) {
+    Guest guest = table.guest(event.id(), event.incarnation());
+    ShortLease shortened = guest == null ? null : guest.lease().shortened();
+    if (shortened != null && shortened.id() == event.shortLeaseId() && !guest.lease().confirmed()) {
+      transition.put(guest.toBuilder().lease(guest.lease().asConfirmed()));
+    }
   }
 
   void onStartFailed(HostInput.WorkloadStartFailed event) {

@@ -13,14 +13,14 @@ package dev.mosey.policy.lease;
  *     it assumes that there were none
  * @param validatesRenewals during a journal write, the home renews only placements that the write
  *     leaves unchanged; if false, it renews every reported task
- * @param disabledRule the one absence rule that is not enforced, or null
+ * @param disabledRule the one protocol rule that is not enforced, or null
  */
 public record SafetyRules(
     boolean enforcesLeases,
     boolean sourceAwaitsCommit,
     boolean homeWaitsAfterRestart,
     boolean validatesRenewals,
-    AbsenceRule disabledRule) {
+    ProtocolRule disabledRule) {
   /** Enables all rules. */
   public static final SafetyRules SAFE =
       new SafetyRules(true, true, true, true, /* disabledRule= */ null);
@@ -49,14 +49,14 @@ public record SafetyRules(
         enforcesLeases, sourceAwaitsCommit, homeWaitsAfterRestart, false, disabledRule);
   }
 
-  /** Returns a copy that enforces all absence rules except this one. */
-  public SafetyRules without(AbsenceRule rule) {
+  /** Returns a copy that enforces all protocol rules except this one. */
+  public SafetyRules without(ProtocolRule rule) {
     return new SafetyRules(
         enforcesLeases, sourceAwaitsCommit, homeWaitsAfterRestart, validatesRenewals, rule);
   }
 
   /** True unless the rule is disabled. */
-  public boolean enforces(AbsenceRule rule) {
+  public boolean enforces(ProtocolRule rule) {
     return rule != disabledRule;
   }
 }

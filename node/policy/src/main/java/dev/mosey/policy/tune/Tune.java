@@ -78,19 +78,31 @@ public enum Tune {
       100,
       "memory stall time (PSI) above which checkpointable tasks migrate away and no task migrates"
           + " in; 100 = off"),
-  LEASE_LIVE("lease.live", "s", 10, 2, 86_400, "lease duration for tasks with --move live"),
+  LEASE_LIVE(
+      "lease.live",
+      "s",
+      10,
+      2,
+      86_400,
+      "lease duration for Java programs, and for --move live while a recent checkpoint exists"),
   LEASE_CHECKPOINT(
       "lease.checkpoint", "s", 10, 2, 86_400, "lease duration for tasks with --move checkpoint"),
   LEASE_RESTART(
       "lease.restart", "s", 10, 2, 86_400, "lease duration for tasks with --move restart"),
   /** Longer than the other leases, because expiry loses all of the task's work. */
-  LEASE_NEVER("lease.never", "s", 600, 2, 604_800, "lease duration for tasks with --move never"),
+  LEASE_NEVER(
+      "lease.never",
+      "s",
+      600,
+      2,
+      604_800,
+      "lease duration for --move never, and for --move live without a recent checkpoint"),
   LEASE_EXPIRY(
       "lease.expiry",
       "name",
       List.of("auto", "extend", "suspend", "kill"),
       "what happens to new jobs without --lease while their home is unreachable; auto = extend for"
-          + " --move never with the default lease duration, otherwise suspend"),
+          + " --move never and live with the default lease duration, otherwise suspend"),
   COST_SETUP(
       "cost.setup",
       "s",

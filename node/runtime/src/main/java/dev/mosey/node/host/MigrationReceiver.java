@@ -7,6 +7,7 @@ import dev.mosey.node.stream.BaseCopy;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.host.HostEffect;
 import dev.mosey.policy.host.HostInput;
+import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
@@ -82,6 +83,11 @@ final class MigrationReceiver {
 
   /** Prepares for an offered task in the background, and completes with a reason to refuse it. */
   CompletableFuture<Optional<String>> examineOffer(NodeName source, Offer offer) {
+    // An older source would not wait for a large base image.
+    long preCopyMillis =
+        offer.task() != null && offer.spec().movesAsItIs()
+            ? HostPolicySettings.preCopyMillis(offer.imageBytes()) * 3 / 4
+            : 0;
     CompletableFuture<Optional<String>> check =
         CompletableFuture.completedFuture(offer.spec())
             .thenComposeAsync(this::findObstacle, blockingExecutor);
@@ -92,7 +98,9 @@ final class MigrationReceiver {
                     ? prepareForOffer(source, offer)
                     : CompletableFuture.<Void>completedFuture(null),
             blockingExecutor)
-        .orTimeout(dependencies.guestSettings().offerTimeoutMillis() * 3 / 4, TimeUnit.MILLISECONDS)
+        .orTimeout(
+            dependencies.guestSettings().offerTimeoutMillis() * 3 / 4 + preCopyMillis,
+            TimeUnit.MILLISECONDS)
         .handle(
             (_, failure) ->
                 check

@@ -76,7 +76,9 @@ final class OutgoingMessages {
             offer.spec(),
             offer.imageBytes() + fullImage.bytes(),
             fullImage,
-            offer.byBalancer());
+            offer.byBalancer(),
+            offer.forFiles(),
+            offer.task());
   }
 
   /**

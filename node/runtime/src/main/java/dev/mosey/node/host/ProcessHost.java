@@ -10,7 +10,6 @@ import dev.mosey.node.host.output.OutputBufferPool;
 import dev.mosey.node.host.state.DeferredSpool;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.HostHandoverState;
-import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.Guests;
@@ -236,6 +235,7 @@ public final class ProcessHost {
   private final WorkloadFactory workloadFactory;
   private final HostResources resources;
   private final MigrationReceiver receiver;
+  private final StagedRestores stagedRestores;
   private final GuestProcess.Dependencies guestDependencies;
   private final Map<Key, ActorRef<ProcessCommand>> guestActors = new HashMap<>();
   private final Map<ProcessId, List<ActorRef<MoveOutcome>>> migrationWaiters = new HashMap<>();
@@ -270,6 +270,7 @@ public final class ProcessHost {
     this.resources =
         new HostResources(dependencies, () -> context.getSelf().tell(new NotifyWatchers()));
     this.receiver = new MigrationReceiver(dependencies, workloadFactory, resources);
+    this.stagedRestores = new StagedRestores(workloadFactory);
     this.machine =
         new HostMachine(
             dependencies.transport().self(),
@@ -531,6 +532,8 @@ public final class ProcessHost {
       case HostEffect.Send send -> outgoing.send(send.to(), send.message());
       case HostEffect.ReportSoon report -> reportSoon(report.home(), report.slackMillis());
       case HostEffect.StartWorkload start -> startGuest(start);
+      case HostEffect.StageWorkload(var migration) ->
+          stagedRestores.stage(migration).thenAccept(guestDependencies.hostInputs());
       case HostEffect.PauseWorkload pause ->
           sendToGuest(pause.id(), pause.incarnation(), toPauseCommand(pause));
       case HostEffect.CheckpointWorkload(var id, var incarnation) ->
@@ -551,15 +554,15 @@ public final class ProcessHost {
               lease.id(),
               lease.incarnation(),
               new ProcessCommand.SetLease(lease.deadlineBootMillis()));
+      case HostEffect.ConfirmLease(var id, var incarnation, var leaseId) ->
+          sendToGuest(id, incarnation, new ProcessCommand.ConfirmLease(leaseId));
       case HostEffect.SignalWorkload signal ->
           sendToGuest(
               signal.id(),
               signal.incarnation(),
               new ProcessCommand.Signal(signal.signal(), signal.target(), signal.step()));
       case HostEffect.FetchImage fetch ->
-          receiver
-              .fetch(fetch)
-              .thenAccept(input -> context.getSelf().tell(new MachineInput(input)));
+          receiver.fetch(fetch).thenAccept(guestDependencies.hostInputs());
       case HostEffect.SpoolPut put -> deferredSpool.put(put.guest(), monotonicMillis());
       case HostEffect.SpoolDrop drop -> {
         deferredSpool.drop(drop.id(), drop.incarnation());
@@ -594,9 +597,12 @@ public final class ProcessHost {
     Key key = new Key(start.id(), start.incarnation());
     ActorRef<ProcessCommand> actor =
         spawnGuestActor(key, GuestProcess.create(guestDependencies, start));
+    Runnable preparation =
+        stagedRestores.preparationOf(
+            machine.guest(start.id(), start.incarnation()), start, actor::tell);
     booksWrites
         .getOrDefault(start.id().home(), CompletableFuture.completedFuture(null))
-        .whenComplete((_, _) -> workloadFactory.prepare(start, actor::tell));
+        .whenComplete((_, _) -> preparation.run());
   }
 
   private ActorRef<ProcessCommand> spawnGuestActor(Key key, Behavior<ProcessCommand> behavior) {
@@ -646,6 +652,7 @@ public final class ProcessHost {
     resources.checkDiskSpace();
     handle(new HostInput.Tick());
     outboxes.retain((id, incarnation) -> machine.guest(id, incarnation) != null);
+    stagedRestores.retainExpected(machine);
     receiver.retainExpected(
         id -> pendingOffers.containsKey(id) || machine.hasIncomingMigration(id));
     for (Guest guest : deferredSpool.takeDue(monotonicMillis())) {
@@ -697,7 +704,7 @@ public final class ProcessHost {
             result.id(),
             result.target(),
             result.failure(),
-            result.isCheckpointFailure() ? StayReason.CANNOT_MOVE : null,
+            result.obstacle(),
             result.pauseMillis(),
             result.imageBytes());
     waiters.forEach(waiter -> waiter.tell(outcome));

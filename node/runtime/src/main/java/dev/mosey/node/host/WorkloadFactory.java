@@ -129,7 +129,7 @@ public final class WorkloadFactory {
    *
    * @param onReady receives {@link ProcessCommand.Ready}
    */
-  void prepare(StartWorkload start, Consumer<ProcessCommand> onReady) {
+  void prepare(StartWorkload start, Consumer<ProcessCommand.Ready> onReady) {
     dependencies
         .jobFiles()
         .prepare(start.spec())
@@ -146,7 +146,7 @@ public final class WorkloadFactory {
   }
 
   private void fetchAndCreate(
-      StartWorkload start, HostMount mount, Consumer<ProcessCommand> onReady) {
+      StartWorkload start, HostMount mount, Consumer<ProcessCommand.Ready> onReady) {
     JobSpec spec = start.spec();
     Blob image = start.image() == null ? null : start.image().blob();
     String obstacle = start.image() == null ? null : restoreObstacle(start.image());

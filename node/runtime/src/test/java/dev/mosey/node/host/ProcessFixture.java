@@ -25,6 +25,7 @@ import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.Lease;
 import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -210,7 +211,9 @@ public final class ProcessFixture implements AutoCloseable {
             null,
             Map.of(),
             0,
-            null);
+            null,
+            /* forced= */ false,
+            CpuUsage.NONE);
     HostHandoverState.GuestState guestState =
         new HostHandoverState.GuestState(guest, workloadState, OutputEnds.NONE, List.of(), null);
     process =

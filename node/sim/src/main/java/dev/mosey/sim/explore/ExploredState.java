@@ -5,6 +5,7 @@ import dev.mosey.policy.home.books.BooksLimits;
 import dev.mosey.policy.home.books.CircuitBreakerSettings;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.host.Guest;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.HostMachine;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.ClockReading;
@@ -14,7 +15,10 @@ import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.ExpiryAction;
+import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.NodeLoss;
@@ -119,6 +123,7 @@ final class ExploredState implements ModelEnvironment {
     state.stallsLeft = profile.stalls;
     state.hostA = state.host("a");
     state.hostB = state.host("b");
+    state.hostB.failsRestores = profile.targetFailsRestores;
     state.home = new HomeNode(NodeName.of(profile.homeIsHost ? "a" : "h"));
     state.home.restart(state, state.homeDaemonId());
     for (int i = 1; i <= profile.tasks; i++) {
@@ -140,6 +145,16 @@ final class ExploredState implements ModelEnvironment {
         consume(envelope);
         Actions.deliver(this, envelope);
       }
+    }
+    if (profile.shortLeaseSteps > 0) {
+      String blob = ImageName.of(processId(1), 1, 0);
+      mutableHost(hostA.name).images.add(blob);
+      hostA.handle(
+          new HostInput.WorkloadCheckpointed(
+              processId(1),
+              1,
+              new Image(new Blob(blob, 1), "model/1", hostA.name, 0, 0, START_MILLIS)),
+          this);
     }
   }
 
@@ -172,6 +187,19 @@ final class ExploredState implements ModelEnvironment {
   }
 
   private JobSpec spec(int jobNumber) {
+    if (jobNumber == 1 && profile.shortLeaseSteps > 0) {
+      return PlainJob.of(
+              "p1",
+              Resources.of(1, 0),
+              1_000,
+              profile.leaseSteps * HOST_STEP_MILLIS,
+              MoveMode.LIVE,
+              NodeLoss.RESTART)
+          .toBuilder()
+          .onExpiry(profile.onExpiry)
+          .options(JobOptions.NONE.withCheckpointLease(profile.shortLeaseSteps * HOST_STEP_MILLIS))
+          .build();
+    }
     boolean isExtended = jobNumber == 1 && profile.onExpiry == ExpiryAction.EXTEND;
     boolean isLive = jobNumber == 1 && !profile.slowKills && !isExtended;
     return PlainJob.of(

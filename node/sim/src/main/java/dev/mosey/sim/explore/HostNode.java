@@ -37,6 +37,10 @@ final class HostNode {
   final List<ModelWorkload> partitionedWorkloads = new ArrayList<>();
 
   int machineNumber = 1;
+
+  /** True if this machine lacks something that every checkpoint needs. */
+  boolean failsRestores;
+
   final TreeMap<ProcessId, TreeMap<Integer, Guest>> spool = new TreeMap<>();
   final TreeSet<String> images = new TreeSet<>();
   final List<HostInput> keeperEvents = new ArrayList<>();
@@ -52,6 +56,7 @@ final class HostNode {
     copy.workloads.addAll(workloads);
     copy.partitionedWorkloads.addAll(partitionedWorkloads);
     copy.machineNumber = machineNumber;
+    copy.failsRestores = failsRestores;
     spool.forEach((id, byIncarnation) -> copy.spool.put(id, new TreeMap<>(byIncarnation)));
     copy.images.addAll(images);
     copy.keeperEvents.addAll(keeperEvents);
@@ -213,11 +218,11 @@ final class HostNode {
               to,
               message instanceof Report report ? report.from("machine " + machineNumber) : message);
       case HostEffect.StartWorkload e -> {
-        // The keeper does not start a workload whose lease has expired.
-        if (e.deadlineBootMillis() > now.bootMillis()) {
-          workloads.add(ModelWorkload.startedBy(e));
-          return new HostInput.WorkloadStarted(e.id(), e.incarnation(), now.epochMillis());
-        }
+        return start(e, now);
+      }
+      // A staged workload is stopped, so only its result matters.
+      case HostEffect.StageWorkload(var migration) -> {
+        return new HostInput.WorkloadStaged(migration, failsRestores ? "a file is missing" : null);
       }
       case HostEffect.PauseWorkload e -> {
         ModelWorkload workload = findWorkload(e.id(), e.incarnation());
@@ -244,6 +249,9 @@ final class HostNode {
           replace(workload, workload.withDeadline(e.deadlineBootMillis(), now.bootMillis()));
         }
       }
+      case HostEffect.ConfirmLease e -> {
+        return new HostInput.LeaseConfirmed(e.id(), e.incarnation(), e.shortLeaseId());
+      }
       case HostEffect.FetchImage e -> {
         return fetchImage(e, environment);
       }
@@ -262,6 +270,18 @@ final class HostNode {
     return null;
   }
 
+  private HostInput start(HostEffect.StartWorkload effect, ClockReading now) {
+    if (effect.deadlineBootMillis() <= now.bootMillis()) {
+      return null; // The keeper does not start a workload whose lease has expired.
+    }
+    if (failsRestores && effect.image() != null) {
+      return new HostInput.WorkloadStartFailed(
+          effect.id(), effect.incarnation(), RefusalCode.RESTORE_FAILED, "a file is missing");
+    }
+    workloads.add(ModelWorkload.startedBy(effect));
+    return new HostInput.WorkloadStarted(effect.id(), effect.incarnation(), now.epochMillis());
+  }
+
   private HostInput checkpoint(HostEffect.PauseWorkload effect, ClockReading now) {
     Guest guest = null;
     for (Guest candidate : hostMachine.allGuests()) {
@@ -272,7 +292,16 @@ final class HostNode {
     Image image = null;
     if (guest.spec().move() == MoveMode.LIVE) {
       String blob = ImageName.of(effect.id(), effect.incarnation(), guest.lastMove());
-      image = new Image(new Blob(blob, 1), "model/1", name, 0, 0, guest.lastMove());
+      image =
+          new Image(
+              new Blob(blob, 1),
+              "model/1",
+              name,
+              0,
+              0,
+              guest.spec().options().checkpointLeaseMillis() > 0
+                  ? now.epochMillis()
+                  : guest.lastMove());
       images.add(blob);
     }
     return new HostInput.WorkloadPaused(

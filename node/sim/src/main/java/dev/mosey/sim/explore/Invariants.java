@@ -31,6 +31,13 @@ final class Invariants {
       if (state.absence != ExploredState.Absence.NOT_YET) {
         checkNoWorkLost(job, state.hostA);
       }
+      if (state.profile.targetFailsRestores
+          && !job.isEnded()
+          && (job.taskState(0).incarnation() > 1
+              || state.hostA.hostMachine.allGuests().stream()
+                  .anyMatch(guest -> guest.phase() == Guest.Phase.LEFT))) {
+        throw new InvariantViolation("the task lost its host to a migration that cannot succeed");
+      }
       if (runningCount > 1) {
         throw new InvariantViolation(
             "two attempts of " + state.processId(job.number()) + " are running");

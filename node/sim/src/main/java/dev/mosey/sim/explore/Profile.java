@@ -78,6 +78,12 @@ public final class Profile implements Cloneable {
   /** If true, the home may be cut off once, which must cost the task no work. */
   boolean homeLeaves;
 
+  /** If positive, the first task is live, and has this shorter lease after a checkpoint. */
+  int shortLeaseSteps;
+
+  /** If true, the second host cannot restore the task, which must keep its process and slot. */
+  boolean targetFailsRestores;
+
   /** The number of time steps. Leases still valid after the last step never expire. */
   int timeSteps;
 

@@ -334,6 +334,43 @@ public final class Profiles {
   public static final Profile ALL_TWO_MACHINES =
       ALL_EXTENDED.with("all-two-machines", profile -> profile.homeIsHost = true);
 
+  /** Migrations to a host that cannot restore the task, with message faults and a home crash. */
+  public static final Profile FAILED_RESTORE =
+      Profile.of(
+          "failed-restore",
+          profile -> {
+            profile.startsRunning = true;
+            profile.targetFailsRestores = true;
+            profile.leaseSteps = 3;
+            profile.migrations = 2;
+            profile.duplicates = 1;
+            profile.homeCrashes = 1;
+            profile.statesMax = 100_000;
+          });
+
+  /** The home shortens a lease after a checkpoint, and any message about that may be lost. */
+  public static final Profile SHORT_LEASE =
+      Profile.of(
+          "short-lease",
+          profile -> {
+            profile.startsRunning = true;
+            profile.leaseSteps = 3;
+            profile.shortLeaseSteps = 1;
+            profile.timeSteps = 1;
+            profile.statesMax = 100_000;
+          });
+
+  /** Like {@link #ALL_EXTENDED}, with a live task whose lease shrinks and grows again. */
+  public static final Profile ALL_SHORT_LEASE =
+      ALL_EXTENDED.with(
+          "all-short-lease",
+          profile -> {
+            profile.startsRunning = true;
+            profile.leaseSteps = 4;
+            profile.shortLeaseSteps = 2;
+            profile.timeSteps = 8;
+          });
+
   /** Profiles that take hours to explore. */
   public static final List<Profile> LARGE =
       List.of(

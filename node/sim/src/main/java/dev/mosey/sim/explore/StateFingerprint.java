@@ -205,6 +205,8 @@ final class StateFingerprint {
     add((task.cancelled() ? 1 : 0) + (task.lapsed() ? 2 : 0) + (task.again() ? 4 : 0));
     addEnum(task.frozen());
     add(links.hasRun(taskKey, task.incarnation()) ? 1 : 0);
+    add(Objects.hashCode(links.shortLeases().requested(taskKey)));
+    add(links.shortLeases().isConfirmed(taskKey) ? 1 : 0);
     add(links.hostsMissingImage(taskKey).hashCode());
     add(Math.min(3, links.fetchFailures(taskKey)));
     Grant grant = links.leases().latestGrant(taskKey, task.incarnation());
@@ -276,6 +278,8 @@ final class StateFingerprint {
     add((guest.bodyThere() ? 1 : 0) + (guest.imageReady() ? 2 : 0));
     add(remainingMillis(guest.lease().deadlineMillis(), now));
     add((guest.lease().witnesses() == null ? 0 : 1) + (guest.isCancelledOnHost() ? 2 : 0));
+    add(Objects.hashCode(guest.lease().shortened()));
+    add(guest.lease().confirmed() ? 1 : 0);
     addImage(guest.startImage());
     addImage(guest.image());
     add(guest.lastMove());
@@ -382,6 +386,7 @@ final class StateFingerprint {
       case Orders.Order.Renew renew -> {
         add(2);
         add(renew.leaseMillis());
+        add(Objects.hashCode(renew.shortLease()));
       }
       case Orders.Order.Stop stop -> {
         add(3);
@@ -403,6 +408,7 @@ final class StateFingerprint {
 
   private void addReportedGuest(Report.Guest guest) {
     addIncarnation(guest.id(), guest.incarnation());
+    add(guest.shortLease());
     switch (guest.state()) {
       case Report.GuestState.Preparing() -> add(1);
       case Report.GuestState.Running running -> {

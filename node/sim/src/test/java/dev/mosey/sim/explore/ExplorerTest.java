@@ -2,7 +2,7 @@ package dev.mosey.sim.explore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.lease.AbsenceRule;
+import dev.mosey.policy.lease.ProtocolRule;
 import dev.mosey.policy.lease.SafetyRules;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -79,20 +79,37 @@ class ExplorerTest {
   }
 
   @Test
+  void invariantsHoldWhenLeaseIsShortened() {
+    assertThat(assertInvariantsHold(Profiles.SHORT_LEASE).isComplete()).isTrue();
+  }
+
+  @Test
   void absentHomeLosesNoWork() {
     assertThat(assertInvariantsHold(Profiles.ABSENT_HOME).isComplete()).isTrue();
   }
 
   @ParameterizedTest
   @EnumSource
-  void findsViolationWhenAbsenceRuleIsDisabled(AbsenceRule rule) {
-    boolean preventsSecondCopy =
-        rule == AbsenceRule.HOME_CONSULTS_WITNESSES
-            || rule == AbsenceRule.EXTENDS_ONLY_VALID_LEASES;
-    Profile profile = preventsSecondCopy ? Profiles.WITNESS : Profiles.ABSENT_HOME;
+  void findsViolationWhenProtocolRuleIsDisabled(ProtocolRule rule) {
+    String runsTwice = "runs on a#1, but the job records say WAITING";
+    switch (rule) {
+      case HOME_CONSULTS_WITNESSES, EXTENDS_ONLY_VALID_LEASES ->
+          assertNeeds(Profiles.WITNESS, rule, runsTwice);
+      case HOME_NEEDS_CONTACT, HOST_KEEPS_SUSPENDED_GUESTS ->
+          assertNeeds(Profiles.ABSENT_HOME, rule, "work was lost");
+      case HOST_CONFIRMS_SHORT_LEASE -> assertNeeds(Profiles.SHORT_LEASE, rule, runsTwice);
+      case TARGET_RESTORES_FIRST -> assertNeeds(Profiles.FAILED_RESTORE, rule, "lost its host");
+    }
+  }
+
+  private static void assertNeeds(Profile profile, ProtocolRule rule, String violation) {
     assertThat(Explorer.explore(profile.withRules(SafetyRules.SAFE.without(rule))).violation())
-        .contains(
-            preventsSecondCopy ? "runs on a#1, but the job records say WAITING" : "work was lost");
+        .contains(violation);
+  }
+
+  @Test
+  void taskKeepsItsHostWhenTargetCannotRestoreIt() {
+    assertThat(assertInvariantsHold(Profiles.FAILED_RESTORE).isComplete()).isTrue();
   }
 
   static List<Profile> absenceProfiles() {
@@ -100,7 +117,8 @@ class ExplorerTest {
         Profiles.LONG_ABSENCE,
         Profiles.ALL_SUSPENDED,
         Profiles.ALL_EXTENDED,
-        Profiles.ALL_TWO_MACHINES);
+        Profiles.ALL_TWO_MACHINES,
+        Profiles.ALL_SHORT_LEASE);
   }
 
   @ParameterizedTest

@@ -95,7 +95,8 @@ public final class FileServer {
     while (isNeeded()) {
       if (!FrameSocket.isOpen(control) && now() >= connectDueMillis) {
         connectDueMillis = now() + RECONNECT_MILLIS;
-        control = FrameSocket.connect(Frame.of(Control.SERVER_HELLO).put(user));
+        // The flag announces support for the grants of staged attempts.
+        control = FrameSocket.connect(Frame.of(Control.SERVER_HELLO).put(user).put(true));
       }
       FrameSocket.register(control, poller, CONTROL_SLOT);
       poller.set(WATCHES_SLOT, hasDrained ? -1 : watches.descriptor(), false);

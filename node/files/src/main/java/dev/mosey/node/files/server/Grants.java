@@ -51,7 +51,11 @@ final class Grants {
   }
 
   synchronized boolean allows(AttemptKey attempt, Client client) {
-    Grant grant = byTask.get(attempt.task());
+    return matches(byTask.get(attempt.task()), attempt, client)
+        || matches(byTask.get(AttemptKey.stagedName(attempt.task())), attempt, client);
+  }
+
+  private static boolean matches(Grant grant, AttemptKey attempt, Client client) {
     return grant != null
         && grant.incarnation() == attempt.incarnation()
         && grant.host().equals(client.host())

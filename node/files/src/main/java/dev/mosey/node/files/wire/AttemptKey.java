@@ -16,4 +16,9 @@ public record AttemptKey(String task, int incarnation) {
   public String toString() {
     return task + "/" + incarnation;
   }
+
+  /** Returns the name under which the target of a task's migration has access before the commit. */
+  public static String stagedName(String task) {
+    return task + "+";
+  }
 }

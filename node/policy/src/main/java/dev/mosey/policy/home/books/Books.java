@@ -246,7 +246,7 @@ public final class Books {
       MoveRecord moveRecord =
           new MoveRecord(
               e.from(), e.to(), e.reason(), e.predictedGainSeconds(), e.pausedAt(), e.at());
-      replaceTask(job, previous.moved(moveRecord, e.incarnation(), e.move(), e.image()));
+      replaceTask(job, previous.moved(moveRecord, e));
     }
   }
 

@@ -268,14 +268,14 @@ public record TaskState(
     return attempts.isEmpty() ? null : attempts.getLast().host();
   }
 
-  TaskState moved(MoveRecord moveRecord, int newIncarnation, int moveNumber, Image resumeImage) {
+  TaskState moved(MoveRecord moveRecord, BooksEvent.Moved e) {
     return toBuilder()
         .phase(Phase.PLACED)
-        .incarnation(newIncarnation)
+        .incarnation(e.incarnation())
         .host(moveRecord.to())
-        .witnesses(null)
-        .image(resumeImage)
-        .move(moveNumber)
+        .witnesses(e.witnesses())
+        .image(e.image())
+        .move(e.move())
         .movesCount(movesCount + 1)
         .moves(appendBounded(moves, moveRecord, MOVE_HISTORY_MAX))
         .lapsed(false)

@@ -24,8 +24,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -59,6 +61,13 @@ public final class HomeExports implements Home.PlacementListener {
   private final Executor blockingExecutor;
   private final Map<String, PendingRollback> resumptions = new ConcurrentHashMap<>();
   private final Map<String, Placement> placements = new HashMap<>();
+
+  /** The tasks that have a second placement, for the target of a migration. */
+  private final Set<String> stagedTasks = new HashSet<>();
+
+  /** The users whose file server has outlived an upgrade, and ignores such placements. */
+  private final Set<String> usersOfOlderServers = ConcurrentHashMap.newKeySet();
+
   private final Map<String, CompletableFuture<HelperConnection>> servers = new HashMap<>();
   private final Map<String, Ticket> tickets = new ConcurrentHashMap<>();
   private final CompletableFuture<Void> recordsOpen = new CompletableFuture<>();
@@ -104,16 +113,41 @@ public final class HomeExports implements Home.PlacementListener {
 
   @Override
   public synchronized void onRemoved(ProcessId task) {
-    Placement placement = placements.remove(task.toString());
+    revoke(task.toString());
+  }
+
+  private void revoke(String name) {
+    Placement placement = placements.remove(name);
     sendToServer(
         placement.spec().user(),
-        () -> Frame.of(Control.GRANT).put(task.toString()).put(0).put("").put("").put(""));
+        () -> Frame.of(Control.GRANT).put(name).put(0).put("").put("").put(""));
   }
 
   @Override
   public void onAllReported(Predicate<ProcessId> isLive) {
+    revokeObsoleteStaging();
     undoDirectories.retain(isLive);
     recordsOpen.complete(null);
+  }
+
+  private synchronized void revokeObsoleteStaging() {
+    for (String task : List.copyOf(stagedTasks)) {
+      Placement current = placements.get(task);
+      String name = AttemptKey.stagedName(task);
+      if (current == null || current.incarnation() >= placements.get(name).incarnation()) {
+        stagedTasks.remove(task);
+        revoke(name);
+      }
+    }
+  }
+
+  /** Lets the target open the task's files. Its processes stay stopped until the commit. */
+  private synchronized void grantStaging(Resumption request, JobSpec spec) {
+    String name = AttemptKey.stagedName(request.task().toString());
+    Placement placement = new Placement(request.incarnation(), request.stagingHost(), spec, "");
+    placements.put(name, placement);
+    stagedTasks.add(request.task().toString());
+    sendToServer(spec.user(), () -> writeGrant(Frame.of(Control.GRANT), name, placement));
   }
 
   private void prepareUndoLog(ProcessId task, String user) {
@@ -127,11 +161,24 @@ public final class HomeExports implements Home.PlacementListener {
   /** Has the file server roll a task's files back. The earlier attempt has been fenced by then. */
   public CompletableFuture<Resumption.Answer> resume(Resumption request) throws IOException {
     Placement placement = placementOf(request.task().toString());
-    if (placement == null || placement.incarnation() != request.incarnation()) {
+    boolean isStaged = request.stagingHost() != null;
+    if (placement == null
+        || placement.incarnation() + (isStaged ? 1 : 0) != request.incarnation()
+        || isStaged && !placement.spec().movesAsItIs()) {
       throw new IOException(
           "this attempt of " + request.task() + " is no longer assigned to a host");
     }
     JobSpec spec = placement.spec();
+    if (isStaged) {
+      if (usersOfOlderServers.contains(spec.user())) {
+        return CompletableFuture.completedFuture(Resumption.Answer.UNSUPPORTED);
+      }
+      grantStaging(request, spec);
+      if (request
+          .wasRecorded()) { // The source may continue, so its changes must not be rolled back.
+        return CompletableFuture.completedFuture(new Resumption.Answer(/* obstacle= */ null));
+      }
+    }
     undoDirectories.create(request.task(), spec.user());
     String id = UUID.randomUUID().toString();
     Frame resume = Frame.of(Control.RESUME).put(id).put(request.task().toString());
@@ -211,6 +258,9 @@ public final class HomeExports implements Home.PlacementListener {
 
   private synchronized JobSpec specOf(AttemptKey attempt, String host, String user) {
     Placement placement = placements.get(attempt.task());
+    if (placement == null || placement.incarnation() < attempt.incarnation()) {
+      placement = placements.get(AttemptKey.stagedName(attempt.task()));
+    }
     boolean isCurrent =
         placement != null
             && placement.incarnation() == attempt.incarnation()
@@ -276,6 +326,9 @@ public final class HomeExports implements Home.PlacementListener {
       connection.send(Frame.of(Control.EXIT).put(true));
       return;
     }
+    if (!hello.hasMore()) {
+      usersOfOlderServers.add(user);
+    }
     try {
       while (true) {
         Frame frame = connection.read();
@@ -290,6 +343,7 @@ public final class HomeExports implements Home.PlacementListener {
       }
     } finally {
       synchronized (this) {
+        usersOfOlderServers.remove(user);
         servers.remove(user, server);
         notifyAll();
       }

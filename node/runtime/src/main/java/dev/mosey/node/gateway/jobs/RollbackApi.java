@@ -12,6 +12,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +20,10 @@ import java.util.concurrent.TimeUnit;
 /** Sends a host's request for a rollback of a task's files to the task's home. */
 public final class RollbackApi {
   private static final String ROUTE = "local/exports/resume";
+
+  /** A route of its own, so that an older home rejects the request instead of misreading it. */
+  private static final String STAGING_ROUTE = "local/exports/stage";
+
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private final ClusterQueries clusterQueries;
@@ -33,12 +38,14 @@ public final class RollbackApi {
   }
 
   public void register(Api api) {
-    api.add(
-        Route.localPost(
-            ROUTE,
-            (request, captures) ->
-                rollBackLocally(Json.parse(request.body(), Resumption.class))
-                    .thenApply(ApiResponse::ok)));
+    for (String route : List.of(ROUTE, STAGING_ROUTE)) {
+      api.add(
+          Route.localPost(
+              route,
+              (request, captures) ->
+                  rollBackLocally(Json.parse(request.body(), Resumption.class))
+                      .thenApply(ApiResponse::ok)));
+    }
   }
 
   /** Fails if the home is unreachable or returns an error. */
@@ -47,11 +54,16 @@ public final class RollbackApi {
     if (clusterQueries.isSelf(home)) {
       return rollBackLocally(resumption);
     }
-    ApiRequest request = ApiRequest.post("/" + ROUTE).withBody(Json.bytes(resumption));
+    boolean isStaged = resumption.stagingHost() != null;
+    ApiRequest request =
+        ApiRequest.post("/" + (isStaged ? STAGING_ROUTE : ROUTE)).withBody(Json.bytes(resumption));
     return CompletableFuture.completedFuture(home)
         .thenCompose(node -> clusterQueries.forward(node, request, TIMEOUT))
         .thenApply(
             response -> {
+              if (isStaged && response.status() == 404) {
+                return Resumption.Answer.UNSUPPORTED;
+              }
               if (response.status() != 200) {
                 throw new IllegalStateException("the rollback request to node " + home + " failed");
               }

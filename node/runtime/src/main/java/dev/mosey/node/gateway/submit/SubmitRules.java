@@ -87,52 +87,67 @@ public record SubmitRules(
     List<NodeName> excludedNodes = parseNodes(request.not());
     requireSomeNode(allowedNodes, excludedNodes);
     MoveMode moveMode = parseMoveMode(request, kind);
-    return new JobSpec(
-        kind,
-        validateName(request),
-        request.user() == null || request.user().isBlank() ? user : request.user(),
-        command,
-        request.cwd(),
-        kind == Kind.COMMAND && moveMode == MoveMode.LIVE
-            ? ResourceFields.parse(request).withLabels(List.of(Resources.MOVES_ANY), 1)
-            : ResourceFields.parse(request),
-        priority(request),
-        parseArray(request.array(), request.listed()),
-        entries,
-        env,
-        request.stdin(),
-        requireAbsolute(request.stdoutFile(), "stdout_file"),
-        requireAbsolute(request.stderrFile(), "stderr_file"),
-        toMillis(request.timeLimitSeconds(), Duration.ZERO, "time_limit_seconds", 0),
-        toMillis(request.graceSeconds(), graceDefault, "grace_seconds", 0),
-        toMillis(request.leaseSeconds(), defaultLease(moveMode), "lease_seconds", 1),
-        requireInRange(request.retries(), 0, RETRIES_MAX, "retries"),
-        moveMode,
-        request.attached() != null && request.nodeLoss() == null
-            ? NodeLoss.FAIL
-            : parseNodeLoss(request.nodeLoss()),
-        Boolean.TRUE.equals(request.lock()),
-        allowedNodes,
-        excludedNodes,
-        parseDependencies(request, List.of()),
-        parseBeginTime(request.begin(), now),
-        request.jar(),
-        request.className(),
-        checkpointIntervalMillis(request.checkpointSeconds(), moveMode),
-        validateAttached(request, kind, moveMode),
-        validateScript(request, kind),
-        idleLimitMillis(request, kind),
-        StagingRules.parseStaging(request, kind),
-        StagingRules.validateNotifyTarget(request.notice()),
-        validateSlurm(request.slurm()),
-        validateRetryMemory(request),
-        /* origin= */ null,
-        /* number= */ null,
-        Boolean.TRUE.equals(request.singleton()) ? true : null,
-        /* placeholders= */ null,
-        expiryAction(request, moveMode),
-        /* submittedAtMillis= */ null,
-        validateOptions(request.options()));
+    // Until it has a checkpoint, a live command has as much to lose as any other.
+    MoveMode leaseMode =
+        kind == Kind.COMMAND && moveMode == MoveMode.LIVE ? MoveMode.NEVER : moveMode;
+    JobSpec spec =
+        new JobSpec(
+            kind,
+            validateName(request),
+            request.user() == null || request.user().isBlank() ? user : request.user(),
+            command,
+            request.cwd(),
+            kind == Kind.COMMAND && moveMode == MoveMode.LIVE
+                ? ResourceFields.parse(request).withLabels(List.of(Resources.MOVES_ANY), 1)
+                : ResourceFields.parse(request),
+            priority(request),
+            parseArray(request.array(), request.listed()),
+            entries,
+            env,
+            request.stdin(),
+            requireAbsolute(request.stdoutFile(), "stdout_file"),
+            requireAbsolute(request.stderrFile(), "stderr_file"),
+            toMillis(request.timeLimitSeconds(), Duration.ZERO, "time_limit_seconds", 0),
+            toMillis(request.graceSeconds(), graceDefault, "grace_seconds", 0),
+            toMillis(request.leaseSeconds(), defaultLease(leaseMode), "lease_seconds", 1),
+            requireInRange(request.retries(), 0, RETRIES_MAX, "retries"),
+            moveMode,
+            request.attached() != null && request.nodeLoss() == null
+                ? NodeLoss.FAIL
+                : parseNodeLoss(request.nodeLoss()),
+            Boolean.TRUE.equals(request.lock()),
+            allowedNodes,
+            excludedNodes,
+            parseDependencies(request, List.of()),
+            parseBeginTime(request.begin(), now),
+            request.jar(),
+            request.className(),
+            checkpointIntervalMillis(request.checkpointSeconds(), moveMode),
+            validateAttached(request, kind, moveMode),
+            validateScript(request, kind),
+            idleLimitMillis(request, kind),
+            StagingRules.parseStaging(request, kind),
+            StagingRules.validateNotifyTarget(request.notice()),
+            validateSlurm(request.slurm()),
+            validateRetryMemory(request),
+            /* origin= */ null,
+            /* number= */ null,
+            Boolean.TRUE.equals(request.singleton()) ? true : null,
+            /* placeholders= */ null,
+            expiryAction(request, leaseMode),
+            /* submittedAtMillis= */ null,
+            validateOptions(request.options()));
+    return request.leaseSeconds() == null ? withCheckpointLease(spec) : spec;
+  }
+
+  private JobSpec withCheckpointLease(JobSpec spec) {
+    long millis = defaultLease(MoveMode.LIVE).toMillis();
+    return spec.movesAsItIs()
+            && spec.attached() == null
+            && spec.restartsWhenLost()
+            && millis < spec.leaseMillis()
+        ? spec.toBuilder().options(spec.options().withCheckpointLease(millis)).build()
+        : spec;
   }
 
   private static JobOptions validateOptions(JobOptions options) {

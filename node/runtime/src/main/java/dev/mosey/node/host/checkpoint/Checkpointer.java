@@ -218,13 +218,13 @@ public class Checkpointer {
   }
 
   /**
-   * Archives the checkpoint of a program that has saved its state and exited. May be called on any
-   * thread.
+   * Archives the checkpoint of a program that has saved its state, and has exited or is held. May
+   * be called on any thread.
    *
    * @param streams the attached client's stream state to include in the image, or null
    * @param restart restarts the program if archiving fails
    */
-  public final void archiveAfterExit(int pauseId, StreamHandoverState streams, Runnable restart) {
+  public final void archiveSaved(int pauseId, StreamHandoverState streams, Runnable restart) {
     synchronized (checkpoints) {
       archiveOrRestart(pauseId, streams, restart);
     }

@@ -20,6 +20,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Prepares each spawn of a command: its directories, cgroup, environment and command line. Guarded
@@ -209,12 +210,19 @@ final class CommandLauncher {
   }
 
   /** Deletes the directory and the cgroup in the background. */
-  void cleanUp() {
-    if (needsDirectory()) {
-      services.blockingExecutor().execute(() -> services.files().delete(request.directory()));
+  CompletableFuture<Void> cleanUp() {
+    if (!needsDirectory() && cgroup == null) {
+      return CompletableFuture.completedFuture(null);
     }
-    if (cgroup != null) {
-      services.blockingExecutor().execute(() -> services.keeper().cgroups().remove(cgroup));
-    }
+    return CompletableFuture.runAsync(
+        () -> {
+          if (needsDirectory()) {
+            services.files().delete(request.directory());
+          }
+          if (cgroup != null) {
+            services.keeper().cgroups().remove(cgroup);
+          }
+        },
+        services.blockingExecutor());
   }
 }

@@ -40,7 +40,8 @@ import java.util.function.Consumer;
  * <p>In the migration modes {@code restart} and {@code never}, a pause stops the processes in
  * place; with {@code restart}, another node then runs the command from the beginning. In the modes
  * {@code checkpoint} and {@code live}, a pause checkpoints and terminates the processes, which are
- * later restored on this or another node; see {@link Checkpointer}.
+ * later restored on this or another node; see {@link Checkpointer}. A live migration keeps them
+ * stopped instead, until the target has restored its copy.
  *
  * <p>This class coordinates the life cycle. {@link CommandLauncher} prepares each spawn, {@link
  * CommandStreams} routes the streams, {@link CommandPause} tracks the pause request, and {@link
@@ -58,6 +59,8 @@ public final class CommandWorkload implements Workload {
   private enum Startup {
     /** The first spawn has not reached the program, so no start has been reported. */
     STARTING,
+    /** The program is restored, and waits for {@link #start}. */
+    STAGED,
     STARTED,
     /** A spawn after a checkpoint has not reached the program yet. */
     RESTORING
@@ -88,6 +91,15 @@ public final class CommandWorkload implements Workload {
 
   /** True if the program is spawned as soon as its lease is renewed. */
   private boolean isSpawnDeferred;
+
+  /** True while the program is stopped for a migration. It may already run on the target. */
+  private boolean isHeld;
+
+  /** Completes when the latest spawn's directories are no longer being prepared. */
+  private CompletableFuture<Void> preparation = CompletableFuture.completedFuture(null);
+
+  /** Completes when the processes of the latest spawn are gone. */
+  private CompletableFuture<Void> processesGone = CompletableFuture.completedFuture(null);
 
   /** Null before a spawn and after its exit. */
   private KeeperWorkload keeperWorkload;
@@ -139,12 +151,31 @@ public final class CommandWorkload implements Workload {
     };
   }
 
+  /**
+   * Restores a live command without running it, which needs no lease. {@link WorkloadEvent.Staged}
+   * or a failure follows, and {@link #start} then continues the program.
+   */
+  public synchronized void stage() {
+    ((CriuCheckpointer) checkpointer).stage();
+    start(/* leaseBootMillis= */ 0);
+  }
+
+  /** Discards a staged command, and completes when its attempt number can be used again. */
+  public synchronized CompletableFuture<Void> discardStaged() {
+    abandonProcesses();
+    return CompletableFuture.allOf(preparation, processesGone).thenCompose(_ -> launcher.cleanUp());
+  }
+
   @Override
   public synchronized void start(long leaseBootMillis) {
     this.leaseBootMillis = leaseBootMillis;
     Blob image = request.image() == null ? null : request.image().blob();
-    if (launcher.needsDirectory()) {
-      services.blockingExecutor().execute(() -> prepareAndSpawn(image, /* isFirstSpawn= */ true));
+    if (startup == Startup.STAGED) {
+      spawn();
+    } else if (launcher.needsDirectory()) {
+      preparation =
+          CompletableFuture.runAsync(
+              () -> prepareAndSpawn(image, /* isFirstSpawn= */ true), services.blockingExecutor());
     } else if (launcher.hasInputFile()) {
       spawnInBackground();
     } else {
@@ -221,9 +252,25 @@ public final class CommandWorkload implements Workload {
     }
   }
 
+  private void releaseStaged() {
+    if (keeperWorkload != null) {
+      request.applyLease(keeperWorkload, leaseBootMillis);
+      // After an expiry, the keeper kills the program instead.
+      if (leaseBootMillis == 0 || services.bootMillis().getAsLong() < leaseBootMillis) {
+        ((CriuCheckpointer) checkpointer).resume(keeperWorkload);
+      } else {
+        isSpawnDeferred = true;
+      }
+    }
+  }
+
   private synchronized void spawn() {
     isSpawnDeferred = awaitsRenewal();
     if (isSpawnDeferred || disposition == ExitDisposition.IGNORE) {
+      return;
+    }
+    if (startup == Startup.STAGED) {
+      releaseStaged();
       return;
     }
     try {
@@ -234,6 +281,7 @@ public final class CommandWorkload implements Workload {
         startup = Startup.RESTORING;
       }
       keeperWorkload = services.keeper().spawn(spec, new Listener());
+      processesGone = new CompletableFuture<>();
       if (leaseBootMillis != 0) {
         request.applyLease(keeperWorkload, leaseBootMillis);
       }
@@ -273,10 +321,18 @@ public final class CommandWorkload implements Workload {
   @Override
   public synchronized void setLease(long leaseBootMillis) {
     this.leaseBootMillis = leaseBootMillis;
-    if (keeperWorkload != null) {
-      request.applyLease(keeperWorkload, leaseBootMillis);
-    } else if (isSpawnDeferred) {
+    if (isSpawnDeferred) {
       spawn();
+    } else if (keeperWorkload != null) {
+      request.applyLease(keeperWorkload, leaseBootMillis);
+    }
+  }
+
+  /** The request reaches {@code mosd-live} through the warden, after the deadline. */
+  @Override
+  public synchronized void confirmLease(long shortLeaseId) {
+    if (keeperWorkload != null && checkpointer instanceof CriuCheckpointer criu) {
+      criu.requestEcho(keeperWorkload, shortLeaseId);
     }
   }
 
@@ -286,7 +342,7 @@ public final class CommandWorkload implements Workload {
 
   @Override
   public synchronized void signal(int number) {
-    if (keeperWorkload != null && !(isSuspended && number == SIGCONT)) {
+    if (keeperWorkload != null && !((isSuspended || isHeld) && number == SIGCONT)) {
       keeperWorkload.signal(number, SignalScopes.of(request.spec(), number));
     }
   }
@@ -305,7 +361,7 @@ public final class CommandWorkload implements Workload {
     long mainPid = pid;
     if (keeperWorkload != null
         && mainPid > 0
-        && !((isSuspended || awaitsRenewal()) && number == SIGCONT)) {
+        && !((isSuspended || isHeld || awaitsRenewal()) && number == SIGCONT)) {
       lastSignal =
           lastSignal.whenCompleteAsync(
               (_, _) -> sender.accept(new JobProcesses(mainPid)), services.blockingExecutor());
@@ -315,7 +371,7 @@ public final class CommandWorkload implements Workload {
   @Override
   public synchronized void terminate() {
     pause.endSave();
-    if (keeperWorkload == null) {
+    if (keeperWorkload == null || isHeld) {
       kill();
       return;
     }
@@ -350,7 +406,7 @@ public final class CommandWorkload implements Workload {
 
   @Override
   public synchronized void pause(int pauseId) {
-    if (keeperWorkload == null) {
+    if (keeperWorkload == null || isHeld) {
       events.accept(new WorkloadEvent.PauseFailed(pauseId, "the task is not running"));
     } else if (checkpointer != null && checkpointer.unsupportedReason() != null) {
       events.accept(new WorkloadEvent.PauseFailed(pauseId, checkpointer.unsupportedReason()));
@@ -435,7 +491,9 @@ public final class CommandWorkload implements Workload {
 
   @Override
   public synchronized void resume(StoredImage checkpoint) {
-    if (checkpoint != null) {
+    if (isHeld) {
+      resumeHeld();
+    } else if (checkpoint != null) {
       services
           .blockingExecutor()
           .execute(() -> prepareAndSpawn(checkpoint.blob(), /* isFirstSpawn= */ false));
@@ -447,7 +505,7 @@ public final class CommandWorkload implements Workload {
 
   @Override
   public synchronized void checkpoint() {
-    if (keeperWorkload == null || pause.isPending()) {
+    if (keeperWorkload == null || isHeld || pause.isPending()) {
       return;
     }
     if (isSuspended || awaitsRenewal()) {
@@ -478,6 +536,7 @@ public final class CommandWorkload implements Workload {
   public synchronized void poll() {
     if (checkpointer != null
         && keeperWorkload != null
+        && !isHeld
         && !pause.isPending()
         && !isSuspended
         && !awaitsRenewal()) {
@@ -487,6 +546,11 @@ public final class CommandWorkload implements Workload {
 
   @Override
   public synchronized void discard() {
+    abandonProcesses();
+    launcher.cleanUp();
+  }
+
+  private void abandonProcesses() {
     disposition = ExitDisposition.IGNORE;
     if (keeperWorkload != null) {
       keeperWorkload.kill();
@@ -494,10 +558,10 @@ public final class CommandWorkload implements Workload {
     if (mountedFiles != null) {
       mountedFiles.release();
     }
-    launcher.cleanUp();
   }
 
   private synchronized void handleExit(WorkloadExit exit) {
+    processesGone.complete(null);
     keeperWorkload = null;
     previousCpuMillis += (exit.userMicros() + exit.systemMicros()) / 1000;
     if (disposition != ExitDisposition.REPORT_EXIT) {
@@ -515,6 +579,8 @@ public final class CommandWorkload implements Workload {
       onSavedAndExited();
     } else if (disposition == ExitDisposition.REPORT_LEASE_EXPIRY) {
       events.accept(WorkloadEvent.Lost.leaseExpired(previousCpuMillis));
+    } else if (isHeld) { // The task has not finished, so it has no results to collect.
+      events.accept(WorkloadEvent.Exited.byHost(Exit.signal(SIGKILL), previousCpuMillis));
     } else {
       onFinalExit(exit, failedToSave);
     }
@@ -527,10 +593,35 @@ public final class CommandWorkload implements Workload {
       int pauseId = pause.answer();
       runAfterFlush(
           () ->
-              checkpointer.archiveAfterExit(
+              checkpointer.archiveSaved(
                   pauseId, streams.detachedState(), this::prepareProgramAndSpawn));
     } else {
       runAfterFlush(this::prepareProgramAndSpawn);
+    }
+  }
+
+  private void onHeld() {
+    isHeld = true;
+    streams.detach();
+    int pauseId = pause.answer();
+    if (pauseId == CommandPause.NO_PAUSE) {
+      resumeHeld();
+    } else {
+      services
+          .blockingExecutor()
+          .execute(
+              () -> checkpointer.archiveSaved(pauseId, streams.detachedState(), this::resumeHeld));
+    }
+  }
+
+  private synchronized void resumeHeld() {
+    if (keeperWorkload != null) {
+      isHeld = false;
+      streams.connect(keeperWorkload);
+      ((CriuCheckpointer) checkpointer).resume(keeperWorkload);
+      if (isSuspended) {
+        updateFrozenState();
+      }
     }
   }
 
@@ -644,6 +735,13 @@ public final class CommandWorkload implements Workload {
           onProgramStarted(workload);
         }
         case HelperStatus.Saved saved -> criu.onSaved();
+        case HelperStatus.Echo(var number) ->
+            events.accept(new WorkloadEvent.LeaseConfirmed(number));
+        case HelperStatus.Held held -> onHeld();
+        case HelperStatus.Staged staged -> {
+          startup = Startup.STAGED;
+          events.accept(new WorkloadEvent.Staged());
+        }
         case HelperStatus.Checkpointed checkpointed -> {
           criu.onCheckpointed(streams.stdoutBytes(), streams.stderrBytes());
           streams.ifAttached(client -> client.setInputHeld(false));
@@ -706,6 +804,9 @@ public final class CommandWorkload implements Workload {
 
     @Override
     public void onRefused(KeeperWorkload workload, StartFailure failure) {
+      synchronized (CommandWorkload.this) {
+        processesGone.complete(null);
+      }
       events.accept(launcher.explain(WorkloadEvent.Refused.of(failure)));
     }
 
@@ -713,6 +814,7 @@ public final class CommandWorkload implements Workload {
     public void onLost(KeeperWorkload workload, String reason) {
       streams.ifAttached(Attachment::close);
       synchronized (CommandWorkload.this) {
+        processesGone.complete(null);
         events.accept(
             disposition == ExitDisposition.REPORT_LEASE_EXPIRY
                 ? WorkloadEvent.Lost.leaseExpired(previousCpuMillis)

@@ -13,11 +13,20 @@ sealed interface HelperStatus {
   /** The program has been dumped and is about to exit. */
   record Saved() implements HelperStatus {}
 
+  /** The program has been dumped, and stays stopped. */
+  record Held() implements HelperStatus {}
+
+  /** The program has been restored, and stays stopped. */
+  record Staged() implements HelperStatus {}
+
   /** The program has been dumped and keeps running. */
   record Checkpointed() implements HelperStatus {}
 
   /** The program is paused, and the helper waits for all pending input to reach its stdin. */
   record AwaitingInput() implements HelperStatus {}
+
+  /** The reply to the command {@code echo}. */
+  record Echo(long number) implements HelperStatus {}
 
   /** The dump failed, and the program keeps running. */
   record DumpFailed(String reason) implements HelperStatus {}
@@ -33,6 +42,9 @@ sealed interface HelperStatus {
       case "up" -> new Running();
       case "plain" -> new NotMigratable(argument);
       case "saved" -> new Saved();
+      case "held" -> new Held();
+      case "staged" -> new Staged();
+      case "echo" -> new Echo(argument.matches("\\d{1,18}") ? Long.parseLong(argument) : 0);
       case "kept" -> new Checkpointed();
       case "input" -> new AwaitingInput();
       case "unable" -> new DumpFailed(argument);

@@ -296,6 +296,7 @@ public final class GuestProcess {
               }
               case ProcessCommand.Resume ignored -> Behaviors.same();
               case ProcessCommand.Signal ignored -> Behaviors.same();
+              case ProcessCommand.ConfirmLease ignored -> Behaviors.same();
               case ProcessCommand.Checkpoint ignored -> Behaviors.same();
               case ProcessCommand.OutputAcked ignored -> Behaviors.same();
               case ProcessCommand.HandOver ignored -> Behaviors.unhandled();
@@ -364,6 +365,10 @@ public final class GuestProcess {
                 workload.setLease(workloadLease());
                 yield watchLease();
               }
+              case ProcessCommand.ConfirmLease(var leaseId) -> {
+                workload.confirmLease(leaseId);
+                yield Behaviors.same();
+              }
               case LeaseDeadline ignored -> watchLease();
               case ProcessCommand.Signal signal -> signal(signal);
               case ProcessCommand.Checkpoint ignored -> {
@@ -407,6 +412,9 @@ public final class GuestProcess {
   private Behavior<ProcessCommand> onWorkloadEvent(WorkloadEvent event) {
     switch (event) {
       case WorkloadEvent.Started ignored -> onStarted();
+      case WorkloadEvent.Staged ignored -> {}
+      case WorkloadEvent.LeaseConfirmed(var leaseId) ->
+          dependencies.hostInputs().accept(new HostInput.LeaseConfirmed(id, incarnation, leaseId));
       case WorkloadEvent.Refused refusal -> {
         return onStartFailed(refusal.code(), refusal.reason());
       }
@@ -688,6 +696,7 @@ public final class GuestProcess {
               case ProcessCommand.Stop ignored -> Behaviors.same();
               case ProcessCommand.SetLease ignored -> Behaviors.same();
               case ProcessCommand.Signal ignored -> Behaviors.same();
+              case ProcessCommand.ConfirmLease ignored -> Behaviors.same();
               case ProcessCommand.Checkpoint ignored -> Behaviors.same();
               case ProcessCommand.Internal ignored -> Behaviors.same();
             });

@@ -63,6 +63,9 @@ public sealed interface ProcessCommand {
   /** Sets the lease deadline on the boot clock; {@link Long#MAX_VALUE} means no lease. */
   record SetLease(long deadlineBootMillis) implements ProcessCommand {}
 
+  /** Asks for proof that the keeper has the latest deadline. */
+  record ConfirmLease(long shortLeaseId) implements ProcessCommand {}
+
   /** Delivers a signal to the workload. {@code step} is the only job step to signal, or null. */
   record Signal(int number, SignalTarget target, Integer step) implements ProcessCommand {}
 

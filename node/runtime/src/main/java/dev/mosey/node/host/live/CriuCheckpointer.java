@@ -38,6 +38,10 @@ import java.util.regex.Pattern;
  * node/keeper/live}), which takes one-line commands over the control channel.
  */
 public final class CriuCheckpointer extends Checkpointer {
+  /** The result of a staged restore that must wait for the commit. */
+  public static final WorkloadEvent.Refused STAGING_UNSUPPORTED =
+      new WorkloadEvent.Refused(RefusalCode.STALE, "the home node runs an older version");
+
   /** Matches CRIU's memory dump files. */
   private static final Pattern PAGES_FILES = Pattern.compile("pages-\\d+\\.img");
 
@@ -113,6 +117,14 @@ public final class CriuCheckpointer extends Checkpointer {
   /** Whether the next host mounts the home's files too, so that the job can keep its locks. */
   private boolean migratesLocks;
 
+  /**
+   * Whether the next save leaves the program stopped, so that it can continue if a migration fails.
+   */
+  private boolean holdsProgram;
+
+  /** True while a restored program must wait for the commit of its migration. */
+  private volatile boolean isStaged;
+
   private volatile long saveStartNanos;
 
   /** A base image, and the argument with which {@code save} finds it. */
@@ -155,6 +167,9 @@ public final class CriuCheckpointer extends Checkpointer {
         && origin.path().equals(request.spec().cwd())) {
       command.add("-s");
     }
+    if (isStaged) {
+      command.add("-h");
+    }
     if (request.spec().exports() != null) {
       request.spec().exports().directories().forEach(path -> command.addAll(List.of("-x", path)));
     }
@@ -181,7 +196,20 @@ public final class CriuCheckpointer extends Checkpointer {
     isForStorage = true;
   }
 
+  /** Keeps the program stopped after the next restore, until {@link #resume}. */
+  public void stage() {
+    isStaged = true;
+  }
+
+  /** Continues a program that is staged, or held after a save. */
+  public void resume(KeeperWorkload workload) {
+    isStaged = false;
+    isIncremental = false;
+    sendCommand(workload, "resume");
+  }
+
   public void setMigrationTarget(NodeName target) {
+    holdsProgram = target != null;
     DirectoryOrigin origin = request.spec().origin();
     migratesLocks =
         target != null
@@ -228,17 +256,23 @@ public final class CriuCheckpointer extends Checkpointer {
     byte[] mark = image == null ? null : checkpoints.takeFile(UNDO_MARK_FILE);
     if (image == null
         || request.spec().exports() == null
-        || (mark == null && request.files() == null)) {
+        || ((mark == null || isStaged) && request.files() == null)) {
       return null;
     }
     String id = mark == null ? image.sha256() : new String(mark, StandardCharsets.US_ASCII);
     try {
-      String obstacle =
+      String stagingHost = isStaged ? services.node().value() : null;
+      Resumption.Answer answer =
           services
               .rollback()
-              .apply(new Resumption(request.id(), request.incarnation(), id, mark != null))
-              .join()
-              .obstacle();
+              .apply(
+                  new Resumption(
+                      request.id(), request.incarnation(), id, mark != null, stagingHost))
+              .join();
+      if (answer.unsupported()) {
+        return STAGING_UNSUPPORTED;
+      }
+      String obstacle = answer.obstacle();
       return obstacle == null
           ? null
           : new WorkloadEvent.Refused(
@@ -314,6 +348,9 @@ public final class CriuCheckpointer extends Checkpointer {
       return false;
     }
     exposedBase = null;
+    if (holdsProgram) {
+      sendCommand(workload, "hold");
+    }
     if (migratesLocks) {
       sendCommand(workload, "locks");
     }
@@ -374,6 +411,17 @@ public final class CriuCheckpointer extends Checkpointer {
       sendCommand(workload, "carry");
     }
     sendCommand(workload, command);
+  }
+
+  /**
+   * Asks {@code mosd-live} to repeat the number. Requests must not fill the pipe of a stopped
+   * helper.
+   */
+  public void requestEcho(KeeperWorkload workload, long number) {
+    if (phase == Phase.RUNNING
+        && workload.inputCapacity(WorkloadStream.CONTROL) == KeeperWorkload.INPUT_WINDOW_BYTES) {
+      sendCommand(workload, "echo " + number);
+    }
   }
 
   /** Records that a dump waits for pending input; see {@link #confirmInputIfDrained}. */

@@ -20,6 +20,9 @@ public interface Workload {
   /** Sets the lease deadline on the boot clock; 0 removes the lease. */
   void setLease(long leaseBootMillis);
 
+  /** Requests {@link WorkloadEvent.LeaseConfirmed}, if the workload can prove that. */
+  default void confirmLease(long shortLeaseId) {}
+
   /** Delivers a signal. */
   void signal(int number);
 

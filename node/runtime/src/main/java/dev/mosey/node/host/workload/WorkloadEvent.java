@@ -14,6 +14,12 @@ public sealed interface WorkloadEvent {
   /** The program is running. */
   record Started() implements WorkloadEvent {}
 
+  /** The program is restored and stopped, ahead of the commit of its migration. */
+  record Staged() implements WorkloadEvent {}
+
+  /** The keeper has applied every deadline that was set before the request with this ID. */
+  record LeaseConfirmed(long shortLeaseId) implements WorkloadEvent {}
+
   /** The program could not be started. */
   record Refused(RefusalCode code, String reason) implements WorkloadEvent {
     /** Converts the keeper's start failure of a command. */

@@ -265,7 +265,7 @@ final class TestMount implements AutoCloseable {
      */
     String resume(String checkpointId, boolean wasRecorded) throws IOException {
       return home.exports()
-          .resume(new Resumption(id, 1, checkpointId, wasRecorded))
+          .resume(new Resumption(id, 1, checkpointId, wasRecorded, /* stagingHost= */ null))
           .join()
           .obstacle();
     }

@@ -15,6 +15,7 @@ import dev.mosey.node.store.rocks.RocksStore;
 import dev.mosey.node.store.table.Spool;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.lease.Lease;
+import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -86,7 +87,9 @@ class HandoverCompatibilityTest {
         exit == null && !isRunning ? FrozenBy.MEMORY : null,
         null,
         0,
-        null);
+        null,
+        /* forced= */ false,
+        CpuUsage.NONE);
   }
 
   private static byte[] readGolden(String name, byte[] currentBytes) throws IOException {

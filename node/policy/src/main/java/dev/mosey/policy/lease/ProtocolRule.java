@@ -1,9 +1,12 @@
 package dev.mosey.policy.lease;
 
-/**
- * The {@link SafetyRules} that let a task survive the absence of its home without running twice.
- */
-public enum AbsenceRule {
+/** The {@link SafetyRules} that let a task survive faults without running twice. */
+public enum ProtocolRule {
+  /** A migration's target restores a live command before the source requests the commit. */
+  TARGET_RESTORES_FIRST,
+  /** The home relies on a shortened lease only after the host has confirmed it. */
+  HOST_CONFIRMS_SHORT_LEASE,
+
   /** The home declares an extensible attempt lost only if its witnesses confirm the expiry. */
   HOME_CONSULTS_WITNESSES,
 

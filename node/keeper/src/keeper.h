@@ -157,6 +157,8 @@ void tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count);
 /* Freezes and then kills root's descendants. Returns how many were still alive. */
 size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count);
 void tree_signal(pid_t root, int number);
+/* Counts the threads of a process that are running or waiting for a CPU. */
+uint32_t count_runnable_threads(const struct process *process);
 /* Sends SIGSTOP to root's running descendants, in a single scan. */
 void tree_stop(pid_t root, pid_t excluded);
 /* Stops mosd-live, and returns the PIDs of root's other stopped descendants in an array that the caller frees. */

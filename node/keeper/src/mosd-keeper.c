@@ -216,15 +216,18 @@ static void report_usage(void) {
     for (size_t p = 0; p < count; p++) processes[p].selected = false;
     uint32_t found = (uint32_t)tree_select(processes, count, slot->pid, NULL, 0);
     uint64_t ticks = 0, pages = 0;
+    uint32_t runnable = 0;
     for (size_t p = 0; p < count; p++) {
       if (!processes[p].selected) continue;
       ticks += processes[p].cpu_ticks;
       pages += processes[p].rss_pages;
+      runnable += count_runnable_threads(&processes[p]);
     }
-    uint8_t payload[20];
+    uint8_t payload[24];
     put_u64(payload, ticks * (uint64_t)tick_us);
     put_u64(payload + 8, pages * (uint64_t)page_bytes);
     put_u32(payload + 16, found);
+    put_u32(payload + 20, runnable);
     send_to_daemon(USAGE, slot->workload, payload, sizeof payload);
   }
 }

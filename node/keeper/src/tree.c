@@ -97,6 +97,20 @@ static void read_surviving_thread(int proc, struct process *process) {
   closedir(threads);
 }
 
+uint32_t count_runnable_threads(const struct process *process) {
+  if (process->threads <= 1) return process->state == 'R';
+  char path[32];
+  snprintf(path, sizeof path, "/proc/%d/task", process->pid);
+  uint32_t count = 0;
+  DIR *threads = opendir(path);
+  for (struct dirent *entry; threads && (entry = readdir(threads));) {
+    struct process thread;
+    count += isdigit((unsigned char)entry->d_name[0]) && read_stat(dirfd(threads), entry->d_name, &thread) && thread.state == 'R';
+  }
+  if (threads) closedir(threads);
+  return count;
+}
+
 static bool read_process(int proc, const char *id, struct process *process) {
   if (!read_stat(proc, id, process)) return false;
   if (is_dead(process) && process->threads > 1) read_surviving_thread(proc, process);

@@ -52,7 +52,7 @@ public final class Mosim {
                 + String.join(", ", Simulation.POLICIES)
                 + "; for job logs, fcfs and easy replace the oracle.",
             "Workloads: "
-                + Stream.concat(Workloads.NAMES.stream(), Stream.of("scale"))
+                + Stream.concat(Workloads.NAMES.stream(), Workloads.FURTHER_NAMES.stream())
                     .map(name -> name + " (" + Workloads.describe(name) + ")")
                     .collect(Collectors.joining(", "))
                 + ".")

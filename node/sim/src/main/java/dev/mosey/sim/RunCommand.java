@@ -82,7 +82,7 @@ final class RunCommand {
 
   private static List<String> workloads() {
     List<String> names = new ArrayList<>(Workloads.NAMES);
-    names.add("scale");
+    names.addAll(Workloads.FURTHER_NAMES);
     return names;
   }
 

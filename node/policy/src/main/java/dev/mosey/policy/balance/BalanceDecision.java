@@ -37,6 +37,11 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
       double gainSeconds,
       double costSeconds,
       Map<String, Double> factors) {
+    /**
+     * The factor with the cores that the task uses beyond its request; absent if there are none.
+     */
+    static final String UNDECLARED_CORES = "undeclared_cores";
+
     /** The reason for a migration that is expected to speed up the task. */
     public static final String BALANCE = "balance";
 
@@ -47,6 +52,11 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
      * The reason for a migration back to the home because the task mostly waits for remote files.
      */
     public static final String FILES = "files";
+
+    /** Returns the cores that the task uses beyond its request. */
+    public double undeclaredDemand() {
+      return factors.getOrDefault(UNDECLARED_CORES, 0.0);
+    }
 
     /** True if the reason denotes an automatic migration rather than a requested one. */
     public static boolean isAutomatic(String reason) {
@@ -96,7 +106,8 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
       return because(reason, /* detail= */ null);
     }
 
-    static Stay because(StayReason reason, String detail) {
+    /** Creates a decision with a specific message. */
+    public static Stay because(StayReason reason, String detail) {
       return new Stay(reason, /* bestTarget= */ null, Map.of(), detail);
     }
   }

@@ -3,6 +3,7 @@ package dev.mosey.policy.balance;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.load.LoadTable;
+import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
@@ -46,6 +47,10 @@ final class BalanceRound {
   /** A task is sleeping if it uses less than this part of what a CPU-bound task would get here. */
   private static final double SLEEPING_FRACTION = 0.05;
 
+  static final Comparator<NodeState> BEST_FIRST =
+      Comparator.comparingDouble(NodeState::slowdownAfterArrival)
+          .thenComparingDouble(peer -> peer.load() + peer.loadPerTask());
+
   private final Tunes tunes;
   private final GainFunction gainFunction;
   private final BalanceInput input;
@@ -88,13 +93,14 @@ final class BalanceRound {
   }
 
   /**
-   * True if no migration is possible: this node has enough memory, and no known node can be less
-   * loaded by the differential.
+   * True if no migration is possible: this node has enough memory, and no known node can be faster
+   * or less loaded by the differential.
    */
   static boolean canSkipRound(Tunes tunes, NodeState self, LoadTable loadTable, double demand) {
     boolean hasEnoughMemory = !MemoryThresholds.of(tunes).isShort(self);
     double differential = tunes.number(Tune.DIFFERENTIAL);
     return hasEnoughMemory
+        && !isFaster(loadTable.speedMax(), self.speed(), differential)
         && self.load() < loadTable.minLoadAfter(self.name(), demand + differential) - 2 * EPSILON;
   }
 
@@ -197,9 +203,7 @@ final class BalanceRound {
     return input.peers().stream()
         .filter(peer -> peer.open() && peer.ageMillis() <= ageMaxMillis)
         .filter(peer -> peer.knownMillis() > newestSettledMillis - SETTLE_MILLIS)
-        .sorted(
-            Comparator.comparingDouble((NodeState peer) -> peer.load() + peer.loadPerTask())
-                .thenComparing(NodeState::name))
+        .sorted(BEST_FIRST.thenComparing(NodeState::name))
         .toList();
   }
 
@@ -217,8 +221,7 @@ final class BalanceRound {
               target -> target.name().equals(candidate.id().home()) && canAccept(target, candidate))
           .filter(
               home ->
-                  home.loadAfter(candidate.request()) * home.speed()
-                      <= 1 + FILE_SERVING_CORES / home.cores())
+                  candidate.loadOn(home) * home.speed() <= 1 + FILE_SERVING_CORES / home.cores())
           .map(
               home ->
                   new MoveOption(
@@ -287,9 +290,7 @@ final class BalanceRound {
   }
 
   private boolean canAccept(NodeState target, Candidate candidate) {
-    return candidate.eligibility().allows(target)
-        && target.fits(candidate.request())
-        && memoryThresholds.canFit(target, candidate.rssMb());
+    return candidate.fits(target) && memoryThresholds.canFit(target, candidate.rssMb());
   }
 
   private void balanceLoad() {
@@ -427,15 +428,39 @@ final class BalanceRound {
         .toList();
   }
 
+  /**
+   * True if the target is less loaded or faster by the differential. A parallel task needs a larger
+   * difference in load, or noise would drive it from node to node.
+   */
   private boolean crossesDifferential(Candidate candidate, NodeState target) {
-    double loadAfter = target.loadAfter(candidate.request());
-    return self.load() - loadAfter >= differential * target.loadPerTask() - EPSILON
-        && self.load() > loadAfter;
+    NodeState source = sourceOf(candidate);
+    double loadAfter = candidate.loadOn(target);
+    return source.load() - loadAfter >= requiredDifference(candidate, target) - EPSILON
+            && source.load() > loadAfter
+        || !isSleeping(candidate)
+            && isFaster(
+                1 / Loads.slowdown(loadAfter, target.speed()), source.speed(), differential);
+  }
+
+  private double requiredDifference(Candidate candidate, NodeState target) {
+    return differential * target.loadPerTask() * (1 + candidate.undeclaredDemand());
+  }
+
+  static boolean isFaster(double speed, double otherSpeed, double differential) {
+    return speed > otherSpeed && speed >= otherSpeed * (1 + differential) - EPSILON;
+  }
+
+  /** Returns this node as the task experiences it: sleeping tasks do not slow down a busy one. */
+  private NodeState sourceOf(Candidate candidate) {
+    return sleepingCount == 0 || isSleeping(candidate)
+        ? self
+        : self.withLoad(Math.max(0, self.load() - sleepingCount * self.loadPerTask()));
   }
 
   private MoveOption evaluate(Candidate candidate, NodeState target) {
     double gain =
-        candidate.remainingSeconds() * gainFunction.gain(self, candidate, target, pricing);
+        candidate.remainingSeconds()
+            * gainFunction.gain(sourceOf(candidate), candidate, target, pricing);
     return new MoveOption(candidate, target, gain, cost(candidate, target));
   }
 
@@ -452,15 +477,13 @@ final class BalanceRound {
             Map.copyOf(factors)));
     movableTasks.remove(candidate);
     sleepingCount -= isSleeping(candidate) ? 1 : 0;
-    self = self.withDeparture(candidate.request());
+    self =
+        self.withDeparture(candidate.request())
+            .minusUsage(candidate.undeclaredDemand() * self.loadPerTask(), 0);
     targets.replaceAll(
         target ->
-            target.name().equals(option.target().name())
-                ? target.withArrival(candidate.request())
-                : target);
-    targets.sort(
-        Comparator.comparingDouble((NodeState peer) -> peer.load() + peer.loadPerTask())
-            .thenComparing(NodeState::name));
+            target.name().equals(option.target().name()) ? candidate.addedTo(target) : target);
+    targets.sort(BEST_FIRST.thenComparing(NodeState::name));
   }
 
   private Stay explainStay(Candidate candidate) {
@@ -506,9 +529,12 @@ final class BalanceRound {
     Map<String, Double> factors = new HashMap<>();
     factors.put("load_here", self.load());
     factors.put("load_there", target.load());
-    factors.put("load_there_after", target.loadAfter(candidate.request()));
+    factors.put("load_there_after", candidate.loadOn(target));
     factors.put("age_there_seconds", target.ageMillis() / 1_000.0);
-    factors.put("differential", differential * target.loadPerTask());
+    factors.put("differential", requiredDifference(candidate, target));
+    if (candidate.undeclaredDemand() > 0) {
+      factors.put(Departure.UNDECLARED_CORES, candidate.undeclaredDemand());
+    }
     factors.put("gain_seconds", option.gain());
     factors.put("cost_seconds", option.cost());
     factors.put("margin", margin);

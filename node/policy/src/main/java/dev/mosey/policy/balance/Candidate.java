@@ -3,6 +3,8 @@ package dev.mosey.policy.balance;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.Eligibility.Check;
+import dev.mosey.policy.load.CpuUsage;
+import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
@@ -23,9 +25,11 @@ import java.util.stream.Collectors;
  * @param settled true if the task is running, rather than starting or migrating
  * @param backingOff true if the task's last migration failed recently
  * @param eligibility the checks that a target must pass
- * @param busyCores the average CPU usage on this node in cores, or {@link #UNKNOWN}
+ * @param busyCores the recent CPU usage in cores, or {@link #UNKNOWN}
  * @param dirtyBytes the bytes that differ from the previous image, which can be pre-copied; the
  *     full image size if unknown
+ * @param demand the cores with which the task counts as load
+ * @param forced true if the task needs no free slot or cores on its target
  */
 public record Candidate(
     ProcessId id,
@@ -40,9 +44,11 @@ public record Candidate(
     boolean backingOff,
     Eligibility eligibility,
     double busyCores,
-    long dirtyBytes) {
+    long dirtyBytes,
+    double demand,
+    boolean forced) {
   /** The CPU usage of a task that does not report any. */
-  public static final double UNKNOWN = -1;
+  public static final double UNKNOWN = CpuUsage.UNKNOWN;
 
   static final int LISTED_NODES_MAX = 4;
 
@@ -77,7 +83,33 @@ public record Candidate(
         backingOff,
         Eligibility.ANY_NODE,
         UNKNOWN,
-        imageBytes);
+        imageBytes,
+        Loads.demand(request),
+        /* forced= */ false);
+  }
+
+  /** Returns the cores that the task uses beyond its request. */
+  public double undeclaredDemand() {
+    return demand - Loads.demand(request);
+  }
+
+  /** True if the node is eligible, and has the capacity that the task needs. */
+  boolean fits(NodeState node) {
+    return eligibility.allows(node)
+        && (forced ? node.hasResources(request.with(Resources.CORES, 0)) : node.fits(request));
+  }
+
+  /** Returns the node's load after the task has arrived. */
+  double loadOn(NodeState node) {
+    return node.loadAfter(request) + undeclaredDemand() * node.loadPerTask();
+  }
+
+  /** Returns the node's state after the task has arrived. */
+  NodeState addedTo(NodeState node) {
+    return node.withArrival(request)
+        .withLoad(loadOn(node))
+        .withMemoryFreed(
+            -Math.round(Math.max(0, rssMb() - request.memoryMb())), /* isPressureCurrent= */ true);
   }
 
   /** Explains why none of the nodes can accept the task. */

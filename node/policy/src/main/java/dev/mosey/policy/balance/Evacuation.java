@@ -3,6 +3,7 @@ package dev.mosey.policy.balance;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -67,11 +68,11 @@ public final class Evacuation {
               costs.estimateSeconds(candidate, target.name()),
               Map.of(
                   "load_there", target.load(),
-                  "load_there_after", target.loadAfter(candidate.request()),
+                  "load_there_after", candidate.loadOn(target),
                   "age_there_seconds", target.ageMillis() / 1_000.0,
                   "image_mb", candidate.imageMb(),
                   "dirty_mb", candidate.dirtyMb())));
-      targets.set(targets.indexOf(target), target.withArrival(candidate.request()));
+      targets.set(targets.indexOf(target), candidate.addedTo(target));
     }
     return new BalanceDecision(departures, stays);
   }
@@ -89,12 +90,15 @@ public final class Evacuation {
   private static NodeState bestTarget(
       BalancePolicy policy, PricingContext pricing, List<NodeState> targets, Candidate candidate) {
     return targets.stream()
-        .filter(
-            target -> candidate.eligibility().allows(target) && target.fits(candidate.request()))
+        .filter(candidate::fits)
         .min(
             Comparator.<NodeState>comparingDouble(
-                    target -> policy.price(target, candidate.request(), pricing))
-                .thenComparingDouble(target -> target.loadAfter(candidate.request()))
+                    target ->
+                        policy.price(
+                            target,
+                            candidate.request().with(Resources.CORES, candidate.demand()),
+                            pricing))
+                .thenComparingDouble(target -> candidate.loadOn(target))
                 .thenComparing(NodeState::name))
         .orElse(null);
   }

@@ -36,7 +36,12 @@ record HerdAvoidance(int competitorCount, double quota, double averageLoad) {
     double senderLoadMin = best.load() + best.loadPerTask() * (1 + differential);
     List<NodeState> competitors =
         peers.stream()
-            .filter(peer -> !peer.name().equals(best.name()) && peer.load() >= senderLoadMin)
+            .filter(
+                peer ->
+                    !peer.name().equals(best.name())
+                        && (peer.load() >= senderLoadMin
+                                && peer.slowdown() > best.slowdownAfterArrival()
+                            || hasSlowTasks(peer, best, differential)))
             .toList();
     if (competitors.isEmpty()) {
       return NONE;
@@ -50,14 +55,16 @@ record HerdAvoidance(int competitorCount, double quota, double averageLoad) {
     double averageLoad = work / capacity;
     double totalHeadroom = 0;
     for (NodeState target : targets) {
-      if (self.load() >= target.load() + target.loadPerTask() * (1 + differential)) {
+      if (self.load() >= target.load() + target.loadPerTask() * (1 + differential)
+          || hasSlowTasks(self, target, differential)) {
         totalHeadroom += headroom(target, averageLoad);
       }
     }
-    double localSurplus = surplus(self, averageLoad);
+    double localSurplus = surplus(self, averageLoad, hasSlowTasks(self, best, differential));
     double totalSurplus = localSurplus;
     for (NodeState competitor : competitors) {
-      totalSurplus += surplus(competitor, averageLoad);
+      totalSurplus +=
+          surplus(competitor, averageLoad, hasSlowTasks(competitor, best, differential));
     }
     // Migrations since the best target's last report are not visible yet, so divide the headroom
     // among the rounds since that report.
@@ -68,8 +75,15 @@ record HerdAvoidance(int competitorCount, double quota, double averageLoad) {
         averageLoad);
   }
 
-  private static double surplus(NodeState node, double averageLoad) {
-    return Math.max(SURPLUS_MIN, (node.load() - averageLoad) / node.loadPerTask());
+  /** True if the node's tasks would run faster on the target, even though each has a core. */
+  private static boolean hasSlowTasks(NodeState node, NodeState target, double differential) {
+    return node.running() > 0
+        && BalanceRound.isFaster(1 / target.slowdownAfterArrival(), node.speed(), differential);
+  }
+
+  private static double surplus(NodeState node, double averageLoad, boolean hasSlowTasks) {
+    return Math.max(
+        hasSlowTasks ? 1 : SURPLUS_MIN, (node.load() - averageLoad) / node.loadPerTask());
   }
 
   private static double headroom(NodeState target, double averageLoad) {
@@ -99,16 +113,17 @@ record HerdAvoidance(int competitorCount, double quota, double averageLoad) {
     }
     List<NodeState> lessLoadedTargets =
         targets.stream()
-            .filter(target -> target.load() + target.loadPerTask() <= self.load())
+            .filter(
+                target ->
+                    target.load() + target.loadPerTask() <= self.load()
+                        || target.slowdownAfterArrival() < self.slowdown())
             .toList();
     NodeState first = drawByHeadroom(lessLoadedTargets, random);
     NodeState second = drawByHeadroom(lessLoadedTargets, random);
     if (first == null) {
       return null;
     }
-    return first.load() + first.loadPerTask() <= second.load() + second.loadPerTask()
-        ? first.name()
-        : second.name();
+    return BalanceRound.BEST_FIRST.compare(first, second) <= 0 ? first.name() : second.name();
   }
 
   private NodeState drawByHeadroom(List<NodeState> targets, RandomGenerator random) {

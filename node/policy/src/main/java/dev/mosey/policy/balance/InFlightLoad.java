@@ -27,7 +27,8 @@ public final class InFlightLoad<K> {
   /** The entries indexed by target, so that a query for a few nodes needs no full scan. */
   private final Map<NodeName, Map<K, Entry>> byTarget = new HashMap<>();
 
-  private record Entry(NodeName target, Resources request, long sentAtMillis) {}
+  private record Entry(
+      NodeName target, Resources request, double undeclaredDemand, long sentAtMillis) {}
 
   /**
    * Creates an empty tracker.
@@ -44,10 +45,21 @@ public final class InFlightLoad<K> {
 
   /** Records that a task was sent to a node. Timestamps must not decrease. */
   public void add(K key, NodeName target, Resources request, long nowMillis) {
+    add(key, new Entry(target, request, 0, nowMillis), nowMillis);
+  }
+
+  /** Records a migrating task, whose real demand is known. */
+  public void add(K key, BalanceDecision.Departure departure, long nowMillis) {
+    add(
+        key,
+        new Entry(departure.target(), departure.request(), departure.undeclaredDemand(), nowMillis),
+        nowMillis);
+  }
+
+  private void add(K key, Entry entry, long nowMillis) {
     remove(key);
-    Entry entry = new Entry(target, request, nowMillis);
     entries.put(key, entry);
-    byTarget.computeIfAbsent(target, unused -> new LinkedHashMap<>()).put(key, entry);
+    byTarget.computeIfAbsent(entry.target(), unused -> new LinkedHashMap<>()).put(key, entry);
     trim(nowMillis);
   }
 
@@ -118,8 +130,12 @@ public final class InFlightLoad<K> {
           }
         });
     reportedKeys.forEach(this::remove);
+    double undeclaredDemand = 0;
+    for (Entry entry : targetEntries.values()) {
+      undeclaredDemand += entry.undeclaredDemand();
+    }
     // Consecutive tasks of an array share one request, so they are added in one step.
-    NodeState result = state;
+    NodeState result = state.withLoad(state.load() + undeclaredDemand * state.loadPerTask());
     int start = 0;
     for (int end = 1; end <= requests.size(); end++) {
       if (end == requests.size() || !Objects.equals(requests.get(start), requests.get(end))) {

@@ -195,7 +195,7 @@ public record NodeState(
    * lower of the two estimates is used.
    */
   public double instantLoad() {
-    double reservedCores = Math.max(running, cores - free.cores());
+    double reservedCores = Math.max(running, cores - free.cores()) + free.get(Loads.UNDECLARED);
     return Math.min(load, externalLoad + Loads.load(reservedCores, cores, speed));
   }
 
@@ -221,7 +221,11 @@ public record NodeState(
 
   /** True if the node has a free slot and enough resources for the request. */
   public boolean fits(Resources request) {
-    if (freeSlots() <= 0 || breaksExclusivity(request, free)) {
+    return freeSlots() > 0 && hasResources(request);
+  }
+
+  boolean hasResources(Resources request) {
+    if (breaksExclusivity(request, free)) {
       return false;
     }
     for (Map.Entry<String, Double> amount : sized(request).amounts().entrySet()) {
@@ -247,6 +251,16 @@ public record NodeState(
     double amount = unreserved.get(resource);
     boolean isMeasuredMemory = resource.equals(Resources.MEMORY_MB) && memoryTotalMb > 0;
     return isMeasuredMemory ? Math.min(amount, (double) memoryFreeMb) : amount;
+  }
+
+  /** Returns the time that one second of standard work takes here. */
+  double slowdown() {
+    return Loads.slowdown(load, speed);
+  }
+
+  /** Returns the slowdown of one more typical task. */
+  double slowdownAfterArrival() {
+    return Loads.slowdown(load + loadPerTask(), speed);
   }
 
   /** Returns a copy with the given load. */

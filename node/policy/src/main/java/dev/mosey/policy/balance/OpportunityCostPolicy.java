@@ -129,7 +129,7 @@ public record OpportunityCostPolicy(
 
   private static double gain(
       NodeState self, Candidate candidate, NodeState target, PricingContext pricing) {
-    double demand = Loads.demand(candidate.request());
+    double demand = candidate.demand();
     double memoryMb = Math.max(candidate.request().memoryMb(), candidate.rssMb());
     NodeState sourceWithoutTask =
         self.minusUsage(Loads.load(demand, self.cores(), self.speed()), Math.round(memoryMb));
@@ -142,7 +142,7 @@ public record OpportunityCostPolicy(
     }
     double sourceSlowdown = Loads.slowdown(self.load(), self.speed()) + sourceMemoryCost;
     double targetSlowdown =
-        Loads.slowdown(target.loadAfter(candidate.request()), target.speed()) + targetMemoryCost;
+        Loads.slowdown(candidate.loadOn(target), target.speed()) + targetMemoryCost;
     // The memory cost stands in for the slowdown from a memory shortage, which cannot be predicted.
     return 1 - targetSlowdown / sourceSlowdown;
   }

@@ -17,6 +17,7 @@ public enum StayReason {
       "the task is suspended while the node's owner is active, and will migrate if that lasts"),
   /** The task migrated to its home because remote file access dominated its run time. */
   NEAR_FILES("the task returned to its home node because it mostly waited for remote files"),
+  HOME_UNREACHABLE("the task's home node, which records each migration, is unreachable"),
   RESIDENT_TOO_SHORT("the task arrived only recently (residency)"),
   SLEEPING("the task uses almost no CPU time, so it would not run faster elsewhere"),
   BACKING_OFF("the last migration failed; waiting before the next try"),
@@ -25,7 +26,7 @@ public enum StayReason {
   NO_ROOM("no other eligible node has a free slot and enough free resources"),
   /** All allowed nodes have an incompatible CPU or C library. */
   OTHER_MACHINES("no other eligible node can restore the task"),
-  BELOW_DIFFERENTIAL("no other node has a sufficiently lower load (differential)"),
+  BELOW_DIFFERENTIAL("no other node has a sufficiently lower load or higher speed (differential)"),
   GAIN_TOO_SMALL("the expected gain is too small for the cost of a migration"),
   WIDE_JOBS("the faster nodes are kept free for jobs that need more cores than this node has"),
   CAUTIOUS(

@@ -53,7 +53,7 @@ public record ThresholdPolicy(Tunes tunes) implements BalancePolicy {
   static double gain(
       NodeState self, Candidate candidate, NodeState target, PricingContext pricing) {
     double sourceSlowdown = Loads.slowdown(self.load(), self.speed());
-    double targetSlowdown = Loads.slowdown(target.loadAfter(candidate.request()), target.speed());
+    double targetSlowdown = Loads.slowdown(candidate.loadOn(target), target.speed());
     return 1 - targetSlowdown / sourceSlowdown;
   }
 }

@@ -105,6 +105,17 @@ public final class Eligibility {
             node -> reasonFor(requirements.findIncompatibility(node), NodeReasons::incompatible));
   }
 
+  /** Extends the checkpoint's requirements by recent failures to restore it, or null per node. */
+  public Eligibility withRestoreFailures(Function<NodeName, @Nullable String> failure) {
+    Rule requirements = rules.getOrDefault(Check.CHECKPOINT, _ -> null);
+    return with(
+        Check.CHECKPOINT,
+        node -> {
+          Reason reason = reasonFor(failure.apply(node.name()), NodeReasons::incompatible);
+          return reason == null ? requirements.apply(node) : reason;
+        });
+  }
+
   /** Adds the refusals that the home has recorded, or null for each node without one. */
   public Eligibility withRefusals(Function<NodeName, @Nullable Reason> refusal) {
     return with(Check.REFUSALS, node -> refusal.apply(node.name()));

@@ -174,10 +174,15 @@ final class GuestMigrations {
     if (!guest.spec().move().moves()) {
       return "migration is off for this job (--move never)";
     }
-    if (transition.isSuspendedForHome(guest)) {
+    if (transition.isSuspendedForHome(guest) || isHomeSilent(guest)) {
       return InterruptionReasons.homeUnreachable(guest.id().home()).text();
     }
     return target.equals(table.self.node()) ? "the task is already on that node" : null;
+  }
+
+  /** A task on an extended lease would stay paused until its home returns to commit. */
+  private boolean isHomeSilent(Guest guest) {
+    return guest.lease().witnesses() != null && table.unreachableHomes.contains(guest.id().home());
   }
 
   void onOfferAnswer(OfferAnswer reply) {
@@ -248,8 +253,9 @@ final class GuestMigrations {
   }
 
   void onNodeUnreachable(NodeName node) {
+    table.unreachableHomes.add(node);
     for (Guest guest : table.allGuests()) {
-      if (guest.move() != null && guest.move().node().equals(node)) {
+      if (guest.move() != null && (guest.move().node().equals(node) || isHomeSilent(guest))) {
         abort(guest, node + " is unreachable");
       }
     }

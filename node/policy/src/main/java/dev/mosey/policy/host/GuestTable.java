@@ -46,6 +46,9 @@ final class GuestTable {
   /** The job for which capacity is reserved, or null. */
   RoomWish reservation;
 
+  /** The nodes that have become unreachable, and have sent no orders since. */
+  final Set<NodeName> unreachableHomes = new HashSet<>();
+
   /** Guests that were accepted before a slot was free. */
   final PrefetchQueue prefetchQueue;
 
@@ -107,6 +110,7 @@ final class GuestTable {
     GuestTable copy = new GuestTable(self, settings, rules, prefetchQueue.copy());
     copy.capacity = capacity;
     copy.mode = mode;
+    copy.unreachableHomes.addAll(unreachableHomes);
     copy.extensionLog = extensionLog == null ? null : extensionLog.copy();
     copy.isOwnerActive = isOwnerActive;
     copy.reservation = reservation;

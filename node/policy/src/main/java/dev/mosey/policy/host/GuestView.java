@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
 
@@ -11,11 +12,12 @@ import dev.mosey.protocol.job.JobSpec;
  * @param spec the job specification
  * @param phase the current phase
  * @param arrivedAtMillis the arrival time on this node, in epoch milliseconds
- * @param cpuMillis the CPU time used on this node
+ * @param cpuUsage the recent use of the CPU
  * @param rssBytes the resident memory
  * @param imageBytes the size of the latest image, or an estimate
  * @param dirtyBytes the bytes changed since the previous image; the full size if unknown
  * @param fileUse how the guest uses its home's files
+ * @param forced true if the task was started regardless of free slots
  */
 public record GuestView(
     ProcessId id,
@@ -23,11 +25,12 @@ public record GuestView(
     JobSpec spec,
     GuestActivity phase,
     long arrivedAtMillis,
-    long cpuMillis,
+    CpuUsage cpuUsage,
     long rssBytes,
     long imageBytes,
     long dirtyBytes,
-    FileUse fileUse) {
+    FileUse fileUse,
+    boolean forced) {
   /** Creates a view of a guest whose rate of change is unknown. */
   public GuestView(
       ProcessId id,
@@ -35,7 +38,7 @@ public record GuestView(
       JobSpec spec,
       GuestActivity phase,
       long arrivedAtMillis,
-      long cpuMillis,
+      CpuUsage cpuUsage,
       long rssBytes,
       long imageBytes) {
     this(
@@ -44,10 +47,16 @@ public record GuestView(
         spec,
         phase,
         arrivedAtMillis,
-        cpuMillis,
+        cpuUsage,
         rssBytes,
         imageBytes,
         imageBytes,
-        FileUse.ORDINARY);
+        FileUse.ORDINARY,
+        /* forced= */ false);
+  }
+
+  /** Returns the cores with which the guest counts as load. */
+  public double demand() {
+    return cpuUsage.demand(spec.resources());
   }
 }

@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
@@ -37,5 +38,15 @@ public record Guests(
   /** Returns the number of occupied slots. */
   public int usedSlots() {
     return (int) guests.stream().filter(guest -> guest.phase() != GuestActivity.LEFT).count();
+  }
+
+  /** Returns the free resources for a load report, with {@link Loads#UNDECLARED}. */
+  public Resources reportedFree() {
+    double cores =
+        guests.stream()
+            .filter(guest -> guest.phase() != GuestActivity.LEFT)
+            .mapToDouble(guest -> guest.demand() - Loads.demand(guest.spec().resources()))
+            .sum();
+    return cores == 0 ? free : free.with(Loads.UNDECLARED, cores);
   }
 }

@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
@@ -142,6 +143,7 @@ public sealed interface HostInput {
    * A sample of the workload's resource usage, for reports and views.
    *
    * @param lastOutputMillis when the workload last produced output, in epoch milliseconds, or 0
+   * @param cpuUsage the recent use of the CPU
    */
   record UsageSampled(
       ProcessId id,
@@ -149,7 +151,8 @@ public sealed interface HostInput {
       long cpuMillis,
       long rssBytes,
       String progress,
-      long lastOutputMillis)
+      long lastOutputMillis,
+      CpuUsage cpuUsage)
       implements HostInput {}
 
   /**

@@ -45,6 +45,7 @@ final class OrdersHandler {
     if (connection.acceptOrders(orders.books(), orders.seq())) {
       transition.addEffect(new HostEffect.RememberBooks(orders.books()));
     }
+    table.unreachableHomes.remove(orders.books().home());
     long sentAt = connection.sentAt(orders.answers());
     for (Order order : orders.orders()) {
       applyOrder(order, sentAt, orders.specs());

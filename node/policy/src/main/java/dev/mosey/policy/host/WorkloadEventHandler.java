@@ -251,7 +251,9 @@ final class WorkloadEventHandler {
               .rssBytes(event.rssBytes())
               .progress(event.progress())
               .wroteAtMillis(event.lastOutputMillis())
+              .cpuUsage(event.cpuUsage().orExpected(guest.cpuUsage()))
               .build());
+      transition.markChanged();
     }
   }
 }

@@ -33,12 +33,7 @@ public record CpuUsage(
   /** Returns the state after one more sample. */
   public CpuUsage withSample(long totalCpuMillis, int runnableThreads, long nowMillis) {
     if (atMillis == Long.MIN_VALUE) {
-      return new CpuUsage(
-          busyCores,
-          Math.max(wantedCores, runnableThreads),
-          runnableThreads,
-          totalCpuMillis,
-          nowMillis);
+      return new CpuUsage(busyCores, runnableThreads, runnableThreads, totalCpuMillis, nowMillis);
     }
     long intervalMillis = nowMillis - atMillis;
     if (intervalMillis < INTERVAL_MILLIS_MIN) {
@@ -61,5 +56,17 @@ public record CpuUsage(
   public double demand(Resources request) {
     double requested = Loads.demand(request);
     return wantedCores >= requested + 0.5 ? Math.max(requested, Math.rint(wantedCores)) : requested;
+  }
+
+  /** Returns the state after an interval in which the task was not allowed to run. */
+  public CpuUsage skipping(long totalCpuMillis, long nowMillis) {
+    return new CpuUsage(busyCores, wantedCores, 0, totalCpuMillis, nowMillis);
+  }
+
+  /** Keeps an earlier estimate until a rate is known, since a single sample may show a start-up. */
+  public CpuUsage orExpected(CpuUsage earlier) {
+    return busyCores == UNKNOWN
+        ? new CpuUsage(UNKNOWN, earlier.wantedCores, runnable, cpuMillis, atMillis)
+        : this;
   }
 }

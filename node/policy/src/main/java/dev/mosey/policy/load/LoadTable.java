@@ -372,4 +372,13 @@ public final class LoadTable {
   private static long packInts(int high, int low) {
     return (long) high << 32 | low & 0xFFFFFFFFL;
   }
+
+  /** Returns the highest speed of any known node, or 0. */
+  public double speedMax() {
+    double speed = 0;
+    for (int row = 0; row < size; row++) {
+      speed = Math.max(speed, doubles[row * DOUBLE_COLUMNS + SPEED]);
+    }
+    return speed;
+  }
 }

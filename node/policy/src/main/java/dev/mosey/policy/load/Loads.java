@@ -10,6 +10,9 @@ public final class Loads {
   /** The CPU demand, in cores, of a task that requests none. */
   public static final double DEFAULT_DEMAND = 1.0;
 
+  /** Listed with a load report's free resources: the cores that tasks use beyond their requests. */
+  public static final String UNDECLARED = "load:undeclared";
+
   private Loads() {}
 
   /** Returns the number of cores that a task with this request keeps busy. */

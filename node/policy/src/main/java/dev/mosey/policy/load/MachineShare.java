@@ -27,17 +27,6 @@ public final class MachineShare {
     return (int) Math.max(1, Math.round(machineCores / (double) Math.max(1, nodeCount)));
   }
 
-  /**
-   * Returns the CPU demand of non-Mosey processes in cores, 0 or more.
-   *
-   * @param runnable the run queue length, including running threads but not the sampling thread
-   * @param localDemand the demand of this node's workloads
-   * @param siblingDemand the demand of the workloads of the other nodes on this machine
-   */
-  public static double externalDemand(double runnable, double localDemand, double siblingDemand) {
-    return Math.max(0, runnable - localDemand - siblingDemand);
-  }
-
   /** Returns the load that the external demand adds to every node on the machine. */
   public static double externalLoad(double externalDemand, int machineCores, double speed) {
     return Loads.load(externalDemand, Math.max(1, machineCores), speed);

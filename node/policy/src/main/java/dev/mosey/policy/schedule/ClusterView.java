@@ -181,7 +181,7 @@ public final class ClusterView {
     double addedDemand = Math.max(0, running - localReport.running()) * Loads.DEFAULT_DEMAND;
     double load =
         localReport.load() + Loads.load(addedDemand, localReport.cores(), localReport.speed());
-    return localReport.counting(load, running, guests.free());
+    return localReport.counting(load, running, guests.reportedFree());
   }
 
   /** Returns the fair-share usage and each home's next job. */

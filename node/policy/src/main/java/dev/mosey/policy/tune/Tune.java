@@ -18,7 +18,7 @@ public enum Tune {
       0,
       100,
       "how much lower the target's load must still be after a migration, in units of the load that"
-          + " one process adds there"),
+          + " one process adds there; or by what fraction the target must be faster"),
   /** Prevents tasks from bouncing between nodes. */
   RESIDENCY(
       "residency",

@@ -3,6 +3,7 @@ package dev.mosey.policy.balance;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.home.JobFixtures;
+import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -147,6 +148,14 @@ final class BalanceFixtures {
     return copyWith(candidate, fields -> fields.busyCores = cores);
   }
 
+  static Candidate withWorkers(Candidate candidate, int count) {
+    return copyWith(candidate, fields -> fields.undeclaredDemand = count - 1);
+  }
+
+  static Candidate forced(Candidate candidate) {
+    return copyWith(candidate, fields -> fields.forced = true);
+  }
+
   static Candidate withDirtyBytes(Candidate candidate, long bytes) {
     return copyWith(candidate, fields -> fields.dirtyBytes = bytes);
   }
@@ -173,7 +182,9 @@ final class BalanceFixtures {
         fields.backingOff,
         fields.eligibility,
         fields.busyCores,
-        fields.dirtyBytes);
+        fields.dirtyBytes,
+        Loads.demand(fields.request) + fields.undeclaredDemand,
+        fields.forced);
   }
 
   /** A mutable copy of the candidate fields that tests override. */
@@ -186,9 +197,13 @@ final class BalanceFixtures {
     private Eligibility eligibility;
     private double busyCores;
     private long dirtyBytes;
+    private double undeclaredDemand;
+    private boolean forced;
 
     CandidateFields(Candidate candidate) {
       request = candidate.request();
+      undeclaredDemand = candidate.undeclaredDemand();
+      forced = candidate.forced();
       isOnFirstHost = candidate.onFirstHost();
       locked = candidate.locked();
       settled = candidate.settled();

@@ -39,10 +39,7 @@ class LoadsTest {
   }
 
   @Test
-  void workloadsOfSiblingNodesAreNotExternalLoad() {
-    assertThat(MachineShare.externalDemand(24, 8, 16)).isZero();
-    assertThat(MachineShare.externalDemand(26, 8, 16)).isEqualTo(2);
-    assertThat(MachineShare.externalDemand(3, 8, 0)).as("sleeping workloads").isZero();
+  void spreadsExternalDemandOverMachine() {
     assertThat(MachineShare.externalLoad(2, 4, 0.5)).isEqualTo(1.0);
   }
 }

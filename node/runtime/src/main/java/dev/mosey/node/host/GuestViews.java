@@ -76,15 +76,22 @@ final class GuestViews {
         guest.spec(),
         phase,
         guest.arrivedAtMillis(),
-        guest.cpuMillis(),
+        guest.cpuUsage(),
         guest.rssBytes(),
         imageBytes,
         Math.min(imageBytes, changeRate.changedBytes(guest.id())),
-        fileUse);
+        fileUse,
+        guest.forced());
   }
 
   /** Returns the size of the latest image, else of the start image, else an upper estimate. */
   private static long imageBytes(Guest guest) {
+    if (guest
+        .spec()
+        .movesAsItIs()) { // The program may have grown since its last image, which may be
+                          // incremental.
+      return Math.max(guest.rssBytes(), guest.image() == null ? 0 : guest.image().blob().bytes());
+    }
     if (guest.image() != null) {
       return guest.image().blob().bytes();
     }
@@ -106,7 +113,7 @@ final class GuestViews {
         arrival.spec(),
         GuestActivity.ARRIVING,
         /* arrivedAtMillis= */ 0,
-        /* cpuMillis= */ 0,
+        arrival.cpuUsage(),
         /* rssBytes= */ 0,
         bytes);
   }

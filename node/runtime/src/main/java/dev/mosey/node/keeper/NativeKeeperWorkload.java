@@ -1,5 +1,6 @@
 package dev.mosey.node.keeper;
 
+import dev.mosey.node.keeper.KeeperWorkload.Scope;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -182,7 +183,12 @@ final class NativeKeeperWorkload implements KeeperWorkload {
       }
       case Frames.USAGE ->
           listener.onUsage(
-              this, new WorkloadUsage(payload.getLong(), payload.getLong(), payload.getInt()));
+              this,
+              new WorkloadUsage(
+                  payload.getLong(),
+                  payload.getLong(),
+                  payload.getInt(),
+                  payload.hasRemaining() ? payload.getInt() : 0));
       default ->
           throw new IllegalStateException("unexpected frame type " + type + " from mosd-keeper");
     }

@@ -323,7 +323,7 @@ public final class LoadMonitor {
     long now = dependencies.clock().millis();
     MachineProbe.Sample sample = dependencies.machine().sample();
     int siblingCount = 0;
-    int siblingTasks = 0;
+    double siblingDemand = 0;
     for (LoadReport report : table.reports(now)) {
       boolean isSameMachine =
           sample.machineId() != null && sample.machineId().equals(report.machine());
@@ -331,10 +331,13 @@ public final class LoadMonitor {
           && isReachablePeer(report.host().node())
           && report.ageMillis() <= SIBLING_AGE_MAX_MILLIS) {
         siblingCount++;
-        siblingTasks += report.running();
+        siblingDemand +=
+            Math.max(
+                report.running(),
+                (report.load() - report.foreign()) * report.cores() * report.speed());
       }
     }
-    localLoad.setSiblings(siblingCount, siblingTasks);
+    localLoad.setSiblings(siblingCount, siblingDemand);
     localLoad.onSample(sample);
     refresh();
     if (usageTable.takeChanged()) {

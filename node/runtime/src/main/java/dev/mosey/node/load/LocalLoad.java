@@ -17,8 +17,8 @@ import java.util.Set;
 
 /**
  * Computes this node's load from machine samples and the process host's guest list. A workload
- * counts with its requested cores as soon as it is accepted, whether or not it is runnable, and
- * stops counting when it starts to migrate away.
+ * counts with its requested cores, or its measured use if that is larger, as soon as it is
+ * accepted, whether or not it is runnable, and stops counting when it starts to migrate away.
  */
 final class LocalLoad {
   /** The weight of the newest run queue sample. Samples are instantaneous and need smoothing. */
@@ -32,6 +32,9 @@ final class LocalLoad {
           GuestActivity.FROZEN,
           GuestActivity.SUSPENDED);
 
+  private static final Set<GuestActivity> STOPPED_PHASES =
+      EnumSet.of(GuestActivity.LEFT, GuestActivity.FROZEN, GuestActivity.SUSPENDED);
+
   private final HostId self;
   private final int configuredCores;
   private MachineProbe.Sample sample;
@@ -39,7 +42,10 @@ final class LocalLoad {
   private double speed;
   private int siblingCount;
   private double siblingsDemand;
-  private double runnable = -1;
+
+  /** The smoothed run queue without Mosey's tasks. Negative samples cancel out positive noise. */
+  private double otherRunnable = Double.NaN;
+
   private SmoothedLoads guestLoads = SmoothedLoads.NONE;
   private SmoothedLoads externalLoads = SmoothedLoads.NONE;
   private Mode mode = Mode.OPEN;
@@ -98,12 +104,13 @@ final class LocalLoad {
   /** Updates the smoothed loads with the periodic sample. */
   void onSample(MachineProbe.Sample newSample) {
     sample = newSample;
-    runnable =
-        runnable < 0
-            ? newSample.runnable()
-            : runnable + SMOOTHING_FACTOR * (newSample.runnable() - runnable);
+    double others = newSample.runnable() - ownRunnable() - siblingsDemand;
+    otherRunnable =
+        Double.isNaN(otherRunnable)
+            ? others
+            : otherRunnable + SMOOTHING_FACTOR * (others - otherRunnable);
     guestLoads = guestLoads.withSample(currentGuestLoad());
-    double externalDemand = MachineShare.externalDemand(runnable, demand(), siblingsDemand);
+    double externalDemand = Math.max(0, otherRunnable);
     externalLoads =
         externalLoads.withSample(
             MachineShare.externalLoad(externalDemand, newSample.cores(), speed));
@@ -117,10 +124,18 @@ final class LocalLoad {
     double demand = 0;
     for (GuestView guest : guests.guests()) {
       if (!PHASES_WITHOUT_LOAD.contains(guest.phase())) {
-        demand += Loads.demand(guest.spec().resources());
+        demand += guest.demand();
       }
     }
     return demand;
+  }
+
+  /** Includes departing tasks, which still run or are being checkpointed. */
+  private double ownRunnable() {
+    return guests.guests().stream()
+        .filter(guest -> !STOPPED_PHASES.contains(guest.phase()))
+        .mapToDouble(guest -> Math.max(guest.demand(), guest.cpuUsage().runnable()))
+        .sum();
   }
 
   private int cores() {
@@ -159,7 +174,7 @@ final class LocalLoad {
         cores(),
         usedSlots + guests.freeSlots(),
         usedSlots,
-        guests.free(),
+        guests.reportedFree(),
         sample.memoryTotalMb(),
         sample.memoryFreeMb(),
         sample.pressureCpu(),

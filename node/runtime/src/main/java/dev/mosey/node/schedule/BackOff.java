@@ -15,7 +15,7 @@ final class BackOff<K> {
   private final long maxDelayMillis;
   private final Map<K, FailureState> failures = new HashMap<>();
 
-  private record FailureState(int count, long untilMillis) {}
+  private record FailureState(int count, long untilMillis, String reason) {}
 
   BackOff(Duration initialDelay, Duration maxDelay) {
     this.initialDelayMillis = initialDelay.toMillis();
@@ -23,13 +23,17 @@ final class BackOff<K> {
   }
 
   void recordFailure(K key, long nowMillis) {
+    recordFailure(key, nowMillis, /* reason= */ null);
+  }
+
+  void recordFailure(K key, long nowMillis, String reason) {
     if (isBackingOff(key, nowMillis)) {
       return;
     }
     FailureState previous = failures.get(key);
     int doublings = previous == null ? 0 : Math.min(DOUBLINGS_MAX, previous.count());
     long delayMillis = Math.min(maxDelayMillis, initialDelayMillis << doublings);
-    failures.put(key, new FailureState(doublings + 1, nowMillis + delayMillis));
+    failures.put(key, new FailureState(doublings + 1, nowMillis + delayMillis, reason));
     // Drop long-expired entries to keep the map small.
     failures.values().removeIf(state -> nowMillis - state.untilMillis() > 2 * maxDelayMillis);
   }
@@ -41,5 +45,10 @@ final class BackOff<K> {
   boolean isBackingOff(K key, long nowMillis) {
     FailureState state = failures.get(key);
     return state != null && nowMillis < state.untilMillis();
+  }
+
+  /** Returns the reason for a current backoff, or null. */
+  String reason(K key, long nowMillis) {
+    return isBackingOff(key, nowMillis) ? failures.get(key).reason() : null;
   }
 }

@@ -91,9 +91,7 @@ final class EvacuationProgress {
       Stay stay = plan.stays().get(id);
       boolean cannotCheckpoint =
           outcomes.stream()
-              .anyMatch(
-                  outcome ->
-                      outcome.id().equals(id) && outcome.stayReason() == StayReason.CANNOT_MOVE);
+              .anyMatch(outcome -> outcome.id().equals(id) && outcome.stayReason() != null);
       StayReason fallbackReason = cannotCheckpoint ? StayReason.CANNOT_MOVE : StayReason.NO_ROOM;
       remainingTasks.put(id, stay == null ? fallbackReason : stay.reason());
     }

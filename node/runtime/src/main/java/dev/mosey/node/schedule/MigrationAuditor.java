@@ -10,7 +10,6 @@ import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
-import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,17 +38,13 @@ final class MigrationAuditor {
 
   /** A migration's gain so far, its ledger entry, and when the task's home was last polled. */
   private record TrackedMigration(
-      MoveGain gain,
-      MoveView ledgerEntry,
-      NodeName target,
-      Resources request,
-      long polledAtMillis) {
+      MoveGain gain, MoveView ledgerEntry, NodeName target, double demand, long polledAtMillis) {
     TrackedMigration withGain(MoveGain newGain) {
-      return new TrackedMigration(newGain, ledgerEntry, target, request, polledAtMillis);
+      return new TrackedMigration(newGain, ledgerEntry, target, demand, polledAtMillis);
     }
 
     TrackedMigration polledAt(long nowMillis) {
-      return new TrackedMigration(gain, ledgerEntry, target, request, nowMillis);
+      return new TrackedMigration(gain, ledgerEntry, target, demand, nowMillis);
     }
   }
 
@@ -69,7 +64,7 @@ final class MigrationAuditor {
                   departure.gainSeconds(), remainingSeconds, downtimeSeconds, bootMillis),
               ledgerEntry,
               departure.target(),
-              departure.request(),
+              Loads.demand(departure.request()) + departure.undeclaredDemand(),
               bootMillis));
     }
   }
@@ -83,9 +78,7 @@ final class MigrationAuditor {
   void sampleLoads(NodeState self, Map<NodeName, NodeState> states, ClockReading now) {
     updateAudit(audit.decay(now.bootMillis()));
     double migratedDemand =
-        migrations.values().stream()
-            .mapToDouble(migration -> Loads.demand(migration.request()))
-            .sum();
+        migrations.values().stream().mapToDouble(TrackedMigration::demand).sum();
     double loadWithoutMigrations =
         Loads.afterArrival(self.load(), migratedDemand, self.cores(), self.speed());
     double sourceSlowdown = Loads.slowdown(loadWithoutMigrations, self.speed());

@@ -76,11 +76,17 @@ final class OutgoingMigrations {
   private final BackOff<NodeName> declineBackOff;
 
   /**
-   * Tasks that came back right after they had left, as they do when the target cannot restore them.
+   * Tasks that came back right after they had left, as they do when an older target cannot restore
+   * them.
    */
   private final BackOff<ProcessId> returnBackOff;
 
   private final Map<ProcessId, RecentDeparture> recentDepartures = new HashMap<>();
+
+  /** Targets that could not restore one task. They remain eligible for other tasks. */
+  private final BackOff<Route> restoreBackOff = new BackOff<>(RETURN_WINDOW, RETURN_BACK_OFF_MAX);
+
+  private record Route(ProcessId task, NodeName target) {}
 
   private record RecentDeparture(int incarnation, long atMillis) {}
 
@@ -213,6 +219,9 @@ final class OutgoingMigrations {
     guests.values().stream()
         .filter(guest -> guest.phase() == GuestActivity.SUSPENDED)
         .forEach(guest -> newStays.put(guest.id(), Stay.because(StayReason.FOR_OWNER)));
+    localTasks().stream()
+        .filter(id -> !cluster.isReachable(id.home()) && guests.get(id).spec().movesBy().moves())
+        .forEach(id -> newStays.put(id, Stay.because(StayReason.HOME_UNREACHABLE)));
     guestsWithFileUse(FileUse.RETURNED)
         .forEach(id -> newStays.putIfAbsent(id, Stay.because(StayReason.NEAR_FILES)));
     long automaticCount =
@@ -242,8 +251,18 @@ final class OutgoingMigrations {
           (id, stay) ->
               stay.reason() == StayReason.NO_FRESH_PEER ? Stay.because(StayReason.NO_ROOM) : stay);
     }
+    newStays.replaceAll((id, stay) -> withDetail(guests.get(id), stay, now));
     stays = newStays;
     return decision.departures();
+  }
+
+  private Stay withDetail(GuestView guest, Stay stay, ClockReading now) {
+    String failure = taskBackOff.reason(guest.id(), now.bootMillis());
+    return stay.reason() == StayReason.BACKING_OFF && failure != null
+        ? Stay.because(
+            stay.reason(),
+            "the last migration failed (" + failure + "); waiting before the next try")
+        : stay;
   }
 
   private Set<ProcessId> guestsWithFileUse(FileUse fileUse) {
@@ -341,9 +360,7 @@ final class OutgoingMigrations {
       Departure departure = migration.departure();
       GuestView guest = guests.get(departure.id());
       if (guest != null && PHASES_BEFORE_ACCEPTANCE.contains(guest.phase())) {
-        cluster
-            .inFlight()
-            .add(departure.id(), departure.target(), departure.request(), now.bootMillis());
+        cluster.inFlight().add(departure.id(), departure, now.bootMillis());
       }
     }
   }
@@ -388,25 +405,22 @@ final class OutgoingMigrations {
         SETTLED_PHASES.contains(guest.phase()) && !activeMigrations.containsKey(guest.id()),
         taskBackOff.isBackingOff(guest.id(), now.bootMillis())
             || returnBackOff.isBackingOff(guest.id(), now.bootMillis()),
-        eligibility(guest, cluster),
-        busyCores(guest, residentMillis),
-        guest.dirtyBytes());
+        eligibility(guest, cluster)
+            .withRestoreFailures(
+                node -> restoreBackOff.reason(new Route(guest.id(), node), now.bootMillis())),
+        // A workload inside the daemon reports neither memory nor CPU time.
+        guest.rssBytes() == 0 ? Candidate.UNKNOWN : guest.cpuUsage().busyCores(),
+        guest.dirtyBytes(),
+        guest.demand(),
+        guest.forced());
   }
 
   private Eligibility eligibility(GuestView guest, ClusterView cluster) {
-    return cluster
-        .eligibility(guest.id().home(), guest.spec())
-        .withCheckpoint(guest.spec().movesAsItIs() ? cluster.restoreRequirements(self) : null);
-  }
-
-  /**
-   * Returns the average number of cores that the guest has used on this node. The value is unknown
-   * for a workload that runs inside the daemon, which reports no memory usage.
-   */
-  private static double busyCores(GuestView guest, long residentMillis) {
-    return guest.rssBytes() == 0 || residentMillis == 0
-        ? Candidate.UNKNOWN
-        : guest.cpuMillis() / (double) residentMillis;
+    Eligibility checks =
+        cluster
+            .eligibility(guest.id().home(), guest.spec())
+            .withCheckpoint(guest.spec().movesAsItIs() ? cluster.restoreRequirements(self) : null);
+    return guest.forced() ? checks.without(Check.SIZE) : checks;
   }
 
   /** Records the start of a migration. */
@@ -430,9 +444,7 @@ final class OutgoingMigrations {
     }
     activeMigrations.put(
         departure.id(), new ActiveMigration(departure, now.bootMillis(), automatic, requesters));
-    cluster
-        .inFlight()
-        .add(departure.id(), departure.target(), departure.request(), now.bootMillis());
+    cluster.inFlight().add(departure.id(), departure, now.bootMillis());
   }
 
   /**
@@ -483,9 +495,12 @@ final class OutgoingMigrations {
       guests = remainingGuests;
     } else {
       failedCount++;
-      taskBackOff.recordFailure(outcome.id(), now.bootMillis());
+      taskBackOff.recordFailure(outcome.id(), now.bootMillis(), outcome.failure());
       boolean wasDeclined = outcome.target() != null && outcome.pauseMillis() == 0;
-      if (outcome.stayReason() != StayReason.CANNOT_MOVE) {
+      if (outcome.stayReason() == StayReason.OTHER_MACHINES) {
+        restoreBackOff.recordFailure(
+            new Route(outcome.id(), departure.target()), now.bootMillis(), outcome.failure());
+      } else if (outcome.stayReason() != StayReason.CANNOT_MOVE) {
         (migration.automatic() && wasDeclined ? declineBackOff : targetBackOff)
             .recordFailure(departure.target(), now.bootMillis());
       }

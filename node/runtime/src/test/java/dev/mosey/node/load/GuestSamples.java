@@ -3,6 +3,7 @@ package dev.mosey.node.load;
 import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.host.Guests;
+import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
@@ -70,7 +71,7 @@ public final class GuestSamples {
         spec(move, Resources.NONE),
         phase,
         arrivedAtMillis,
-        /* cpuMillis= */ 3_600_000,
+        using(1),
         1 << 20,
         1 << 16);
   }
@@ -86,5 +87,10 @@ public final class GuestSamples {
 
   public static Guests of(List<GuestView> guests, int freeSlots) {
     return new Guests(guests, Resources.of(freeSlots, 1_000), freeSlots, 0, Map.of(ALPHA, 0L));
+  }
+
+  /** Returns the usage of a task that keeps this many cores busy. */
+  public static CpuUsage using(double cores) {
+    return new CpuUsage(cores, cores, (int) cores, 0, 0);
   }
 }

@@ -66,7 +66,7 @@ class SchedulerOwnerActivityTest {
         GuestSamples.spec(moveMode, Resources.NONE),
         home.equals(ALPHA) ? GuestActivity.RUNNING : GuestActivity.SUSPENDED,
         SchedulerFixture.WALL_START_MILLIS - MINUTE_MILLIS,
-        0,
+        GuestSamples.using(0),
         1 << 20,
         1 << 16);
   }

@@ -45,7 +45,7 @@ class SchedulerPowerTest {
         GuestSamples.spec(mode, Resources.NONE),
         phase,
         SchedulerFixture.WALL_START_MILLIS,
-        0,
+        GuestSamples.using(0),
         1 << 20,
         1 << 16);
   }

@@ -72,7 +72,7 @@ class SchedulerPreemptionTest {
         GuestSamples.spec(mode, Resources.of(1, 1)),
         GuestActivity.RUNNING,
         SchedulerFixture.WALL_START_MILLIS,
-        0,
+        GuestSamples.using(0),
         1 << 20,
         1 << 16);
   }

@@ -14,6 +14,7 @@ import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.policy.host.GuestView;
+import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;
@@ -109,7 +110,14 @@ class SchedulerReservationTest {
         GuestSamples.of(
             List.of(
                 new GuestView(
-                    GuestSamples.id(1), 1, oneHourSpec, GuestActivity.ARRIVING, 0, 0, 0, 0)),
+                    GuestSamples.id(1),
+                    1,
+                    oneHourSpec,
+                    GuestActivity.ARRIVING,
+                    0,
+                    CpuUsage.NONE,
+                    0,
+                    0)),
             1));
     receiveFromBeta(new Enquiry(new RoomWish(new JobId(BETA, 7), FOUR_CORES, 50, 60_000)));
     assertThat(lastOfferTo(GAMMA).kept().startsInMillis()).isEqualTo(3_600_000);

@@ -18,6 +18,7 @@ import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.api.WhyView;
@@ -434,7 +435,8 @@ class SchedulerTest {
             .not(List.of(BETA))
             .build();
     ProcessId id = GuestSamples.id(1);
-    GuestView guest = new GuestView(id, 1, spec, GuestActivity.RUNNING, WALL_START_MILLIS, 0, 0, 0);
+    GuestView guest =
+        new GuestView(id, 1, spec, GuestActivity.RUNNING, WALL_START_MILLIS, CpuUsage.NONE, 0, 0);
     fixture.publishGuests(GuestSamples.of(List.of(guest), 4));
     TestProbe<MoveOutcome> replyProbe = fixture.testKit.createTestProbe();
 

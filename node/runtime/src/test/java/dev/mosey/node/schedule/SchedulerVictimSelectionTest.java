@@ -50,7 +50,7 @@ class SchedulerVictimSelectionTest {
         spec,
         GuestActivity.RUNNING,
         WALL_START_MILLIS - GUEST_AGE_MILLIS,
-        cpuSeconds * 1_000,
+        GuestSamples.using(cpuSeconds * 1_000.0 / GUEST_AGE_MILLIS),
         rssMb << 20,
         1 << 16);
   }

@@ -29,6 +29,7 @@ final class FifoHome implements SimulatedHome {
   @Override
   public void add(int task, Resources request) {
     long sinceMillis = Math.round(1_000 * tasks.arrivalSeconds(task));
+    boolean isForced = tasks.program(task).isForced();
     pending.put(
         task,
         new QueueHead(
@@ -36,8 +37,8 @@ final class FifoHome implements SimulatedHome {
             specOf(task),
             List.of(Run.of(0)),
             1,
-            PlainJob.PRIORITY,
-            0,
+            isForced ? 0 : PlainJob.PRIORITY,
+            /* rank= */ isForced ? -1 : 0,
             sinceMillis,
             Set.of()));
   }

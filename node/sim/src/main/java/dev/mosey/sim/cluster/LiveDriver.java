@@ -8,6 +8,7 @@ import dev.mosey.policy.balance.Candidate;
 import dev.mosey.policy.balance.MoveCosts;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.balance.StaticPolicy;
+import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.gossip.GossipPolicy;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.load.Loads;
@@ -388,7 +389,7 @@ final class LiveDriver implements Driver, StepClock.Listener {
         && cluster.startMigration(
             task, to, tunes.number(Tune.COST_SETUP), departure.gainSeconds())) {
       node.outgoingCount++;
-      node.view().inFlight().add(task, departure.target(), departure.request(), now);
+      node.view().inFlight().add(task, departure, now);
       for (SimulatedNode end : List.of(node, nodes[to])) {
         end.migratingTasks.add(task);
         end.scheduler.publishGuests();
@@ -411,7 +412,12 @@ final class LiveDriver implements Driver, StepClock.Listener {
         MoveMode.CHECKPOINT,
         /* locked= */ false,
         /* settled= */ true,
-        node.backoffDeadlines.containsKey(task));
+        node.backoffDeadlines.containsKey(task),
+        Eligibility.ANY_NODE,
+        cluster.usage(task).busyCores(),
+        bytes,
+        cluster.usage(task).demand(request(task)),
+        cluster.tasks.program(task).isForced());
   }
 
   Resources request(int task) {

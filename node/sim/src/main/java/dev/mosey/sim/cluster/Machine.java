@@ -39,6 +39,12 @@ final class Machine {
   /** The cores that departing tasks hold until their migrations end. */
   int outgoingCores;
 
+  /** The runnable threads beyond one per task. Negative if tasks sleep. */
+  int extraThreads;
+
+  /** The measured demand of the running tasks beyond their requests. */
+  double undeclaredDemand;
+
   boolean isUp = true;
 
   /** The time at which the machine last went down. */
@@ -78,7 +84,7 @@ final class Machine {
     if (runningCount == 0) {
       return 0;
     }
-    double rate = spec.speed() * Math.min(1, spec.cores() / (double) runningCount);
+    double rate = spec.speed() * Math.min(1, spec.cores() / (double) (runningCount + extraThreads));
     return memoryMb > spec.memoryMb() ? rate / thrashingFactor : rate;
   }
 
@@ -122,7 +128,7 @@ final class Machine {
    * idle.
    */
   long nextFinishMicros() {
-    if (runningCount == 0) {
+    if (runningCount == 0 || Double.isInfinite(virtualFinishTimes[0])) {
       return Long.MAX_VALUE;
     }
     double remainingSeconds = Math.max(0, virtualFinishTimes[0] - serviceSeconds) / serviceRate();

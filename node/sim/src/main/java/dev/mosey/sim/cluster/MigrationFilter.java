@@ -1,6 +1,5 @@
 package dev.mosey.sim.cluster;
 
-import dev.mosey.policy.load.Loads;
 import java.util.stream.Stream;
 
 /** Cheap necessary conditions for a migration, which let the simulator skip balancing rounds. */
@@ -13,7 +12,8 @@ final class MigrationFilter {
     return Stream.of(cluster.machines)
         .anyMatch(
             machine ->
-                machine.runningCount() > machine.spec.cores()
+                cluster.tasks.hasPrograms()
+                    || machine.runningCount() > machine.spec.cores()
                     || machine.spec.speed() != speed
                     || isMemoryHalfUsed(machine));
   }
@@ -25,14 +25,7 @@ final class MigrationFilter {
       boolean isCandidate =
           target != source && (mayLackMemory || target.spec.speed() > source.spec.speed());
       for (int i = 0; isCandidate && i < source.runningCount(); i++) {
-        int task = source.taskAt(i);
-        double loadAfter =
-            Loads.afterArrival(
-                cluster.load(target),
-                cluster.tasks.cores(task),
-                target.spec.cores(),
-                target.spec.speed());
-        if (cluster.fits(task, target) && (mayLackMemory || loadAfter < cluster.load(source))) {
+        if (cluster.fits(source.taskAt(i), target)) {
           return true;
         }
       }

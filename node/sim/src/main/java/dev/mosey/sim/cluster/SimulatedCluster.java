@@ -1,6 +1,8 @@
 package dev.mosey.sim.cluster;
 
 import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.load.CpuUsage;
+import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,6 +22,7 @@ final class SimulatedCluster {
   private static final int TICK = 6;
   private static final int SAMPLE = 7;
   private static final int TIMER = 8;
+  private static final int MEASURE = 9;
   private static final int KIND_SHIFT = 60;
   private static final int SUBJECT_SHIFT = 32;
   private static final long VERSION_MASK = 0xFFFFFFFFL;
@@ -46,6 +49,8 @@ final class SimulatedCluster {
   private final int[] incarnations;
   private final double[] remainingSeconds;
   private final long[] residentSince;
+  private final int[] runnableThreads;
+  private final CpuUsage[] usage;
   private final MigrationTracker migrations;
   private long nowMicros;
   private int nextTask;
@@ -69,6 +74,9 @@ final class SimulatedCluster {
     this.incarnations = new int[count];
     this.remainingSeconds = new double[count];
     this.residentSince = new long[count];
+    this.runnableThreads = new int[count];
+    this.usage = new CpuUsage[count];
+    Arrays.fill(usage, CpuUsage.NONE);
     Arrays.fill(machineByTask, -1);
     Arrays.fill(targetByTask, -1);
     this.machines = new Machine[scenario.machines().size()];
@@ -85,6 +93,9 @@ final class SimulatedCluster {
     }
     driver.initialize(this);
     schedule(0, SAMPLE, 0, 0);
+    if (tasks.hasPrograms()) {
+      schedule(0, MEASURE, 0, 0);
+    }
     while (finishedCount < tasks.size()) {
       long arrival =
           nextTask < tasks.size()
@@ -121,6 +132,10 @@ final class SimulatedCluster {
       case REQUEUE -> driver.onTaskArrived(subject);
       case TICK -> driver.onTick(subject);
       case TIMER -> timers.get(subject).run();
+      case MEASURE -> {
+        Stream.of(machines).forEach(this::measure);
+        schedule(nowMicros + 1_000_000, MEASURE, 0, 0);
+      }
       case SAMPLE -> {
         for (Machine machine : machines) {
           recorder.recordLoad(machine.number, load(machine));
@@ -185,7 +200,8 @@ final class SimulatedCluster {
 
   /** Returns the cores of the running and incoming tasks divided by the machine's capacity. */
   double load(Machine machine) {
-    return machine.demandCores / (machine.spec.cores() * machine.spec.speed());
+    return (machine.demandCores + machine.undeclaredDemand)
+        / (machine.spec.cores() * machine.spec.speed());
   }
 
   /** True if the task has neither migrated nor restarted. */
@@ -205,7 +221,7 @@ final class SimulatedCluster {
   /** Starts a pending task. Returns false if the machine is unreachable or full. */
   boolean start(int task, int from, int machine) {
     Machine host = machines[machine];
-    if (!canReach(from, machine) || host.runningCount() + host.incomingCount >= host.spec.slots()) {
+    if (!canReach(from, machine) || lacksSlot(task, host)) {
       return false;
     }
     times.recordStart(task, nowMicros / 1e6);
@@ -218,17 +234,53 @@ final class SimulatedCluster {
     if (tasks.isBatch() && !fits(task, host)) {
       throw new Violation("task " + task + " overcommits machine " + host.number, nowMillis());
     }
-    host.demandCores += tasks.cores(task);
     machineByTask[task] = host.number;
     residentSince[task] = nowMillis();
-    host.add(task, remainingSeconds[task], tasks.memoryMb(task), heapIndexes, nowMicros);
+    add(task, host);
     scheduleNextFinish(host);
+  }
+
+  private boolean lacksSlot(int task, Machine host) {
+    return !tasks.program(task).isForced()
+        && host.runningCount() + host.incomingCount >= host.spec.slots();
+  }
+
+  /** Samples the last second as a keeper does, and lets each task begin its next phase. */
+  private void measure(Machine machine) {
+    double share = machine.serviceRate() / machine.spec.speed();
+    for (int task : machine.runningTasks().toArray()) {
+      remainingSeconds[task] = remove(task, machine);
+      long cpuMillis = usage[task].cpuMillis() + Math.round(1_000 * share * runnableThreads[task]);
+      usage[task] = usage[task].withSample(cpuMillis, runnableThreads[task], nowMillis());
+      add(task, machine);
+    }
+    scheduleNextFinish(machine);
+  }
+
+  CpuUsage usage(int task) {
+    return usage[task];
+  }
+
+  private void add(int task, Machine host) {
+    runnableThreads[task] =
+        tasks.program(task).runnableThreads(nowMicros / 1e6 - tasks.arrivalSeconds(task));
+    double remaining =
+        runnableThreads[task] == 0 ? Double.POSITIVE_INFINITY : remainingSeconds[task];
+    host.add(task, remaining, tasks.memoryMb(task), heapIndexes, nowMicros);
+    count(task, host, 1);
+  }
+
+  private void count(int task, Machine host, int sign) {
+    host.demandCores += sign * tasks.cores(task);
+    host.extraThreads += sign * (runnableThreads[task] - 1);
+    host.undeclaredDemand += sign * (usage[task].demand(Resources.NONE) - 1);
   }
 
   /** Takes a task off its machine and returns its remaining CPU seconds. */
   private double remove(int task, Machine host) {
-    host.demandCores -= tasks.cores(task);
-    return host.remove(task, tasks.memoryMb(task), heapIndexes, nowMicros);
+    double remaining = host.remove(task, tasks.memoryMb(task), heapIndexes, nowMicros);
+    count(task, host, -1);
+    return runnableThreads[task] == 0 ? remainingSeconds[task] : remaining;
   }
 
   private void scheduleNextFinish(Machine machine) {
@@ -245,8 +297,7 @@ final class SimulatedCluster {
    */
   boolean startMigration(int task, int to, double setupSeconds, double predictedSeconds) {
     Machine from = machines[machineByTask[task]];
-    if (!canReach(from.number, to)
-        || machines[to].runningCount() + machines[to].incomingCount >= machines[to].spec.slots()) {
+    if (!canReach(from.number, to) || lacksSlot(task, machines[to])) {
       return false;
     }
     checker.onDeparted(task, from.number, nowMillis());

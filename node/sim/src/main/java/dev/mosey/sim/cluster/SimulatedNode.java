@@ -2,6 +2,7 @@ package dev.mosey.sim.cluster;
 
 import dev.mosey.policy.balance.MoveAudit;
 import dev.mosey.policy.load.LoadTable;
+import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.load.SmoothedLoads;
 import dev.mosey.policy.schedule.ClusterView;
 import dev.mosey.protocol.id.HostId;
@@ -116,7 +117,9 @@ final class SimulatedNode {
         spec.cores(),
         spec.slots(),
         machine.runningCount() + machine.incomingCount + outgoingCount,
-        free,
+        machine.undeclaredDemand == 0
+            ? free
+            : free.with(Loads.UNDECLARED, machine.undeclaredDemand),
         spec.memoryMb(),
         spec.memoryMb() - machine.memoryMb,
         /* pressureCpu= */ -1,

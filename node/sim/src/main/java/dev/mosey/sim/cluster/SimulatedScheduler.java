@@ -110,7 +110,7 @@ final class SimulatedScheduler implements PlacementLoop.Environment {
         specOf(task),
         cluster.isMigrating(task) ? GuestActivity.MOVING : GuestActivity.RUNNING,
         now().epochMillis() - cluster.residentMillis(task),
-        /* cpuMillis= */ 0,
+        cluster.usage(task),
         /* rssBytes= */ 0,
         /* imageBytes= */ 0);
   }

@@ -2,7 +2,9 @@ package dev.mosey.sim.cluster;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** The tasks of a scenario in arrival order, stored in parallel arrays. */
 public final class Tasks {
@@ -12,6 +14,7 @@ public final class Tasks {
   private int[] memoryMb = new int[64];
   private int[] home = new int[64];
   private final List<BatchJob> jobsByTask = new ArrayList<>();
+  private final Map<Integer, Program> programs = new HashMap<>();
 
   /**
    * Appends a task.
@@ -86,5 +89,18 @@ public final class Tasks {
   /** Returns the number of the machine on which the task is submitted. */
   public int home(int task) {
     return home[task];
+  }
+
+  void setProgram(int task, Program program) {
+    programs.put(task, program);
+  }
+
+  /** True if the tasks' use of the CPU must be measured, because it differs from their requests. */
+  boolean hasPrograms() {
+    return !programs.isEmpty();
+  }
+
+  Program program(int task) {
+    return hasPrograms() ? programs.getOrDefault(task, Program.SERIAL) : Program.SERIAL;
   }
 }

@@ -28,6 +28,9 @@ public final class Workloads {
           "tides",
           "failing");
 
+  /** The workloads that are run only by name. The oracle is no bound for the last three. */
+  public static final List<String> FURTHER_NAMES = List.of("scale", "parallel", "phases", "forced");
+
   private Workloads() {}
 
   /** Returns a one-line description of a workload. */
@@ -43,6 +46,9 @@ public final class Workloads {
       case "one-home" -> "all tasks submitted at one node, load 0.8";
       case "tides" -> "load alternating between 1.4 and 0.2";
       case "failing" -> "lossy network, a partition, every fourth machine temporarily down";
+      case "parallel" -> "every fourth task has four threads but requests one core, load 0.7";
+      case "phases" -> "every second task alternates 20 s of sleep and work, on unequal machines";
+      case "forced" -> "bursts of forced starts on machines with one slot per core, load 0.9";
       case "scale" -> "Poisson arrivals at every tenth node, mean 10 s of CPU, load 0.9";
       default -> throw new IllegalArgumentException("no such workload: " + name);
     };
@@ -89,6 +95,7 @@ public final class Workloads {
               machines,
               withSingleHome(poissonArrivals(machines, tasks, 0.8, CpuDemand.EXPONENTIAL, random)));
       case "tides" -> faultFreeScenario(name, machines, periodicArrivals(machines, tasks, random));
+      case "parallel", "phases", "forced" -> programScenario(name, nodes, tasks, random);
       case "failing" -> failureScenario(name, machines, tasks, random);
       case "scale" ->
           new Scenario(
@@ -101,6 +108,23 @@ public final class Workloads {
               /* outages= */ List.of());
       default -> throw new IllegalArgumentException("no such workload: " + name);
     };
+  }
+
+  private static Scenario programScenario(
+      String name, int nodes, int count, RandomGenerator random) {
+    boolean hasPhases = name.equals("phases");
+    boolean isForced = name.equals("forced");
+    List<MachineSpec> machines =
+        hasPhases ? heterogeneousMachines(nodes, random) : identicalMachines(nodes, CORES);
+    Tasks tasks =
+        isForced
+            ? burstyArrivals(machines, count, 0.9, random)
+            : poissonArrivals(machines, count, 0.4, CpuDemand.EXPONENTIAL, random);
+    for (int i = 0; i < count; i++) {
+      int threads = name.equals("parallel") && i % 4 == 0 ? CORES : 1;
+      tasks.setProgram(i, new Program(threads, hasPhases && i % 2 == 0 ? 20 : 0, isForced));
+    }
+    return faultFreeScenario(name, machines, tasks);
   }
 
   private static Scenario faultFreeScenario(String name, List<MachineSpec> machines, Tasks tasks) {

@@ -119,7 +119,8 @@ final class NodeEvacuation {
   static String describeRemaining(Scheduler.EvacuationResult evacuation) {
     long unmovableCount =
         evacuation.remainingTasks().values().stream()
-            .filter(StayReason.CANNOT_MOVE::equals)
+            .filter(
+                reason -> reason == StayReason.CANNOT_MOVE || reason == StayReason.OTHER_MACHINES)
             .count();
     long unplacedCount = evacuation.remainingTasks().size() - unmovableCount;
     List<String> phrases = new ArrayList<>();
@@ -129,7 +130,18 @@ final class NodeEvacuation {
     if (unplacedCount > 0) {
       phrases.add(unplacedCount + " found no available node");
     }
-    return phrases.isEmpty() ? "" : "; " + String.join(", ", phrases);
+    return phrases.isEmpty()
+        ? ""
+        : "; "
+            + String.join(", ", phrases)
+            + evacuation.outcomes().stream()
+                .filter(
+                    outcome ->
+                        outcome.failure() != null
+                            && evacuation.remainingTasks().containsKey(outcome.id()))
+                .findFirst()
+                .map(outcome -> " (" + outcome.id() + ": " + outcome.failure() + ")")
+                .orElse("");
   }
 
   /**

@@ -847,7 +847,10 @@ public final class CommandWorkload implements Workload {
       streams.reportProgress();
       events.accept(
           new WorkloadEvent.Usage(
-              previousCpuMillis + usage.cpuMicros() / 1000, usage.rssBytes(), usage.processes()));
+              previousCpuMillis + usage.cpuMicros() / 1000,
+              usage.rssBytes(),
+              usage.processes(),
+              usage.runnable()));
       memoryLimit.check(usage.rssBytes(), CommandWorkload.this::pid);
     }
   }

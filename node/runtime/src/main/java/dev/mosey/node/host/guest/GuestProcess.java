@@ -15,6 +15,7 @@ import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostEffect.StartWorkload;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.IdleTracker;
+import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
@@ -115,6 +116,7 @@ public final class GuestProcess {
   private long cpuMillis;
   private long rssBytes;
   private long peakRssBytes;
+  private CpuUsage cpuUsage = CpuUsage.NONE;
   private String progress;
   private long lastOutputAtMillis;
 
@@ -441,6 +443,11 @@ public final class GuestProcess {
         if (usage.processes() == 0) {
           return Behaviors.same(); // The final usage is reported with the exit.
         }
+        // A pause says nothing about the program.
+        cpuUsage =
+            pauseTracker.isActive()
+                ? cpuUsage.skipping(cpuMillis, monotonicMillis())
+                : cpuUsage.withSample(cpuMillis, usage.runnable(), monotonicMillis());
         dependencies.oomDetector().poll();
         reportUsage();
         int processesMax = dependencies.settings().processesMax();
@@ -574,7 +581,7 @@ public final class GuestProcess {
         .hostInputs()
         .accept(
             new HostInput.UsageSampled(
-                id, incarnation, cpuMillis, rssBytes, progress, lastOutputAtMillis));
+                id, incarnation, cpuMillis, rssBytes, progress, lastOutputAtMillis, cpuUsage));
   }
 
   private Behavior<ProcessCommand> pause(boolean forMigration, NodeName target) {

@@ -69,7 +69,13 @@ public sealed interface WorkloadEvent {
   record Progress(String line) implements WorkloadEvent {}
 
   /** The current resource usage. */
-  record Usage(long cpuMillis, long rssBytes, int processes) implements WorkloadEvent {}
+  record Usage(long cpuMillis, long rssBytes, int processes, int runnable)
+      implements WorkloadEvent {
+    /** Creates a sample without a count of runnable threads. */
+    public Usage(long cpuMillis, long rssBytes, int processes) {
+      this(cpuMillis, rssBytes, processes, 0);
+    }
+  }
 
   /** The workload has exceeded a resource limit and must be killed. */
   record LimitExceeded(Reason reason) implements WorkloadEvent {}

@@ -62,6 +62,11 @@ public final class Attachments {
     }
   }
 
+  /** False while the node is known to be unreachable. */
+  public boolean isReachable(NodeName node) {
+    return !unreachableNodes.contains(node);
+  }
+
   /** Registers a newly started program, and wakes the clients waiting for it. */
   public Attachment open(ProcessId id, Attachment.Program program) {
     return add(id, program, null);

@@ -70,7 +70,8 @@ final class RecoveryNotes {
         return "restarted from the beginning"
             + cause
             + (spec.staging() == null
-                ? "; files that the interrupted run had changed were not rolled back"
+                ? "; files that the interrupted run had changed were not rolled back to their"
+                      + " initial state"
                 : "");
       }
       return "resumed from its checkpoint of "

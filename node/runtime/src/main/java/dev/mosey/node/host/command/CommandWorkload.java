@@ -845,6 +845,9 @@ public final class CommandWorkload implements Workload {
     @Override
     public void onUsage(KeeperWorkload workload, WorkloadUsage usage) {
       streams.reportProgress();
+      if (checkpointer instanceof CriuCheckpointer criu) {
+        criu.onUsage(usage.rssBytes());
+      }
       events.accept(
           new WorkloadEvent.Usage(
               previousCpuMillis + usage.cpuMicros() / 1000,

@@ -17,6 +17,12 @@ final class CheckpointCycle {
 
   private static final int FAILURES_BEFORE_BACKOFF = 3;
 
+  /** A checkpoint may cost 2% of the time since the previous one. */
+  private static final int RUN_TIME_PER_COST = 50;
+
+  /** Writing, hashing and sending an image take about a second of CPU time per 100 MB. */
+  private static final double NANOS_PER_BYTE = 10;
+
   private enum State {
     IDLE,
     DUMPING,
@@ -28,6 +34,11 @@ final class CheckpointCycle {
   private int consecutiveFailures;
   private long dumpStartNanos;
   private long dueNanos;
+
+  /** When the program started, or the last dump ended. */
+  private long idleSinceNanos;
+
+  private long lastDumpNanos;
 
   CheckpointCycle(CheckpointPace pace) {
     this.pace = pace;
@@ -41,11 +52,18 @@ final class CheckpointCycle {
     return pace.isOn() && nowNanos - dueNanos >= 0;
   }
 
+  /** True if the program has run long enough to pay for a checkpoint of this size. */
+  boolean canAfford(long bytes, long nowNanos) {
+    return nowNanos - idleSinceNanos
+        >= RUN_TIME_PER_COST * (lastDumpNanos + NANOS_PER_BYTE * bytes);
+  }
+
   /**
    * After an incremental restore, a full image is due soon, or each later increment would be
    * larger.
    */
   void scheduleFirst(long nowNanos, boolean wasRestoredIncrementally) {
+    idleSinceNanos = nowNanos;
     long interval = pace.intervalNanos();
     dueNanos =
         nowNanos + (wasRestoredIncrementally ? Math.min(REBASE_DELAY_NANOS, interval) : interval);
@@ -59,7 +77,8 @@ final class CheckpointCycle {
   void onDumped(long nowNanos) {
     // The start of a dump is unknown if the previous daemon requested that dump.
     if (state.getAndSet(State.ARCHIVING) == State.DUMPING) {
-      pace.took(nowNanos - dumpStartNanos);
+      lastDumpNanos = nowNanos - dumpStartNanos;
+      pace.took(lastDumpNanos);
     }
     consecutiveFailures = 0;
     scheduleNext(nowNanos);
@@ -82,6 +101,7 @@ final class CheckpointCycle {
   }
 
   private void scheduleNext(long nowNanos) {
+    idleSinceNanos = nowNanos;
     int doublings = Math.clamp(consecutiveFailures - FAILURES_BEFORE_BACKOFF, 0, 10);
     long interval = pace.intervalNanos();
     long backoff = Math.min(RETRY_NANOS_MAX, Math.min(RETRY_NANOS_MAX, interval) << doublings);

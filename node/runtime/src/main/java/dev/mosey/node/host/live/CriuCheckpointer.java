@@ -82,6 +82,7 @@ public final class CriuCheckpointer extends Checkpointer {
 
   private final LiveTools tools;
   private final CheckpointCycle cycle;
+  private final DirectorySize privateFiles;
 
   /** Migrates with the program, which sees it under the same path on every node. */
   private final Path privateDirectory;
@@ -126,6 +127,7 @@ public final class CriuCheckpointer extends Checkpointer {
   private volatile boolean isStaged;
 
   private volatile long saveStartNanos;
+  private volatile long rssBytes;
 
   /** A base image, and the argument with which {@code save} finds it. */
   private record ExposedBase(Blob image, String argument) {}
@@ -144,6 +146,7 @@ public final class CriuCheckpointer extends Checkpointer {
         isDetached ? services.settings().java().pace(request.spec()) : new CheckpointPace(0, 0);
     this.cycle = new CheckpointCycle(pace);
     this.privateDirectory = request.privateDirectory();
+    this.privateFiles = new DirectorySize(privateDirectory, services.blockingExecutor());
     if (!request.devices().isEmpty()) {
       unsupportedReason =
           "the job has been assigned a device ("
@@ -381,9 +384,25 @@ public final class CriuCheckpointer extends Checkpointer {
 
   @Override
   public void poll(KeeperWorkload workload) {
-    if (cycle.isDue(System.nanoTime())) {
+    // Without the home, a checkpoint could not be stored, and would block on mounted files.
+    if (!cycle.isDue(System.nanoTime())
+        || !canDump()
+        || !services.attachments().isReachable(request.id().home())) {
+      return;
+    }
+    if (request.spec().checkpointMillis() > 0
+        || canAfford() && privateFiles.refresh() && canAfford()) {
       requestCheckpoint(workload);
     }
+  }
+
+  private boolean canAfford() {
+    return cycle.canAfford(rssBytes + privateFiles.bytes(), System.nanoTime());
+  }
+
+  /** Records the program's memory. Needs no lock. */
+  public void onUsage(long bytes) {
+    rssBytes = bytes;
   }
 
   /** Requests a checkpoint of the running program, unless one is in progress. */

@@ -58,4 +58,16 @@ class CheckpointCycleTest {
     }
     assertThat(cycle.isDue(60 * SECOND)).isTrue();
   }
+
+  @Test
+  void largeCheckpointWaitsUntilItCostsTwoPercent() {
+    cycle.scheduleFirst(0, false);
+    assertThat(cycle.canAfford(10_000_000, 10 * SECOND)).isTrue();
+    assertThat(cycle.canAfford(500_000_000, 249 * SECOND)).isFalse();
+    assertThat(cycle.canAfford(500_000_000, 250 * SECOND)).isTrue();
+    cycle.onDumpRequested(250 * SECOND);
+    cycle.onDumped(252 * SECOND);
+    assertThat(cycle.canAfford(0, 351 * SECOND)).isFalse();
+    assertThat(cycle.canAfford(0, 352 * SECOND)).isTrue();
+  }
 }

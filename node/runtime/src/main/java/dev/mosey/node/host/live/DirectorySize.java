@@ -1,0 +1,54 @@
+package dev.mosey.node.host.live;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
+
+/** Measures a directory in the background, for a caller that polls and must not block. */
+final class DirectorySize {
+  private final Path directory;
+  private final Executor blockingExecutor;
+  private CompletableFuture<Long> measurement;
+  private long bytes;
+
+  DirectorySize(Path directory, Executor blockingExecutor) {
+    this.directory = directory;
+    this.blockingExecutor = blockingExecutor;
+  }
+
+  /** Returns the last result, or 0 before the first. */
+  long bytes() {
+    return bytes;
+  }
+
+  /** Starts a measurement unless one is running. Returns true if one has just finished. */
+  boolean refresh() {
+    if (measurement == null) {
+      measurement = CompletableFuture.supplyAsync(this::measure, blockingExecutor);
+    }
+    if (!measurement.isDone()) {
+      return false;
+    }
+    bytes = measurement.join();
+    measurement = null;
+    return true;
+  }
+
+  private long measure() {
+    LongAdder total = new LongAdder();
+    try (Stream<Path> files =
+        Files.find(directory, Integer.MAX_VALUE, (_, attributes) -> attributes.isRegularFile())) {
+      files.forEach(file -> total.add(file.toFile().length()));
+    } catch (IOException
+        | UncheckedIOException
+            e) { // The program has deleted a directory meanwhile. The sum so far serves as the
+                 // estimate.
+    }
+    return total.sum();
+  }
+}

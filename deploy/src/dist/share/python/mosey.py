@@ -1241,6 +1241,7 @@ class Executor(concurrent.futures.Executor):
         fields = {
             "name": name[:200],
             "env": snapshot.environment,
+            **({"move": os.environ["MOSEY_MOVE"]} if os.environ.get("MOSEY_MOVE") else {}),
             **self._fields,
             "command": ["python"],
             "script": self._node.keep(self._archive.content(snapshot)),

@@ -26,6 +26,9 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   private static final Map<String, Consumer<String>> CHECKS = Map.of();
 
   private static final String CHECKPOINT_LEASE = "checkpoint_lease_ms";
+  private static final String LIVE = "live";
+  private static final String LIVE_IF_POSSIBLE = "if possible";
+  private static final String NOT_LIVE = "not_live";
 
   /** Copies the values, and sorts them by name. */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
@@ -59,6 +62,28 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** Returns a copy with this {@link #checkpointLeaseMillis}, which only nodes set. */
   public JobOptions withCheckpointLease(long millis) {
     return with(CHECKPOINT_LEASE, Long.toString(millis));
+  }
+
+  /**
+   * True if the job is live by default, and runs without migration on a node that lacks support.
+   */
+  public boolean liveIfPossible() {
+    return LIVE_IF_POSSIBLE.equals(values.get(LIVE));
+  }
+
+  /** Returns a copy with {@link #liveIfPossible}, which only nodes set. */
+  public JobOptions withLiveIfPossible() {
+    return with(LIVE, LIVE_IF_POSSIBLE);
+  }
+
+  /** Returns why the job is not live although that is the default, or null. */
+  public String liveObstacle() {
+    return values.get(NOT_LIVE);
+  }
+
+  /** Returns a copy with this {@link #liveObstacle}, which only nodes set. */
+  public JobOptions withLiveObstacle(String reason) {
+    return with(NOT_LIVE, reason);
   }
 
   private JobOptions with(String name, String value) {

@@ -128,7 +128,8 @@ public final class Mosps {
         cells.add(Integer.toString(item.get(JobKey.MOVES).items().size()));
         cells.add(Units.formatDuration(item.number(JobKey.LEASE_SECONDS)));
         cells.add(item.text(JobKey.JOB));
-        cells.add(item.text(JobKey.CANT_MOVE));
+        String obstacle = item.text(JobKey.CANT_MOVE);
+        cells.add("attached".equals(obstacle) && canCheckpoint(item) ? null : obstacle);
         cells.add(freezeCode(item));
       }
       if (hasNames) {

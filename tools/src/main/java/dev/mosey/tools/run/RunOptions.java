@@ -58,7 +58,7 @@ final class RunOptions {
               "--move",
               "HOW",
               "Set the migration mode: live migrates the running program along with its streams,"
-                  + " unless it has a terminal (default: $MOSEY_MOVE, or never).")
+                  + " unless it has a terminal (default: $MOSEY_MOVE, or the tune move).")
           .of(Values.words("live", "never"));
   static final Option DETACH =
       Option.flag("--detach", "Keep the program running if mosrun is killed or disconnected.");

@@ -86,8 +86,9 @@ final class RunRequest {
       body.put("cwd", "/");
     }
     JsonValue.Members terminal = terminal();
-    boolean isMigratable = terminal == null && isMigratable();
-    body.put("move", isMigratable ? "live" : "never");
+    String moveMode = moveMode(terminal != null);
+    boolean isMigratable = moveMode.equals("live");
+    body.put("move", moveMode);
     body.put("node_loss", "fail");
     body.put("lock", isLocked() ? true : null);
     List<String> allowedNodes =
@@ -122,12 +123,23 @@ final class RunRequest {
     return terminal == null ? Map.of() : Map.of("TERM", terminal);
   }
 
-  private boolean isMigratable() {
+  private String moveMode(boolean hasTerminal) {
     String mode =
         arguments.has(MOVE)
             ? arguments.text(MOVE)
             : context.caller().variable(SubmitOptions.MOVE_VARIABLE);
-    return "live".equals(mode) && !isLocked();
+    if (isLocked()) {
+      return "never";
+    }
+    if (mode == null || mode.isEmpty() || mode.equals("auto")) {
+      return "auto";
+    }
+    if (mode.equals("live") && hasTerminal && !arguments.has(BESIDE)) {
+      context.printNote(
+          "the program has a terminal, so it cannot migrate; use --no-terminal or redirect its"
+              + " input");
+    }
+    return mode.equals("live") && !hasTerminal ? "live" : "never";
   }
 
   /**

@@ -179,7 +179,7 @@ public final class SubmitOptions {
               "Choose how the job migrates: live (checkpoint the unmodified program), checkpoint"
                   + " (the program saves its own state), restart (start over on the new node) or"
                   + " never. The default, auto, means live for --jar, the mode that a script"
-                  + " declares, and otherwise never.")
+                  + " declares, and otherwise the tune move.")
           .of(Values.words("auto", "live", "never", "restart", "checkpoint"));
   static final Option NODE_LOSS =
       Option.value(

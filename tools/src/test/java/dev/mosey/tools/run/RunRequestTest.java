@@ -67,7 +67,7 @@ class RunRequestTest extends ToolTestBase {
           -F                    | {}
           -F -r gamma           | {}
           -F -j beta,gamma      | {"on":["beta","gamma"]}
-          -L                    | {"lock":true}
+          -L                    | {"move":"never","lock":true}
           -l                    | {}
           -q                    | {"attached":{"now":false}}
           -q7                   | {"priority":7,"attached":{"now":false}}
@@ -88,7 +88,7 @@ class RunRequestTest extends ToolTestBase {
   }
 
   @Test
-  void defaultsToImmediateStartWithoutMigrationOrRestart() {
+  void defaultsToImmediateStartWithoutRestart() {
     JsonValue defaultRequest = requestFor("");
     assertThat(((JsonValue.Members) defaultRequest).put("env", "-"))
         .hasToString(
@@ -96,7 +96,7 @@ class RunRequestTest extends ToolTestBase {
                 + directory
                 + "\",\"cwd_id\":\""
                 + DirectoryId.of(directory)
-                + "\",\"move\":\"never\",\"node_loss\":\"fail\",\"attached\":{\"now\":true}}");
+                + "\",\"move\":\"auto\",\"node_loss\":\"fail\",\"attached\":{\"now\":true}}");
   }
 
   @Test
@@ -122,7 +122,9 @@ class RunRequestTest extends ToolTestBase {
             .text(RunRequest.INHERITED_OPTIONS_VARIABLE);
     cli.withEnv(RunRequest.INHERITED_OPTIONS_VARIABLE, inheritedOptions);
     assertThat(difference(defaultRequest, ""))
-        .isEqualTo("{\"name\":\"nightly\",\"resources\":{\"memory_mb\":500},\"lock\":true}");
+        .isEqualTo(
+            "{\"name\":\"nightly\",\"resources\":{\"memory_mb\":500},"
+                + "\"move\":\"never\",\"lock\":true}");
     assertThat(difference(defaultRequest, "-l -m 1G -J own"))
         .isEqualTo("{\"name\":\"own\",\"resources\":{\"memory_mb\":1024}}");
     // The inherited options are also passed to the next nested mosrun.
@@ -162,7 +164,7 @@ class RunRequestTest extends ToolTestBase {
     node.on("GET /nodes", NODES.replace("\"alpha\",", "\"alpha\",\"labels\":[\"live\"],"));
     requestFor("-r beta"); // Consumes the stubbed response without labels.
     assertThat(cli.run("mosrun -A 10 -r beta ./sim").err()).contains("-A has no effect");
-    assertThat(JsonText.parse(node.requests().getLast().body()).text("move")).isEqualTo("never");
+    assertThat(JsonText.parse(node.requests().getLast().body()).text("move")).isEqualTo("auto");
   }
 
   @ParameterizedTest

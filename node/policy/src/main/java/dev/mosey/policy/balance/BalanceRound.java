@@ -433,13 +433,12 @@ final class BalanceRound {
    * difference in load, or noise would drive it from node to node.
    */
   private boolean crossesDifferential(Candidate candidate, NodeState target) {
-    NodeState source = sourceOf(candidate);
+
     double loadAfter = candidate.loadOn(target);
-    return source.load() - loadAfter >= requiredDifference(candidate, target) - EPSILON
-            && source.load() > loadAfter
+    return self.load() - loadAfter >= requiredDifference(candidate, target) - EPSILON
+            && self.load() > loadAfter
         || !isSleeping(candidate)
-            && isFaster(
-                1 / Loads.slowdown(loadAfter, target.speed()), source.speed(), differential);
+            && isFaster(1 / Loads.slowdown(loadAfter, target.speed()), self.speed(), differential);
   }
 
   private double requiredDifference(Candidate candidate, NodeState target) {
@@ -450,17 +449,9 @@ final class BalanceRound {
     return speed > otherSpeed && speed >= otherSpeed * (1 + differential) - EPSILON;
   }
 
-  /** Returns this node as the task experiences it: sleeping tasks do not slow down a busy one. */
-  private NodeState sourceOf(Candidate candidate) {
-    return sleepingCount == 0 || isSleeping(candidate)
-        ? self
-        : self.withLoad(Math.max(0, self.load() - sleepingCount * self.loadPerTask()));
-  }
-
   private MoveOption evaluate(Candidate candidate, NodeState target) {
     double gain =
-        candidate.remainingSeconds()
-            * gainFunction.gain(sourceOf(candidate), candidate, target, pricing);
+        candidate.remainingSeconds() * gainFunction.gain(self, candidate, target, pricing);
     return new MoveOption(candidate, target, gain, cost(candidate, target));
   }
 

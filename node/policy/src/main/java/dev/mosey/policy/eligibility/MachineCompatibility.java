@@ -185,6 +185,11 @@ public record MachineCompatibility(
    */
   public @Nullable String findIncompatibility(NodeProfile node) {
     MachineCompatibility target = fromResources(node.totalResources());
+    if (target == null
+        && node.totalResources().get(Resources.NODE_CORES) > 0
+        && !LiveDefault.isSupported(node.totalResources())) {
+      return node.name() + " does not support live migration";
+    }
     return target == null ? null : findIncompatibility(node.name().value(), target);
   }
 

@@ -323,11 +323,11 @@ final class GuestMigrations {
     if (table.unsuitableReason(offer.spec()) != null) {
       return table.unsuitableReason(offer.spec());
     }
-    if (existing != null
-        || offer.task() != null && offer.task().forced() && table.canOverload(offer.spec())) {
+    if (existing != null) {
       return null;
     }
-    if (!table.hasCapacity(offer.spec())) {
+    boolean isForced = offer.task() != null && offer.task().forced();
+    if (!table.hasCapacity(offer.spec()) && !(isForced && table.canOverload(offer.spec()))) {
       return table.self.node() + " has no free capacity";
     }
     return offer.byBalancer() && !table.canBackfill(offer.spec(), transition.now.epochMillis())

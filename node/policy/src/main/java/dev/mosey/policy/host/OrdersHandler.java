@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.lease.Lease;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
@@ -162,7 +163,13 @@ final class OrdersHandler {
     }
     GuestBuilder builder =
         Guest.arriving(start.id(), start.incarnation(), transition.now.epochMillis())
-            .spec(spec.sizedFor(table.capacity.resources()))
+            .spec(
+                LiveDefault.onHost(
+                    spec.sizedFor(table.capacity.resources()),
+                    table.self.node(),
+                    table.capacity.resources(),
+                    table.capacity.devices().keySet(),
+                    start.image() != null))
             .entry(start.entry())
             .lease(lease)
             .lastMove(start.move())

@@ -127,6 +127,12 @@ public enum Tune {
       0,
       1_000_000_000,
       "largest checkpoint that migrates automatically; larger ones only manually"),
+  MOVE(
+      "move",
+      "name",
+      List.of("never", "live"),
+      "migration mode of new commands without --move; with live, those that cannot be live run"
+          + " without migration"),
   POLICY(
       "policy",
       "name",

@@ -84,9 +84,11 @@ class BalanceDecisionPropertyTest {
               .findFirst()
               .orElseThrow();
       double targetLoadAfter = target.loadAfter(Resources.NONE);
-      assertThat(self.load() - targetLoadAfter)
+      double lowerBy = (self.load() - targetLoadAfter) / target.loadPerTask();
+      double fasterBy = 1 / Loads.slowdown(targetLoadAfter, target.speed()) / self.speed() - 1;
+      assertThat(Math.max(lowerBy, fasterBy))
           .as("differential: %s", departure)
-          .isGreaterThanOrEqualTo(tunes.number(Tune.DIFFERENTIAL) * target.loadPerTask() - 1e-6);
+          .isGreaterThanOrEqualTo(tunes.number(Tune.DIFFERENTIAL) - 1e-6);
       if (!useThresholdPolicy) {
         assertThat(totalSlowdown(target.withArrival(Resources.NONE)) - totalSlowdown(target))
             .as("total slowdown decreases: %s", departure)

@@ -5,7 +5,6 @@ import static dev.mosey.policy.balance.BalanceFixtures.balanceInput;
 import static dev.mosey.policy.balance.BalanceFixtures.candidate;
 import static dev.mosey.policy.balance.BalanceFixtures.forced;
 import static dev.mosey.policy.balance.BalanceFixtures.node;
-import static dev.mosey.policy.balance.BalanceFixtures.withBusyCores;
 import static dev.mosey.policy.balance.BalanceFixtures.withWorkers;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -61,17 +60,6 @@ class MeasuredDemandTest {
         new NodeState(new HostId(BETA, 1), 1, 1, 1, 1, 1, Resources.NONE, 0, 0, true, 0, 60_000);
     assertThat(targets(node("alpha", 4), List.of(full), TASK)).isEmpty();
     assertThat(targets(node("alpha", 4), List.of(full), forced(TASK))).containsExactly(BETA);
-  }
-
-  @Test
-  void sleepingNeighborIsNoReasonToMigrate() {
-    assertThat(
-            targets(
-                node("alpha", 2),
-                List.of(node("beta", 0)),
-                withBusyCores(TASK, 1),
-                withBusyCores(candidate(2, 600), 0)))
-        .isEmpty();
   }
 
   @Test

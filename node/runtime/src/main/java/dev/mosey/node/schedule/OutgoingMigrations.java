@@ -256,7 +256,14 @@ final class OutgoingMigrations {
     return decision.departures();
   }
 
+  private static Stay cannotMove(GuestView guest) {
+    return Stay.because(StayReason.CANNOT_MOVE, guest.spec().options().liveObstacle());
+  }
+
   private Stay withDetail(GuestView guest, Stay stay, ClockReading now) {
+    if (stay.reason() == StayReason.CANNOT_MOVE) {
+      return cannotMove(guest);
+    }
     String failure = taskBackOff.reason(guest.id(), now.bootMillis());
     return stay.reason() == StayReason.BACKING_OFF && failure != null
         ? Stay.because(
@@ -585,7 +592,7 @@ final class OutgoingMigrations {
       return MoveOutcome.refused(request.id(), Stay.because(StayReason.NOT_SETTLED));
     }
     if (!guest.spec().movesBy().moves()) {
-      return MoveOutcome.refused(request.id(), Stay.because(StayReason.CANNOT_MOVE));
+      return MoveOutcome.refused(request.id(), cannotMove(guest));
     }
     if (isMigrating(request.id()) || !SETTLED_PHASES.contains(guest.phase())) {
       return MoveOutcome.refused(request.id(), Stay.because(StayReason.NOT_SETTLED));

@@ -74,8 +74,8 @@ final class SimulatedCluster {
     this.incarnations = new int[count];
     this.remainingSeconds = new double[count];
     this.residentSince = new long[count];
-    this.runnableThreads = new int[count];
-    this.usage = new CpuUsage[count];
+    this.runnableThreads = new int[tasks.hasPrograms() ? count : 0];
+    this.usage = new CpuUsage[runnableThreads.length];
     Arrays.fill(usage, CpuUsage.NONE);
     Arrays.fill(machineByTask, -1);
     Arrays.fill(targetByTask, -1);
@@ -258,29 +258,35 @@ final class SimulatedCluster {
   }
 
   CpuUsage usage(int task) {
-    return usage[task];
+    return usage.length == 0 ? CpuUsage.NONE : usage[task];
+  }
+
+  private int runnableThreads(int task) {
+    return runnableThreads.length == 0 ? 1 : runnableThreads[task];
   }
 
   private void add(int task, Machine host) {
-    runnableThreads[task] =
-        tasks.program(task).runnableThreads(nowMicros / 1e6 - tasks.arrivalSeconds(task));
+    if (runnableThreads.length > 0) {
+      runnableThreads[task] =
+          tasks.program(task).runnableThreads(nowMicros / 1e6 - tasks.arrivalSeconds(task));
+    }
     double remaining =
-        runnableThreads[task] == 0 ? Double.POSITIVE_INFINITY : remainingSeconds[task];
+        runnableThreads(task) == 0 ? Double.POSITIVE_INFINITY : remainingSeconds[task];
     host.add(task, remaining, tasks.memoryMb(task), heapIndexes, nowMicros);
     count(task, host, 1);
   }
 
   private void count(int task, Machine host, int sign) {
     host.demandCores += sign * tasks.cores(task);
-    host.extraThreads += sign * (runnableThreads[task] - 1);
-    host.undeclaredDemand += sign * (usage[task].demand(Resources.NONE) - 1);
+    host.extraThreads += sign * (runnableThreads(task) - 1);
+    host.undeclaredDemand += sign * (usage(task).demand(Resources.NONE) - 1);
   }
 
   /** Takes a task off its machine and returns its remaining CPU seconds. */
   private double remove(int task, Machine host) {
     double remaining = host.remove(task, tasks.memoryMb(task), heapIndexes, nowMicros);
     count(task, host, -1);
-    return runnableThreads[task] == 0 ? remainingSeconds[task] : remaining;
+    return runnableThreads(task) == 0 ? remainingSeconds[task] : remaining;
   }
 
   private void scheduleNextFinish(Machine machine) {

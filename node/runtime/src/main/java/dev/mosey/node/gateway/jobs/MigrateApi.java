@@ -235,6 +235,9 @@ public final class MigrateApi {
    * lose.
    */
   private ApiException migrationDisabled(String idText, JobView job) {
+    if (job.options().liveObstacle() != null) {
+      return ApiException.refused(idText + " cannot migrate: " + job.options().liveObstacle());
+    }
     return ApiException.refused(
         "migration is off for "
             + idText

@@ -70,7 +70,9 @@ public final class SpecFields {
         .on(allowedNodes)
         .not(excludedNodes)
         .resources(
-            spec.movesAsItIs() ? resources.withLabels(List.of(Resources.MOVES_ANY), 1) : resources)
+            spec.movesAsItIs() && !spec.options().liveIfPossible()
+                ? resources.withLabels(List.of(Resources.MOVES_ANY), 1)
+                : resources)
         .build();
   }
 

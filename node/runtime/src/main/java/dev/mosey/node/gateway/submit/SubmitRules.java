@@ -16,6 +16,7 @@ import static dev.mosey.node.gateway.spec.SpecFields.validateSlurm;
 
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.spec.ResourceFields;
+import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.lease.ExpiryPolicy;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
@@ -74,15 +75,7 @@ public record SubmitRules(
     rejectConflictingCommands(request);
     Kind kind = parseKind(request);
     List<String> command = request.shown();
-    if (kind == Kind.COMMAND && (command.isEmpty() || command.getFirst().isEmpty())) {
-      throw ApiException.refused(
-          "no command given",
-          "specify the program and its arguments, as in 'mosq submit -- sleep 10'");
-    }
-    if (request.cwd() == null || !request.cwd().startsWith("/")) {
-      throw ApiException.refused(
-          "invalid working directory '" + request.cwd() + "': expected an absolute path");
-    }
+    requireCommandAndDirectory(request, kind);
     List<NodeName> allowedNodes = parseNodes(request.on());
     List<NodeName> excludedNodes = parseNodes(request.not());
     requireSomeNode(allowedNodes, excludedNodes);
@@ -137,17 +130,55 @@ public record SubmitRules(
             expiryAction(request, leaseMode),
             /* submittedAtMillis= */ null,
             validateOptions(request.options()));
-    return request.leaseSeconds() == null ? withCheckpointLease(spec) : spec;
+    return withCheckpointLease(request, withLiveDefault(request, spec));
   }
 
-  private JobSpec withCheckpointLease(JobSpec spec) {
+  /** A node's own {@code commands-move} takes precedence over the tune for batch jobs. */
+  private JobSpec withLiveDefault(SubmitRequest request, JobSpec spec) {
+    boolean isUnspecified = request.move() == null || request.move().equalsIgnoreCase("auto");
+    return isUnspecified
+            && spec.move() == MoveMode.NEVER
+            && (isLiveByDefault() || defaultMoveMode == MoveMode.LIVE)
+        ? LiveDefault.atSubmission(spec, "local".equals(request.files()))
+        : spec;
+  }
+
+  private boolean isLiveByDefault() {
+    return tunes.text(Tune.MOVE).equals("live");
+  }
+
+  /** A job that requests checkpoints needs a node that can take them. */
+  private MoveMode defaultMoveMode(SubmitRequest request) {
+    if (request.attached() != null) {
+      return MoveMode.NEVER;
+    }
+    return isLiveByDefault() && request.checkpointSeconds() != null
+        ? MoveMode.LIVE
+        : defaultMoveMode;
+  }
+
+  private JobSpec withCheckpointLease(SubmitRequest request, JobSpec spec) {
     long millis = defaultLease(MoveMode.LIVE).toMillis();
-    return spec.movesAsItIs()
+    return request.leaseSeconds() == null
+            && spec.movesAsItIs()
             && spec.attached() == null
             && spec.restartsWhenLost()
             && millis < spec.leaseMillis()
         ? spec.toBuilder().options(spec.options().withCheckpointLease(millis)).build()
         : spec;
+  }
+
+  private static void requireCommandAndDirectory(SubmitRequest request, Kind kind) {
+    List<String> command = request.shown();
+    if (kind == Kind.COMMAND && (command.isEmpty() || command.getFirst().isEmpty())) {
+      throw ApiException.refused(
+          "no command given",
+          "specify the program and its arguments, as in 'mosq submit -- sleep 10'");
+    }
+    if (request.cwd() == null || !request.cwd().startsWith("/")) {
+      throw ApiException.refused(
+          "invalid working directory '" + request.cwd() + "': expected an absolute path");
+    }
   }
 
   private static JobOptions validateOptions(JobOptions options) {
@@ -338,8 +369,7 @@ public record SubmitRules(
     String value = request.move() == null ? "auto" : request.move().toLowerCase(Locale.ROOT);
     boolean isJava = kind == Kind.JAVA;
     return switch (value) {
-      case "auto" ->
-          isJava ? MoveMode.LIVE : request.attached() == null ? defaultMoveMode : MoveMode.NEVER;
+      case "auto" -> isJava ? MoveMode.LIVE : defaultMoveMode(request);
       case "never" -> MoveMode.NEVER;
       case "restart" -> MoveMode.RESTART;
       case "checkpoint" -> {

@@ -34,7 +34,7 @@ final class DirectorySize {
     if (!measurement.isDone()) {
       return false;
     }
-    bytes = measurement.join();
+    bytes = measurement.resultNow();
     measurement = null;
     return true;
   }
@@ -47,7 +47,7 @@ final class DirectorySize {
     } catch (IOException
         | UncheckedIOException
             e) { // The program has deleted a directory meanwhile. The sum so far serves as the
-                 // estimate.
+      // estimate.
     }
     return total.sum();
   }

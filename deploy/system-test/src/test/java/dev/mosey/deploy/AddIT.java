@@ -217,7 +217,8 @@ class AddIT {
                 assertThat(pc2Line).matches("pc2  failed: .*:17355.* open the port on pc2.*"),
             pc3Line -> assertThat(pc3Line).startsWith("pc3  failed: cannot resolve the host name"));
     assertThat(result.err())
-        .contains("listens on loopback only; restarting to listen on 198.18.5.10");
+        .contains("listens on loopback only; restarting to listen on 198.18.5.10")
+        .contains("tune --set move=live");
     assertThat(nodeNames()).containsExactlyInAnyOrder("pc0", "pc1");
     runOn("pc0", "mosq submit --wait --on pc1 -- id -u").ok();
     assertThat(runOn("pc0", "mosq logs last").line()).isEqualTo(Integer.toString(UID));

@@ -72,6 +72,14 @@ class LiveFilesIT {
 
   static Stream<Arguments> obstacles() {
     return Stream.of(
+        Arguments.of("d = os.open('.', os.O_RDONLY)", "has the directory %s open"),
+        Arguments.of("e = os.eventfd(3, os.EFD_SEMAPHORE)", "eventfd as a semaphore"),
+        Arguments.of(
+            """
+            import shutil, subprocess
+            subprocess.Popen([shutil.copy('/bin/sleep', './f'), '99']); os.unlink('f')\
+            """,
+            "%s/f, which has been replaced or deleted"),
         Arguments.of(
             "import fcntl; f = open('f', 'w'); fcntl.flock(f, fcntl.LOCK_EX)",
             "holds a lock on %s/f,"),

@@ -434,7 +434,9 @@ class LiveIT {
     assertThat(finish(id, folder)).isEqualTo("ready\n1\n");
     assertThat(host(id)).isEqualTo(host);
     assertThat(migrationCount(id)).isZero();
-    assertThat(mosey.run("mosq", "show", id).out()).contains("migration failed: ");
+    assertThat(mosey.json("mosq", "show", id).path("attempts")).isEmpty();
+    assertThat(mosey.json("mosq", "why", id).path("moves").toString())
+        .contains("the job may need /tmp/part.");
   }
 
   @Test
@@ -563,7 +565,8 @@ class LiveIT {
     Files.delete(failingNodeFile);
     Files.createFile(gate);
     assertThat(result.status()).as(result.toString()).isOne();
-    assertThat(result.err()).contains(target + ": CRIU failed to restore the job");
+    assertThat(result.err())
+        .contains(target + " cannot restore the task: CRIU failed to restore the job");
     mosey.run("mosq", "wait", id).ok();
     assertThat(host(id)).isEqualTo(host);
     assertThat(mosey.run("mosq", "logs", id).out()).isEqualTo(Installation.counterOutput(40));

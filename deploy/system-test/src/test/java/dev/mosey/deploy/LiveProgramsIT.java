@@ -29,9 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs real programs on separate machines in three ways, and compares each with an undisturbed run.
- * Programs that are not installed are skipped. {@code -Dmosey.programs=REGEX} selects by name. The
- * outcomes are printed as a table, which docs/live-migration.md summarizes.
+ * Runs real programs from a mounted home directory in three ways, and compares each with an
+ * undisturbed run. Programs that are not installed are skipped. {@code -Dmosey.programs=REGEX}
+ * selects by name. The outcomes are printed as a table, which docs/live-migration.md summarizes.
  */
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
@@ -78,12 +78,13 @@ class LiveProgramsIT {
    */
   private record Job(Program program, String id, Path folder) {
     static Job submit(Program program, String... options) throws IOException {
-      Path folder = mosey.newFolder();
+      Path directory = Path.of(mosey.runOn("alpha", "mktemp -d -p $HOME").ok().line());
+      Path folder = mosey.homeFile("alpha", directory.getFileName().toString());
       String loop =
           "until [ -e enough ]; do (cd \"$(mktemp -d ./run.XXXXXX)\"\n"
               + program.script()
               + "\n); done";
-      Job job = new Job(program, LiveProgramsIT.submit(folder, loop, options), folder);
+      Job job = new Job(program, LiveProgramsIT.submit(directory, loop, options), folder);
       mosey.await(
           "the program's first run", () -> folder.toFile().list().length, count -> count > 0);
       return job;
@@ -290,8 +291,7 @@ class LiveProgramsIT {
   }
 
   private static String submit(Path directory, String script, String... options) {
-    List<String> command =
-        new ArrayList<>(List.of("mosq", "submit", "--move", "live", "--files", "shared"));
+    List<String> command = new ArrayList<>(List.of("mosq", "submit", "--move", "live"));
     command.addAll(List.of(options));
     command.addAll(List.of("--cwd", directory.toString(), "--", "bash", "-c", script));
     String id = mosey.run(command.toArray(String[]::new)).ok().line();

@@ -232,6 +232,11 @@ public final class AddCommand {
       context.printJson(
           new JsonValue.Members().put("items", results.stream().map(AddResult::json).toList()));
     }
+    if (context.format() == OutputFormat.TABLE
+        && results.stream().anyMatch(result -> result.failure() == null)) {
+      context.printNote(
+          "jobs migrate between machines by themselves once you have run 'tune --set move=live'");
+    }
     return results.stream().allMatch(result -> result.failure() == null) ? 0 : Failure.REFUSED;
   }
 

@@ -354,9 +354,9 @@ public final class Profiles {
           "short-lease",
           profile -> {
             profile.startsRunning = true;
-            profile.leaseSteps = 3;
+            profile.leaseSteps = 4;
             profile.shortLeaseSteps = 1;
-            profile.timeSteps = 1;
+            profile.timeSteps = 3;
             profile.statesMax = 100_000;
           });
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.spec.SpecFields;
+import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.SubmitRequest;
@@ -24,6 +25,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -278,5 +280,36 @@ class SubmitRulesTest {
   void explicitLeaseKillsOnExpiry() {
     assertThat(toSpec("{'command':['x'],'cwd':'/','lease_seconds':600}").survivesLeaseExpiry())
         .isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "'priority':50 | 600 | 10",
+        "'lease_seconds':77 | 77 | 0",
+        "'node_loss':'fail' | 600 | 0",
+        "'attached':{'now':true} | 600 | 0"
+      })
+  void liveCommandHasShortLeaseOnlyIfCheckpointCouldResumeIt(
+      String field, long seconds, long checkpointSeconds) {
+    JobSpec spec = toSpec("{'command':['x'],'cwd':'/','move':'live'," + field + "}");
+    assertThat(spec.leaseMillis()).isEqualTo(seconds * 1_000);
+    assertThat(spec.options().checkpointLeaseMillis()).isEqualTo(checkpointSeconds * 1_000);
+  }
+
+  @Test
+  void jobThatIsLiveByDefaultRunsOnNodeWithoutCriu() {
+    JobSpec spec =
+        LiveDefault.atSubmission(
+            toSpec("{'command':['x'],'cwd':'/'}"), /* usesLocalFiles= */ false);
+    assertThat(spec.move()).isEqualTo(MoveMode.LIVE);
+    assertThat(spec.resources().labels()).isEmpty();
+    JobSpec onHost =
+        LiveDefault.onHost(
+            spec, NodeName.of("beta"), Resources.of(4, 0), Set.of(), /* hasImage= */ false);
+    assertThat(onHost.move()).isEqualTo(MoveMode.NEVER);
+    assertThat(onHost.options().liveObstacle()).startsWith("beta does not support live migration");
   }
 }

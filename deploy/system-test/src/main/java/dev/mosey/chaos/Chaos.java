@@ -65,6 +65,10 @@ public final class Chaos {
   private final FailoverClient client;
   private final FaultInjector faultInjector;
   private final LoadGenerator loadGenerator;
+  private final MigrationDriver migrationDriver;
+
+  /** A live task cannot log its own migrations, so they are taken from its record. */
+  private final Map<String, Integer> liveMigrations = new ConcurrentHashMap<>();
 
   private Chaos(ChaosOptions options, Path directory) throws IOException, InterruptedException {
     this.options = options;
@@ -90,7 +94,8 @@ public final class Chaos {
     }
     this.authenticatedClient = new AuthenticatedClient(keyDirectory);
     this.client = new FailoverClient(nodes, authenticatedClient, new Random(options.seed() + 7));
-    this.faultInjector = new FaultInjector(nodes, client, testbed, options);
+    this.migrationDriver = new MigrationDriver(client);
+    this.faultInjector = new FaultInjector(nodes, client, testbed, migrationDriver, options);
     Path log = directory.resolve("witness");
     this.loadGenerator =
         new LoadGenerator(
@@ -232,6 +237,9 @@ public final class Chaos {
     setDefaultLeases();
     FutureTask<Void> loadTask = new FutureTask<>(loadGenerator, null);
     Thread.ofPlatform().name("crowd").start(loadTask);
+    FutureTask<Void> migrationTask =
+        new FutureTask<>(() -> migrationDriver.run(loadGenerator), null);
+    Thread.ofPlatform().name("migrations").start(migrationTask);
     CheckResult checkResult;
     List<WitnessLog.Line> lines;
     try (ReadinessMonitor readinessMonitor = new ReadinessMonitor(nodes, authenticatedClient)) {
@@ -240,6 +248,7 @@ public final class Chaos {
       awaitAllNodes();
       loadGenerator.close();
       loadTask.get();
+      migrationTask.get();
       Map<String, ReportedOutcome> outcomes = awaitOutcomes();
       lines = WitnessLog.read(directory.resolve("witness"));
       checkResult =
@@ -265,7 +274,18 @@ public final class Chaos {
         .undetectedCorruptions()
         .forEach(description -> violations.add(new Violation(CORRUPT_STARTUP, "", description)));
     report(checkResult, violations);
+    List<String> gaps =
+        MigrationDriver.findGaps(
+            options.minutes(), migrationCount(checkResult), faultInjector.haltedSteps());
+    if (violations.isEmpty() && !gaps.isEmpty()) {
+      throw new TestbedException("the run tested too little: " + String.join("; ", gaps));
+    }
     return violations;
+  }
+
+  private int migrationCount(CheckResult checkResult) {
+    return checkResult.migrationCount()
+        + liveMigrations.values().stream().mapToInt(Integer::intValue).sum();
   }
 
   private void setDefaultLeases() {
@@ -344,6 +364,9 @@ public final class Chaos {
       // The client that froze the job may not have managed to thaw it.
       loadGenerator.thaw(id);
     }
+    if (job.get().body().path("move").asText().equals("live")) {
+      liveMigrations.put(id, job.get().body().path("moves").size());
+    }
     JsonNode exit = job.get().body().path("exit").path("code");
     List<String> outputLines =
         loadGenerator.readResultFile(id).orElse(output.get().text().lines().toList());
@@ -366,7 +389,7 @@ public final class Chaos {
         loadGenerator.submittedTasks().size(),
         cancelledCount,
         faultInjector.faultCounts());
-    System.out.println("migrations with saved state: " + checkResult.migrationCount());
+    System.out.println("migrations with saved state: " + migrationCount(checkResult));
     System.out.println("halted right before " + String.join(", ", faultInjector.haltedSteps()));
     printRecoveries("home up throughout", checkResult, /* wasHomeUp= */ true);
     printRecoveries("home temporarily down", checkResult, /* wasHomeUp= */ false);

@@ -59,7 +59,7 @@ record ChaosOptions(
           .lenient()
           .exits(
               "0:no guarantee was violated",
-              "1:a guarantee was violated; logs and journals are kept",
+              "1:a guarantee was violated, or too few tasks migrated; logs and journals are kept",
               "2:usage error")
           .examples("deploy/chaos --minutes 10 --seed 7", "deploy/chaos --prove --minutes 0.5");
 

@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicReference;
@@ -27,12 +29,17 @@ final class FaultInjector {
   /** The time allowed for a daemon to drain after SIGTERM. */
   private static final long DRAIN_TIMEOUT_SECONDS = 6;
 
+  private static final long MIGRATION_HALT_TIMEOUT_SECONDS = 30;
   private static final long CORRUPTION_EXIT_TIMEOUT_SECONDS = 60;
 
   private final Map<String, ChaosNode> nodes = new TreeMap<>();
   private final List<FaultPlan> plans;
   private final FailoverClient client;
   private final ChaosTestbed testbed;
+  private final MigrationDriver migrationDriver;
+
+  /** The steps of a migration at which a daemon has yet to be halted. */
+  private final Queue<String> remainingSteps = new ConcurrentLinkedQueue<>();
 
   /** A power cut holds the write lock. All other faults hold the read lock. */
   private final ReadWriteLock faultLock = new ReentrantReadWriteLock(true);
@@ -44,7 +51,15 @@ final class FaultInjector {
   private final AtomicReference<RuntimeException> firstFailure = new AtomicReference<>();
 
   FaultInjector(
-      List<ChaosNode> nodes, FailoverClient client, ChaosTestbed testbed, ChaosOptions options) {
+      List<ChaosNode> nodes,
+      FailoverClient client,
+      ChaosTestbed testbed,
+      MigrationDriver migrationDriver,
+      ChaosOptions options) {
+    this.migrationDriver = migrationDriver;
+    if (options.minutes() >= MigrationDriver.FULL_RUN_MINUTES) {
+      remainingSteps.addAll(MigrationDriver.STEPS);
+    }
     nodes.forEach(node -> this.nodes.put(node.name(), node));
     List<String> names = nodes.stream().map(ChaosNode::name).toList();
     this.plans =
@@ -111,6 +126,9 @@ final class FaultInjector {
               String.format(Locale.ROOT, "  %.1f %s", LoadGenerator.uptimeSeconds(), step.fault()));
           faultCounts.merge(step.kind(), 1, Integer::sum);
           inject(step.fault());
+          if (!isExclusive && faultCount % 2 == 0) {
+            haltDuringMigration(nodes.get(plan.nodeAt(faultCount / 2)));
+          }
         } finally {
           lock.unlock();
         }
@@ -240,6 +258,24 @@ final class FaultInjector {
     node.kill();
     Chaos.pause(halt.downMillis());
     node.start();
+  }
+
+  private void haltDuringMigration(ChaosNode node) {
+    if (remainingSteps.isEmpty() || !migrationDriver.tryFocusOn(node)) {
+      return;
+    }
+    String step = remainingSteps.poll();
+    if (step != null) {
+      Chaos.log("  halting " + node.name() + " before " + step);
+      node.kill();
+      node.start(Map.of("MOSD_UNSAFE_HALT_AT", step));
+      awaitUp(node);
+      boolean hasHalted = node.exitsWithin(MIGRATION_HALT_TIMEOUT_SECONDS) && node.hasHalted();
+      (hasHalted ? haltedSteps : remainingSteps).add(step);
+      node.kill();
+      node.start();
+    }
+    migrationDriver.releaseFocus();
   }
 
   /** Waits until the daemon responds or exits. */

@@ -173,6 +173,11 @@ final class FaultPlan {
     return firstRoundSize;
   }
 
+  /** Returns this lane's nodes in turn. */
+  String nodeAt(int turn) {
+    return laneNodes.get(turn % laneNodes.size());
+  }
+
   Step next() {
     if (remainingKinds.isEmpty()) {
       remainingKinds.addAll(eligibleKinds);

@@ -45,6 +45,7 @@ final class LoadGenerator implements Runnable {
   private static final double MIGRATE_PROBABILITY = 0.2;
 
   private static final int LONG_TASK_STEPS = 10;
+  private static final int MIGRATING_TASK_STEPS = 80;
   private static final String FREEZE = "freeze";
   private static final String CONTINUE = "continue";
   private static final List<String> MIGRATE_TARGETS =
@@ -108,7 +109,7 @@ final class LoadGenerator implements Runnable {
   /** The most recently acknowledged job, or null. */
   private volatile String latestJob;
 
-  private int submissionCount;
+  private final AtomicInteger submissionCount = new AtomicInteger();
 
   /**
    * A job to submit, and the node to submit it to.
@@ -314,10 +315,12 @@ final class LoadGenerator implements Runnable {
         }
       }
       case LIVE, MOUNTED_LIVE -> {
-        request.put("not", kind == Kind.LIVE ? List.of() : List.of(submission.node.name()));
+        boolean isDriven = submission.steps == MIGRATING_TASK_STEPS;
+        request.put(
+            "not", kind == Kind.LIVE || isDriven ? List.of() : List.of(submission.node.name()));
         command.addAll(0, List.of("env", "LIVE=yes"));
         request.put("move", "live");
-        request.put("checkpoint_seconds", 1);
+        request.put("checkpoint_seconds", isDriven ? 5 : 1);
       }
       case RESTART, MOUNTED -> request.put("move", "restart");
       case SUSPENDING, EXTENDING -> {
@@ -361,7 +364,7 @@ final class LoadGenerator implements Runnable {
   private Submission randomSubmission() {
     int steps =
         random.nextInt(10) < 6 ? 1 + random.nextInt(4) : LONG_TASK_STEPS + random.nextInt(40);
-    String key = "chaos-" + ++submissionCount;
+    String key = "chaos-" + submissionCount.incrementAndGet();
     int taskCount = random.nextDouble() < ARRAY_PROBABILITY ? 3 + random.nextInt(3) : 1;
     boolean shouldCancel = random.nextDouble() < CANCEL_PROBABILITY;
     String dependency = random.nextDouble() < DEPENDENCY_PROBABILITY ? latestJob : null;
@@ -372,6 +375,26 @@ final class LoadGenerator implements Runnable {
             : Stream.concat(KINDS.stream(), MOUNTING_KINDS.stream()).toList();
     Kind kind = kinds.get(random.nextInt(kinds.size()));
     return new Submission(key, node, kind, steps, taskCount, shouldCancel, dependency);
+  }
+
+  boolean isClosing() {
+    return isClosing;
+  }
+
+  /** Returns the ID of a new task for the {@link MigrationDriver}, or empty after closing. */
+  Optional<String> submitLongLiveTask(ChaosNode home) {
+    Kind kind = jobFiles.homeDirectories.containsKey(home.name()) ? Kind.MOUNTED_LIVE : Kind.LIVE;
+    Submission submission =
+        new Submission(
+            "chaos-" + submissionCount.incrementAndGet(),
+            home,
+            kind,
+            MIGRATING_TASK_STEPS,
+            1,
+            /* shouldCancel= */ false,
+            /* dependency= */ null);
+    submitAndTrack(submission);
+    return Optional.ofNullable(jobIds.get(submission));
   }
 
   private void submitAndTrack(Submission submission) {

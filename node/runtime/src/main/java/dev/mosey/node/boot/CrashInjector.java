@@ -1,9 +1,12 @@
 package dev.mosey.node.boot;
 
+import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.host.HostEffect;
+import dev.mosey.protocol.wire.Report;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Halts the daemon just before a chosen protocol step to simulate a power failure: nothing is
@@ -49,8 +52,26 @@ final class CrashInjector implements Consumer<Object> {
 
   @Override
   public void accept(Object effect) {
-    if (effect.getClass().getSimpleName().equals(effectName) && remaining.decrementAndGet() == 0) {
+    if (!effectName.isEmpty()
+        && names(effect).anyMatch(effectName::equals)
+        && remaining.decrementAndGet() == 0) {
       halt.run();
     }
+  }
+
+  /** A step is also known by the message that it sends, and by the orders or states in that. */
+  private static Stream<String> names(Object effect) {
+    Stream<?> parts =
+        switch (effect) {
+          case HomeEffect.SendOrders send -> send.orders().orders().stream();
+          case HostEffect.Send(_, Report report) ->
+              report.guests().stream().map(Report.Guest::state);
+          case HostEffect.Send send -> Stream.of(send.message());
+          default -> Stream.empty();
+        };
+    Stream<String> names =
+        Stream.concat(Stream.of(effect), parts).map(part -> part.getClass().getSimpleName());
+    boolean resumes = effect instanceof HostEffect.StartWorkload start && start.image() != null;
+    return resumes ? Stream.concat(names, Stream.of("StartFromImage")) : names;
   }
 }

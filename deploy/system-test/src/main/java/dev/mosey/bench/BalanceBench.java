@@ -1,271 +1,237 @@
 package dev.mosey.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.machines.TestbedException;
-import dev.mosey.node.keeper.ClassLocation;
+import dev.mosey.machines.CpuLimit;
+import dev.mosey.machines.Machine;
+import dev.mosey.machines.VirtualNetwork;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * Measures the makespan of twelve tasks of unequal length that all start on one of four nodes. The
- * baselines are the lower bound for freely divisible work, the {@code static} policy, and Slurm on
- * four equivalent machines, in alternating runs. Also measures how soon a joining node gets its
- * share of the tasks. {@link CpuShareProgram} emulates the machines.
+ * Measures how the balancer spreads unmodified commands over separate machines, against no
+ * migration, Slurm and the optimum. The only setting is the tune {@code move=live}.
  */
 final class BalanceBench {
-  /**
-   * Task durations on one unshared machine. A quarter of their sum, 72 s, is the lower bound. Equal
-   * sharing can approach that bound because no task is much longer than the next. The durations
-   * also dwarf the startup of the nine JVMs that the first migrations need, even on two shared
-   * cores.
-   */
-  private static final List<Double> TASK_SECONDS =
-      List.of(21.0, 30.0, 12.0, 33.0, 24.0, 9.0, 36.0, 18.0, 30.0, 15.0, 33.0, 27.0);
+  private static final List<Machine> EQUAL =
+      Stream.of("alpha", "beta", "gamma").map(name -> Machine.named(name).withCpu(1, 0.3)).toList();
 
-  private static final int NODES = 4;
-  private static final double TARGET_RATIO = 1.15;
-  private static final double LONG_TASK_SECONDS = 600;
+  /** An old server, a new desktop and a laptop. */
+  private static final List<Machine> UNEQUAL =
+      List.of(
+          Machine.named("alpha").withCpu(4, 0.1),
+          Machine.named("beta").withCpu(2, 0.25),
+          Machine.named("gamma").withCpu(1, 0.15));
 
-  /** A node with a load below this value counts as idle. */
-  private static final double IDLE_LOAD_THRESHOLD = 0.3;
+  /** Seconds on the desktop, in the order of submission. */
+  private static final List<Double> MIXED_JOBS =
+      List.of(3.0, 60.0, 5.0, 2.0, 50.0, 4.0, 25.0, 3.0, 5.0, 2.0);
 
-  private final BenchCluster cluster;
+  private static final double OWNER_JOB_SECONDS = 50;
+  private static final double OWNER_ARRIVES_SECONDS = 10;
+  private static final double OWNER_STAYS_SECONDS = 40;
+  private static final int OWNER_PROCESSES = 14;
+
+  /** Rewrites a hundredth of its memory per second, and prints its longest pause at the end. */
+  private static final String LARGE_JOB =
+      """
+      import os, sys, time
+      size = int(sys.argv[1]) << 20
+      memory, part = bytearray(size), size // 1000
+      def write(n): memory[n % 1000 * part:(n % 1000 + 1) * part] = os.urandom(part)
+      for n in range(1000): write(n)
+      print("ready", flush=True)
+      longest, last, host = 0, time.time(), os.uname()[1]
+      while True:
+          arrived = os.uname()[1] != host
+          now = time.time()
+          longest, last, n = max(longest, now - last), now, n + 1
+          if arrived: sys.exit(print(longest - 0.1))
+          write(n)
+          time.sleep(max(0, 0.1 - (time.time() - now)))
+      """;
+
+  private final Path distribution;
+  private final BenchReport report;
   private final double scale;
 
-  private BalanceBench(BenchCluster cluster, double scale) {
-    this.cluster = cluster;
-
-    this.scale = scale;
+  BalanceBench(Path distribution, boolean quick, BenchReport report) {
+    this.distribution = distribution;
+    this.report = report;
+    this.scale = quick ? 0.05 : 1;
   }
 
-  /** Runs on a dedicated cluster whose nodes each have one core of speed 1 and sixteen slots. */
-  static void run(Path distribution, boolean quick, BenchReport report) throws IOException {
-    try (BenchCluster cluster = BenchCluster.withSingleCoreNodes(distribution, NODES)) {
-      new BalanceBench(cluster, quick ? 0.05 : 1).run(quick ? 1 : 2, report);
+  void run() throws IOException {
+    if (!CpuLimit.isSupported() || !VirtualNetwork.isSupported()) {
+      report.add(BenchResult.absent("balance", "unequal machines need root, cgroups and ip"));
+      return;
+    }
+    measureEqualMachines();
+    measureUnequalMachines();
+    measureLargeJob();
+  }
+
+  private void measureEqualMachines() throws IOException {
+    report.step("cluster", 1, 3);
+    try (BalanceLab lab = new BalanceLab(distribution, EQUAL)) {
+      measureClassic(lab);
+      measureOverhead(lab, "balanced", Collections.nCopies(3, lab.work(30 * scale)));
+      measureOverhead(lab, "parallel", List.of((lab.work(5 * scale) + " & ").repeat(6) + "wait"));
     }
   }
 
-  private void run(int rounds, BenchReport report) throws IOException {
-    Measurements balancedMakespans = new Measurements();
-    Measurements staticMakespans = new Measurements();
-    Measurements slurmMakespans = new Measurements();
-    Measurements migrationCounts = new Measurements();
-    // A quick run only checks that the benchmark works, so it skips the baselines.
+  private void measureClassic(BalanceLab lab) throws IOException {
+    lab.startFirst();
+    lab.home.run("sh", "-c", "mosrun awk 'BEGIN { while (1); }' >/dev/null 2>&1 & ".repeat(6));
+    lab.await("six loops", () -> lab.taskCounts().getFirst() == 6);
+    lab.testbed.startOthers();
+    long startNanos = System.nanoTime();
+    lab.await("2/2/2", () -> lab.taskCounts().equals(List.of(2L, 2L, 2L)));
+    add("classic: from the join to 2/2/2", BalanceLab.secondsSince(startNanos), "s", "< 15");
+    BenchCluster.pause((long) (30_000 * scale));
+    add("classic: migrations beyond the four needed", lab.migrationCount() - 4, "", "< 1");
+    lab.home.run("mosq", "cancel", "all", "--yes");
+  }
+
+  private void measureOverhead(BalanceLab lab, String name, List<String> commands) {
+    int migrationsBefore = lab.migrationCount();
+    lab.awaitIdle();
+    double live = lab.runOnMosey(commands, "");
+    lab.awaitIdle();
+    double plain = lab.runOnMosey(commands, "--move never");
+    add(name + ": migrations", lab.migrationCount() - migrationsBefore, "", "< 1");
+    add(name + ": time, of that with --move never", 100 * live / plain, "%", "< 102");
+  }
+
+  private void measureUnequalMachines() throws IOException {
+    report.step("cluster", 2, 3);
+    try (BalanceLab lab = new BalanceLab(distribution, UNEQUAL)) {
+      lab.start();
+      compare(
+          lab,
+          new Scenario(
+              "mixed",
+              MIXED_JOBS,
+              optimum(MIXED_JOBS, lab.coreSpeeds()),
+              "< 1.1",
+              "< 0.8",
+              () -> {}));
+      // While the owner works, the two jobs can at best take turns on the next fastest cores.
+      double speed =
+          (UNEQUAL.getFirst().speed() + UNEQUAL.getLast().speed()) / 2 / UNEQUAL.get(1).speed();
+      compare(
+          lab,
+          new Scenario(
+              "owner",
+              Collections.nCopies(2, OWNER_JOB_SECONDS),
+              OWNER_JOB_SECONDS + OWNER_STAYS_SECONDS * (1 - speed),
+              "< 1.15",
+              /* slurmAim= */ null,
+              () ->
+                  lab.startOwner(
+                      "beta",
+                      OWNER_PROCESSES,
+                      OWNER_ARRIVES_SECONDS * scale,
+                      OWNER_STAYS_SECONDS * scale)));
+    }
+  }
+
+  private record Scenario(
+      String name,
+      List<Double> jobSeconds,
+      double optimumSeconds,
+      String optimumAim,
+      String slurmAim,
+      Runnable onStart) {}
+
+  private void compare(BalanceLab lab, Scenario scenario) throws IOException {
+    String name = scenario.name() + ": ";
+    List<String> commands =
+        scenario.jobSeconds().stream().map(seconds -> lab.work(seconds * scale)).toList();
+    int migrationsBefore = lab.migrationCount();
+    lab.awaitIdle();
+    scenario.onStart().run();
+    double live = lab.runOnMosey(commands, "");
+    addSeconds(name + "Mosey", live);
+    addSeconds(name + "optimum", scenario.optimumSeconds() * scale);
+    add(
+        name + "Mosey / optimum",
+        live / scenario.optimumSeconds() / scale,
+        "x",
+        scenario.optimumAim());
+    add(name + "migrations", lab.migrationCount() - migrationsBefore, "", /* aim= */ null);
+    lab.awaitIdle();
+    scenario.onStart().run();
+    addSeconds(name + "--move never", lab.runOnMosey(commands, "--move never"));
     Optional<SlurmCluster> slurm =
-        rounds == 1
-            ? Optional.empty()
-            : SlurmCluster.start(cluster.directory().resolve("slurm"), NODES, 1);
-    try {
-      for (int round = 0; round < rounds; round++) {
-        report.step("round", round + 1, rounds);
-        long migrationsBefore = countMigrations();
-        balancedMakespans.add(measureMakespan("opportunity-cost"));
-        migrationCounts.add((double) (countMigrations() - migrationsBefore));
-        // The static policy never migrates and always takes four times the bound. Run it once.
-        if (round == 0 && rounds > 1) {
-          staticMakespans.add(measureMakespan("static"));
-        }
-        if (slurm.isPresent()) {
-          slurmMakespans.add(slurm.get().measureMakespan(taskDurations()));
-        }
-      }
-    } finally {
-      slurm.ifPresent(SlurmCluster::close);
-    }
-    double lowerBound = taskDurations().stream().mapToDouble(seconds -> seconds).sum() / NODES;
-    report.add(
-        new BenchResult("balance", "lower bound, work freely divisible", lowerBound, "s", 1));
-    report.add(
-        new BenchResult(
-            "balance",
-            "lower bound, equal CPU share per task",
-            equalShareMakespan(taskDurations()),
-            "s",
-            1));
-    report.add(
-        new BenchResult(
-            "balance",
-            "makespan, 12 tasks from 1 of 4 nodes",
-            balancedMakespans.median(),
-            "s",
-            "< %.1f".formatted(lowerBound * TARGET_RATIO),
-            rounds));
-    report.add(new BenchResult("balance", "migrations", migrationCounts.median(), "", rounds));
-    if (staticMakespans.count() > 0) {
+        SlurmCluster.start(
+            lab.testbed.directory().resolve("slurm-" + scenario.name()), lab.machines);
+    if (slurm.isEmpty()) {
       report.add(
-          new BenchResult("balance", "makespan, policy static", staticMakespans.median(), "s", 1));
+          BenchResult.absent("balance", name + "Slurm: " + SlurmCluster.unavailableReason()));
+      return;
     }
-    report.add(
-        slurmMakespans.count() > 0
-            ? new BenchResult(
-                "balance", "Slurm, queued on 4 nodes", slurmMakespans.median(), "s", rounds)
-            : BenchResult.absent(
-                "balance", "Slurm, queued on 4 nodes: " + SlurmCluster.unavailableReason()));
-    report.add(
-        new BenchResult(
-            "balance", "until a new node runs 3 of 12 tasks", measureJoin(), "s", "< 10", 1));
-  }
-
-  /** Returns the number of successful migrations in the cluster so far. */
-  private long countMigrations() {
-    long count = 0;
-    for (JsonNode move :
-        cluster.get(cluster.nodeNames().getFirst(), "moves?limit=1000").path("items")) {
-      count += move.path("outcome").asText().equals("moved") ? 1 : 0;
-    }
-    return count;
-  }
-
-  /**
-   * Returns the makespan if every task gets an equal share of the cluster, up to one machine. This
-   * is the best result for a scheduler that does not know the durations and treats tasks equally.
-   */
-  static double equalShareMakespan(List<Double> durations) {
-    List<Double> sorted = durations.stream().sorted().toList();
-    double seconds = 0;
-    double completedWork = 0;
-    for (int i = 0; i < sorted.size(); i++) {
-      double share = Math.min(1, NODES / (double) (sorted.size() - i));
-      seconds += (sorted.get(i) - completedWork) / share;
-      completedWork = sorted.get(i);
-    }
-    return seconds;
-  }
-
-  private List<Double> taskDurations() {
-    return TASK_SECONDS.stream().map(seconds -> seconds * scale).toList();
-  }
-
-  private double measureMakespan(String policy) throws IOException {
-    cluster.shell.run("tune", "--set", "policy=" + policy);
-    Path directory = Files.createTempDirectory(cluster.directory(), "balance-");
-    List<String> otherNodes = cluster.nodeNames().subList(1, NODES);
-    otherNodes.forEach(node -> cluster.shell.run("mosctl", "block", node));
-    List<String> ids = submit(directory, taskDurations());
-    awaitRunning(ids);
-    if (scale == 1) {
-      // Starting twelve JVMs raises the load of all four nodes, which share this machine.
-      cluster.await("the other nodes to be idle", () -> otherNodes.stream().allMatch(this::isIdle));
-    }
-    otherNodes.forEach(node -> cluster.shell.run("mosctl", "noblock", node));
-    double seconds = releaseAndAwaitTasks(cluster, directory, ids.size());
-    cluster.await("the tasks to be recorded", () -> countInState(ids, "done") == ids.size());
-    return seconds;
-  }
-
-  /** Releases the tasks and returns the seconds until all have finished. */
-  static double releaseAndAwaitTasks(BenchCluster cluster, Path directory, int taskCount)
-      throws IOException {
-    Files.writeString(directory.resolve("go"), "");
-    long startNanos = System.nanoTime();
-    cluster.await("all tasks to end", () -> countFiles(directory.resolve("done")) == taskCount);
-    return (System.nanoTime() - startNanos) / 1e9;
-  }
-
-  /**
-   * Runs twelve long tasks on three nodes, and returns the seconds a fourth needs to get its share.
-   */
-  private double measureJoin() throws IOException {
-    cluster.shell.run("tune", "--set", "policy=opportunity-cost");
-    String joiningNode = cluster.nodeNames().getLast();
-    cluster.shell.run("mosixd", "stop", joiningNode);
-    Path directory = Files.createTempDirectory(cluster.directory(), "balance-");
-    List<Double> durations = TASK_SECONDS.stream().map(seconds -> LONG_TASK_SECONDS).toList();
-    List<String> ids = submit(directory, durations);
-    awaitRunning(ids);
-    Files.writeString(directory.resolve("go"), "");
-    Path markerDirectory = directory.resolve("on");
-    cluster.await(
-        "four tasks on each of three nodes",
-        () ->
-            cluster.nodeNames().subList(0, NODES - 1).stream()
-                .allMatch(node -> countFiles(markerDirectory.resolve(node)) == 4));
-    BenchCluster.pause(6_000); // wait out the residency of newly arrived tasks
-    Thread starter = Thread.ofVirtual().start(() -> cluster.shell.run("mosixd", "start"));
-    cluster.await("the node to be up", () -> isUp(joiningNode));
-    long startNanos = System.nanoTime();
-    cluster.await(
-        "the new node to get its share of the tasks",
-        () -> countFiles(markerDirectory.resolve(joiningNode)) == 3);
-    double seconds = (System.nanoTime() - startNanos) / 1e9;
-    join(starter);
-    ids.forEach(id -> cluster.shell.run("mosq", "cancel", id));
-    return seconds;
-  }
-
-  private static void join(Thread thread) {
     try {
-      thread.join();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new TestbedException("interrupted");
+      scenario.onStart().run();
+      double seconds = lab.runOnSlurm(slurm.get(), commands);
+      addSeconds(name + "Slurm", seconds);
+      add(name + "Mosey / Slurm", live / seconds, "x", scenario.slurmAim());
+    } finally {
+      slurm.get().close();
     }
   }
 
-  private boolean isIdle(String node) {
-    for (JsonNode entry : cluster.get(node, "nodes").path("items")) {
-      if (entry.path("name").asText().equals(node)) {
-        return entry.path("load").asDouble(1) < IDLE_LOAD_THRESHOLD;
-      }
+  /**
+   * Returns the shortest makespan if durations are known and migration is free: the k longest jobs
+   * can use at most the k fastest cores (Gonzalez and Sahni, 1978).
+   */
+  static double optimum(List<Double> jobSeconds, List<Double> coreSpeeds) {
+    Iterator<Double> speeds = coreSpeeds.stream().sorted(Comparator.reverseOrder()).iterator();
+    double work = 0;
+    double speed = 0;
+    double makespan = 0;
+    for (double seconds : jobSeconds.stream().sorted(Comparator.reverseOrder()).toList()) {
+      work += seconds;
+      speed += speeds.hasNext() ? speeds.next() : 0;
+      makespan = Math.max(makespan, work / speed);
     }
-    return false;
+    return makespan;
   }
 
-  private boolean isUp(String node) {
-    for (JsonNode entry : cluster.get(cluster.nodeNames().getFirst(), "nodes").path("items")) {
-      if (entry.path("name").asText().equals(node)) {
-        return entry.path("state").asText().equals("up") && entry.path("slots").asInt() > 0;
-      }
+  private void measureLargeJob() throws IOException {
+    report.step("cluster", 3, 3);
+    long sizeMb = Math.round(2_048 * scale);
+    try (BalanceLab lab = new BalanceLab(distribution, Machine.named(List.of("alpha", "beta")))) {
+      lab.testbed.names().forEach(name -> lab.testbed.network().limitRate(name, 1_000));
+      lab.start();
+      String id =
+          lab.home
+              .run("mosq", "submit", "--", "python3", "-c", LARGE_JOB, Long.toString(sizeMb))
+              .strip();
+      lab.await(
+          "the job to fill its memory", () -> lab.home.run("mosq", "logs", id).contains("ready"));
+      lab.home.run("migrate", id, lab.taskCounts().getFirst() == 1 ? "beta" : "alpha");
+      lab.home.run("mosq", "wait", id);
+      double pause =
+          Double.parseDouble(lab.home.run("mosq", "logs", id).lines().toList().getLast());
+      addSeconds("large: longest pause that the job saw", pause);
+      add(
+          "large: pause / full transfer at 1 Gbit/s",
+          pause / ((sizeMb << 20) * 8 / 1e9),
+          "x",
+          "< 0.2");
     }
-    return false;
   }
 
-  private List<String> submit(Path directory, List<Double> durations) {
-    List<String> ids = new ArrayList<>();
-    for (int i = 0; i < durations.size(); i++) {
-      ids.add(
-          cluster
-              .shell
-              .run(
-                  "mosq",
-                  "submit",
-                  "--memory",
-                  "100M",
-                  "--jar",
-                  ClassLocation.of(CpuShareProgram.class).toString(),
-                  "--class",
-                  CpuShareProgram.class.getName(),
-                  "--",
-                  directory.toString(),
-                  "body-" + i,
-                  durations.get(i).toString())
-              .strip());
-    }
-    return ids;
+  private void addSeconds(String name, double seconds) {
+    add(name, seconds, "s", /* aim= */ null);
   }
 
-  private void awaitRunning(List<String> ids) {
-    cluster.await("all tasks to run", () -> countInState(ids, "running") == ids.size());
-  }
-
-  private long countInState(List<String> ids, String state) {
-    return ids.stream()
-        .filter(
-            id ->
-                cluster
-                    .get(cluster.nodeNames().getFirst(), "jobs/" + id)
-                    .path("state")
-                    .asText()
-                    .equals(state))
-        .count();
-  }
-
-  private static int countFiles(Path directory) {
-    String[] files = directory.toFile().list();
-    return files == null ? 0 : files.length;
+  private void add(String name, double value, String unit, String aim) {
+    report.add(new BenchResult("balance", name, value, unit, aim, 1));
   }
 }

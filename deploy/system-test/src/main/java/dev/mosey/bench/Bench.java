@@ -126,7 +126,8 @@ public final class Bench {
     benchmarks.put("history", (quick, report) -> HistoryBench.run(distribution, quick, report));
     benchmarks.put(
         "slurm", (quick, report) -> SlurmBench.run(startCluster(), distribution, quick, report));
-    benchmarks.put("balance", (quick, report) -> BalanceBench.run(distribution, quick, report));
+    benchmarks.put(
+        "balance", (quick, report) -> new BalanceBench(distribution, quick, report).run());
     return benchmarks;
   }
 

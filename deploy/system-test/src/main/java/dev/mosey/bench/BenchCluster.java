@@ -39,14 +39,6 @@ final class BenchCluster implements AutoCloseable {
     this(distribution, nodeCount, Map.of());
   }
 
-  /** Starts nodes that each report one core of speed 1 and have sixteen slots. */
-  static BenchCluster withSingleCoreNodes(Path distribution, int nodeCount) throws IOException {
-    return new BenchCluster(
-        distribution,
-        nodeCount,
-        Map.of("MOSD_LOAD_CORES", "1", "MOSD_SPEED", "1", "MOSD_SLOTS", "16"));
-  }
-
   /** Starts one node that reports this many cores, whatever the machine has. */
   static BenchCluster withOneNode(Path distribution, int cores) throws IOException {
     String count = Integer.toString(cores);

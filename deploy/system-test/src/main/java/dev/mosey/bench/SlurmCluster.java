@@ -1,6 +1,7 @@
 package dev.mosey.bench;
 
 import dev.mosey.machines.CleanUp;
+import dev.mosey.machines.Machine;
 import dev.mosey.machines.TestbedException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -56,12 +57,18 @@ final class SlurmCluster {
 
   static Optional<SlurmCluster> start(Path directory, List<String> nodes, int cores)
       throws IOException {
+    return start(
+        directory, nodes.stream().map(name -> Machine.named(name).withCpu(cores, 1)).toList());
+  }
+
+  /** Starts a cluster that prefers the faster machines, as an administrator would configure it. */
+  static Optional<SlurmCluster> start(Path directory, List<Machine> nodes) throws IOException {
     if (unavailableReason() != null) {
       return Optional.empty();
     }
     SlurmCluster slurm = new SlurmCluster(directory);
     try {
-      slurm.startDaemons(nodes, cores);
+      slurm.startDaemons(nodes);
     } catch (IOException | RuntimeException e) {
       slurm.close();
       throw e;
@@ -69,7 +76,7 @@ final class SlurmCluster {
     return Optional.of(slurm);
   }
 
-  private void startDaemons(List<String> nodes, int cores) throws IOException {
+  private void startDaemons(List<Machine> nodes) throws IOException {
     for (String name : List.of("munge", "state", "spool")) {
       Files.createDirectories(directory.resolve(name));
     }
@@ -86,7 +93,7 @@ final class SlurmCluster {
     Files.write(munge.resolve("key"), key);
     Files.setPosixFilePermissions(
         munge.resolve("key"), PosixFilePermissions.fromString("r--------"));
-    Files.writeString(directory.resolve("slurm.conf"), slurmConfig(nodes, cores));
+    Files.writeString(directory.resolve("slurm.conf"), slurmConfig(nodes));
     startDaemon(
         "munged",
         "munged",
@@ -100,7 +107,7 @@ final class SlurmCluster {
     await("munged", () -> Files.exists(munge.resolve("sock")));
     startDaemon("slurmctld", "slurmctld", "-D", "-i");
     await("slurmctld", () -> runAndCapture("scontrol", "ping").contains("is UP"));
-    for (String node : nodes) {
+    for (String node : nodes.stream().map(Machine::name).toList()) {
       Files.createDirectories(directory.resolve("spool/" + node));
       startDaemon("slurmd-" + node, "slurmd", "-D", "-N", node);
     }
@@ -111,8 +118,18 @@ final class SlurmCluster {
                 == nodes.size());
   }
 
-  private String slurmConfig(List<String> nodes, int cores) throws IOException {
+  private String slurmConfig(List<Machine> nodes) throws IOException {
     int port = findFreePortRange(nodes.size() + 1);
+    StringBuilder nodeLines = new StringBuilder();
+    for (Machine node : nodes) {
+      nodeLines.append(
+          "NodeName=%s NodeHostname=localhost NodeAddr=127.0.0.1 Port=%d CPUs=%d Weight=%d%n"
+              .formatted(
+                  node.name(),
+                  port + 1 + nodes.indexOf(node),
+                  node.cores(),
+                  Math.round(100 / node.speed())));
+    }
     return """
     ClusterName=mosey
     SlurmctldHost=localhost(127.0.0.1)
@@ -141,10 +158,10 @@ final class SlurmCluster {
     ReturnToService=2
     SlurmdParameters=config_overrides
     NodeName=DEFAULT RealMemory=4000
-    NodeName=%3$s NodeHostname=localhost NodeAddr=127.0.0.1 Port=[%4$d-%5$d] CPUs=%6$d
+    %3$s
     PartitionName=mosey Nodes=ALL Default=YES MaxTime=INFINITE State=UP
     """
-        .formatted(directory, port, String.join(",", nodes), port + 1, port + nodes.size(), cores);
+        .formatted(directory, port, nodeLines);
   }
 
   /** Returns the first port of a range of consecutive ports that are currently free. */
@@ -169,51 +186,12 @@ final class SlurmCluster {
     throw new TestbedException("no range of " + count + " free ports was found for Slurm");
   }
 
-  /** Queues tasks of the given durations and returns the seconds until the last has finished. */
-  double measureMakespan(List<Double> seconds) throws IOException {
-    Path taskDirectory = Files.createTempDirectory(directory, "bodies-");
-    Files.writeString(taskDirectory.resolve("go"), "");
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    long startNanos = System.nanoTime();
-    for (int i = 0; i < seconds.size(); i++) {
-      runAndCapture(
-          "sbatch",
-          "-Q",
-          "-o",
-          "/dev/null",
-          "--wrap",
-          ("exec %s -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp %s %s %s body-%d %s"
-                  + " $SLURMD_NODENAME")
-              .formatted(
-                  java,
-                  System.getProperty("java.class.path"),
-                  CpuShareProgram.class.getName(),
-                  taskDirectory,
-                  i,
-                  seconds.get(i)));
-    }
-    Path doneDirectory = taskDirectory.resolve("done");
-    awaitFor(
-        10 * TIMEOUT_NANOS,
-        "Slurm's jobs",
-        () -> {
-          String[] finishedTasks = doneDirectory.toFile().list();
-          return finishedTasks != null && finishedTasks.length == seconds.size();
-        });
-    return (System.nanoTime() - startNanos) / 1e9;
-  }
-
   private interface Condition {
     boolean holds() throws IOException;
   }
 
   private static void await(String description, Condition condition) throws IOException {
-    awaitFor(TIMEOUT_NANOS, description, condition);
-  }
-
-  private static void awaitFor(long timeoutNanos, String description, Condition condition)
-      throws IOException {
-    long deadline = System.nanoTime() + timeoutNanos;
+    long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (!condition.holds()) {
       if (System.nanoTime() > deadline) {
         throw new TestbedException("timed out waiting for " + description);
@@ -230,7 +208,7 @@ final class SlurmCluster {
             .start());
   }
 
-  private String runAndCapture(String... command) throws IOException {
+  String runAndCapture(String... command) throws IOException {
     Process process = builder(command).redirectErrorStream(true).start();
     return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
   }

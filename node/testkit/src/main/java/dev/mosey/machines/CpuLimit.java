@@ -34,11 +34,14 @@ public final class CpuLimit implements AutoCloseable {
   private final Machine machine;
   private final Supplier<List<ProcessHandle>> processes;
   private final Path cgroup;
+  private final SimulatedProcfs procfs;
   private final Map<Long, Long> coresByPid = new HashMap<>();
   private final ScheduledExecutorService poller =
       Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
 
-  CpuLimit(Machine machine, Supplier<List<ProcessHandle>> processes) throws IOException {
+  CpuLimit(Machine machine, Supplier<List<ProcessHandle>> processes, SimulatedProcfs procfs)
+      throws IOException {
+    this.procfs = procfs;
     this.machine = machine;
     this.processes = processes;
     this.cgroup = Files.createDirectory(ROOT.resolve("mosey-test-" + UUID.randomUUID()));
@@ -55,27 +58,33 @@ public final class CpuLimit implements AutoCloseable {
   }
 
   private void poll() {
+    int runnable = 0;
     Set<Long> gone = new HashSet<>(coresByPid.keySet());
     for (ProcessHandle process : processes.get()) {
       gone.remove(process.pid());
       if (SystemCommands.environmentOf(process).contains("MOSEY_ID=")) {
-        limit(process.pid());
+        runnable += limit(process.pid());
       }
     }
     gone.forEach(this::remove);
+    procfs.setRunnable(runnable);
   }
 
-  private void limit(long pid) {
+  /** Returns the number of runnable threads in the process. */
+  private int limit(long pid) {
     try {
-      long cores = Math.clamp(countRunningThreads(pid), 1, machine.cores());
+      int runnable = countRunningThreads(pid);
+      long cores = Math.clamp(runnable, 1, machine.cores());
       // Each write refills the quota, so an unchanged one must not be written again.
       if (!Objects.equals(coresByPid.put(pid, cores), cores)) {
         Path child = Files.createDirectories(cgroup.resolve(Long.toString(pid)));
         setQuota(child, cores);
         Files.writeString(child.resolve("cgroup.procs"), Long.toString(pid));
       }
+      return runnable;
     } catch (IOException | UncheckedIOException exited) {
       coresByPid.replace(pid, 0L);
+      return 0;
     }
   }
 

@@ -110,7 +110,24 @@ public final class Testbed implements AutoCloseable {
               + (unavailableReason == null ? "" : ": " + unavailableReason));
     }
     if (spec.cores() > 0) {
-      cpuLimits.add(new CpuLimit(spec, () -> machines.processes(spec.name())));
+      SimulatedProcfs procfs =
+          new SimulatedProcfs(machines.file(spec.name(), SimulatedProcfs.PATH), spec.cores());
+      cpuLimits.add(new CpuLimit(spec, () -> machines.processes(spec.name()), procfs));
+    }
+  }
+
+  /**
+   * Makes the nodes report equal single-core machines on which only their own tasks run. Unlike
+   * {@link Machine#withCpu}, this limits nothing and needs no root.
+   */
+  public void reportSingleCores() throws IOException {
+    environment.put("MOSD_LOAD_CORES", "1");
+    environment.put("MOSD_SPEED", "1");
+    if (hasMachines()) {
+      for (String name : names()) {
+        new SimulatedProcfs(machines.file(name, SimulatedProcfs.PATH), 1).setRunnable(0);
+      }
+      environment.put("MOSEY_PROCFS", SimulatedProcfs.PATH.toString());
     }
   }
 
@@ -207,6 +224,7 @@ public final class Testbed implements AutoCloseable {
       prefix.addAll(
           List.of(
               "env",
+              "MOSEY_PROCFS=" + SimulatedProcfs.PATH,
               "MOSD_LOAD_CORES=" + spec.cores(),
               "MOSD_SLOTS=" + spec.cores(),
               "MOSD_SPEED=" + spec.speed()));
@@ -239,7 +257,18 @@ public final class Testbed implements AutoCloseable {
           .run("mosixd", "start", "--local", Integer.toString(specs.size()), "--patience", "150s");
       return;
     }
-    startNode(first);
+    startFirst();
+    startOthers();
+  }
+
+  /** Starts only the first of the separate machines' nodes. */
+  public void startFirst() {
+    startNode(names().getFirst());
+  }
+
+  /** Lets the remaining nodes join the first. */
+  public void startOthers() throws IOException {
+    String first = names().getFirst();
     List<String> others = names().subList(1, specs.size());
     for (String name : others) {
       copyKey(first, name);

@@ -91,6 +91,13 @@ public final class VirtualNetwork implements AutoCloseable {
     return List.of("nsenter", "--net=/run/netns/" + namespace(name));
   }
 
+  /** Limits the rate at which a machine sends to the others. */
+  public void limitRate(String name, int megabitsPerSecond) {
+    ip(
+        "netns exec %s tc qdisc add dev eth0 root tbf rate %dmbit burst 1mb latency 20ms"
+            .formatted(namespace(name), megabitsPerSecond));
+  }
+
   /** Pulls a machine's cable. */
   public void partition(String name) {
     ipOn(HUB, "link set %s down".formatted(hubLink(name, "eth0")));

@@ -3,6 +3,7 @@ package dev.mosey.node.load;
 import dev.mosey.node.kernel.KernelFile;
 import dev.mosey.node.kernel.KernelText;
 import dev.mosey.node.kernel.RunQueue;
+import dev.mosey.policy.owner.GuestAdmission.Sample;
 import dev.mosey.protocol.id.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,9 +32,9 @@ public final class LinuxMachine implements MachineProbe {
   private int cores;
   private int sampleCount;
 
-  /** Creates a probe for the local machine. */
+  /** Creates a probe for the local machine. Simulated machines have a procfs of their own. */
   public LinuxMachine() {
-    this(Path.of("/proc"), Path.of("/sys/fs/cgroup"));
+    this(Path.of(System.getenv().getOrDefault("MOSEY_PROCFS", "/proc")), Path.of("/sys/fs/cgroup"));
   }
 
   /** Creates a probe that reads the given procfs and cgroup trees. */

@@ -26,10 +26,11 @@ import java.util.stream.Stream;
  *
  * <ol>
  *   <li>Three nodes form a cluster.
+ *   <li>Six unmodified commands start on one node, and the balancer spreads them over all three.
  *   <li>An unmodified shell pipeline migrates across the nodes.
  *   <li>An array compresses and hashes files that exist only on alpha. Halfway through, the
  *       pipeline's node is killed, and the pipeline resumes from its last checkpoint.
- *   <li>The tasks of a Java job start on one node, and spread once a second node is unblocked.
+ *   <li>Where live migration is unavailable, the balancer spreads a Java job instead.
  *   <li>Every result is compared with its expected value.
  * </ol>
  */
@@ -102,26 +103,30 @@ public final class Demo {
     Path jdk = Path.of(System.getProperty("java.home"));
     List<Path> files = DemoWork.inputFiles(jdk);
     log("starting three nodes on " + describeMachines());
+    cluster.reportSingleCores();
     cluster.start();
+    shell.run("tune", "--set", "move=live");
     JsonNode nodes = shell.runJson("mosctl", "status").path("items");
     log(nodes.size() + " nodes are up: " + names(nodes));
 
-    String pipelineJob = migratePipeline();
+    boolean isLive = supportsLiveMigration();
+    List<String> loops = isLive ? spreadLoops() : List.of();
+    String pipelineJob = isLive ? migratePipeline() : null;
     String compressJob = demonstrateNodeLoss(files);
     if (pipelineJob != null) {
       await("the pipeline", () -> isDone(pipelineJob), () -> "the pipeline: " + describeRunning());
     }
-    String queensJob = demonstrateBalancing();
-
-    await("all N-queens tasks", () -> isDone(queensJob), () -> "N-queens: " + describeRunning());
+    String queensJob = isLive ? null : demonstrateBalancing();
+    if (queensJob != null) {
+      await("all N-queens tasks", () -> isDone(queensJob), () -> "N-queens: " + describeRunning());
+    }
     log("processing the same files without Mosey, one at a time, for comparison");
     Map<Path, String> expected =
         DemoWork.hashLocally(files, doneCount -> showProgress(doneCount + " of " + files.size()));
-    return verifyResults(queensJob, pipelineJob, compressJob, files, expected);
+    return verifyResults(loops, queensJob, pipelineJob, compressJob, files, expected);
   }
 
-  /** Starts and migrates the pipeline. Returns its id, or null if live migration is unavailable. */
-  private String migratePipeline() throws InterruptedException {
+  private boolean supportsLiveMigration() {
     JsonNode features = shell.runJson("features", "alpha").path("items").path(0);
     if (!features.path("labels").toString().contains("live")) {
       String hint = features.path("live_cure").asText();
@@ -129,8 +134,67 @@ public final class Demo {
           "skipping live migration, which is unavailable on this machine: "
               + features.path("live").asText()
               + (hint.isEmpty() ? "" : " (" + hint + ")"));
-      return null;
+      return false;
     }
+    return true;
+  }
+
+  /** Returns the IDs of the loops, after the balancer has spread them and they have finished. */
+  private List<String> spreadLoops() throws IOException, InterruptedException {
+    shell.run("sh", "-c", "mosctl block beta && mosctl block gamma");
+    String script = "for n in $(seq $0); do mosrun -J loop awk \"$1\" >loop-$n 2>&1 & done; wait";
+    Process clients =
+        shell.builder("sh", "-c", script, Integer.toString(DemoWork.LOOPS), DemoWork.LOOP).start();
+    awaitTasks(Map.of("alpha", DemoWork.LOOPS));
+    List<String> ids =
+        shell
+            .runJson("mosps")
+            .path("items")
+            .valueStream()
+            .map(task -> task.path("id").asText())
+            .sorted()
+            .toList();
+    log("started six awk loops with mosrun while only alpha accepts tasks; each node has one core");
+    logLoads("before");
+    shell.run("sh", "-c", "mosctl noblock beta && mosctl noblock gamma");
+    log("beta and gamma now accept tasks too");
+    awaitTasks(Map.of("alpha", 2, "beta", 2, "gamma", 2));
+    log("the balancer has spread the running loops by itself");
+    logLoads("after");
+    Files.createFile(directory.resolve("spread"));
+    await("the loops to end", () -> !clients.isAlive(), this::describeRunning);
+    Files.writeString(
+        Path.of(System.getProperty("mosey.home")).resolveSibling("demo.svg"),
+        DemoPicture.draw(fetchTasks(ids)));
+    return ids;
+  }
+
+  private void awaitTasks(Map<String, Integer> counts) throws InterruptedException {
+    await(
+        "running tasks: " + DemoTables.formatCounts(new TreeMap<>(counts)),
+        () -> runningTasksByHost(null).equals(counts),
+        this::describeRunning);
+  }
+
+  private void logLoads(String label) throws InterruptedException {
+    // sleeps because the reported load is smoothed over a few seconds
+    Thread.sleep(5_000);
+    for (JsonNode node : shell.runJson("mosctl", "status").path("items")) {
+      int tasks = node.path("running").asInt();
+      log(
+          String.format(
+              Locale.ROOT,
+              "  %-6s  %-5s  %d tasks  %-6s  load %.1f",
+              label,
+              node.path("name").asText(),
+              tasks,
+              "#".repeat(tasks),
+              node.path("load").asDouble()));
+    }
+  }
+
+  /** Starts and migrates the pipeline, and returns its ID. */
+  private String migratePipeline() throws InterruptedException {
     String id =
         shell
             .run(
@@ -140,8 +204,6 @@ public final class Demo {
                 "pipeline",
                 "--priority",
                 "0",
-                "--move",
-                "live",
                 "--checkpoint-every",
                 "1s",
                 "--lease",
@@ -281,6 +343,7 @@ public final class Demo {
   }
 
   private String verifyResults(
+      List<String> loops,
       String queensJob,
       String pipelineJob,
       String compressJob,
@@ -289,7 +352,13 @@ public final class Demo {
       throws IOException {
     log("comparing every result");
     int mismatches = 0;
-    for (int task = 1; task <= QUEENS_TASKS; task++) {
+    for (int loop = 1; loop <= loops.size(); loop++) {
+      String name = "loop-" + loop;
+      mismatches +=
+          countMismatch(
+              name, Files.readString(directory.resolve(name)).strip(), DemoWork.LOOP_RESULT);
+    }
+    for (int task = 1; queensJob != null && task <= QUEENS_TASKS; task++) {
       mismatches +=
           countMismatch(
               queensJob + "." + task,
@@ -313,7 +382,9 @@ public final class Demo {
     }
     clearProgress();
     List<String> jobs =
-        Stream.of(pipelineJob, compressJob, queensJob).filter(Objects::nonNull).toList();
+        Stream.concat(loops.stream(), Stream.of(pipelineJob, compressJob, queensJob))
+            .filter(Objects::nonNull)
+            .toList();
     DemoTables table = new DemoTables(fetchTasks(jobs));
     table.printJobs(jobs);
     table.printMigrations();
@@ -324,7 +395,7 @@ public final class Demo {
         table.migrationCount(),
         table.pauseSeconds(),
         table.restarts());
-    int resultCount = QUEENS_TASKS + files.size() + (pipelineJob == null ? 0 : 1);
+    int resultCount = files.size() + (pipelineJob == null ? QUEENS_TASKS : loops.size() + 1);
     if (mismatches > 0) {
       throw new TestbedException(mismatches + " of " + resultCount + " results are wrong");
     }

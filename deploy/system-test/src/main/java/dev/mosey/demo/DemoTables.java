@@ -59,7 +59,7 @@ final class DemoTables {
             task.path("id").asText(),
             move.path("from").asText() + " -> " + move.path("to").asText(),
             move.path("pause_seconds").asDouble() * 1000,
-            move.path("reason").asText());
+            move.path("reason").asText().replace("hand", "manual"));
       }
     }
   }

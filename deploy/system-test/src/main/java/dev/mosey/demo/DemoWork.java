@@ -26,6 +26,25 @@ final class DemoWork {
 
   static final String QUEENS_SOLUTIONS = "16 queens: 14772512 ways";
 
+  static final int LOOPS = 6;
+
+  /** Counts the primes below 100,000 again and again until the file "spread" exists. */
+  static final String LOOP =
+      """
+      BEGIN {
+        do {
+          rounds++
+          for (n = 2; n < 100000; n++) {
+            for (d = 2; d * d <= n && n % d; d++);
+            primes += d * d > n
+          }
+        } while ((getline <"spread") < 0)
+        print primes / rounds
+      }
+      """;
+
+  static final String LOOP_RESULT = "9592";
+
   private static final int PARTS = 12;
   private static final int NUMBERS_PER_PART = 100_000;
 

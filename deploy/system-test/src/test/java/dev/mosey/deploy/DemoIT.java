@@ -52,19 +52,24 @@ class DemoIT {
       assertThat(lines).anyMatch(line -> line.contains("killed gamma with SIGKILL"));
       assertThat(lines.getLast()).matches("all (\\d+) results correct");
       int resultCount = Integer.parseInt(lines.getLast().replaceAll("\\D", ""));
-      // Columns: ID NAME TASKS ENDED-ON MOVES RESTARTS CPU TOOK. Expect three jobs and one result
-      // per task.
+      // Columns: ID NAME TASKS ENDED-ON MOVES RESTARTS CPU TOOK. Expect one result per task.
       Map<String, Matcher> jobs = new TreeMap<>();
       for (String line : lines) {
         Matcher row = JOB_ROW.matcher(line);
         if (row.matches()) {
-          jobs.put(row.group("name"), row);
+          String name = row.group("name");
+          jobs.put(name.equals("loop") ? name + jobs.size() : name, row);
         }
       }
-      assertThat(jobs).containsOnlyKeys("compress", "pipeline", "queens");
+      assertThat(jobs)
+          .containsOnlyKeys(
+              "compress", "pipeline", "loop0", "loop1", "loop2", "loop3", "loop4", "loop5");
       assertThat(jobs.values().stream().mapToInt(row -> number(row, "tasks")).sum())
           .isEqualTo(resultCount);
-      assertThat(number(jobs.get("queens"), "moves")).isPositive();
+      assertThat(result.out()).contains("before  alpha  6 tasks", "after   gamma  ");
+      assertThat(lines)
+          .filteredOn(line -> line.matches(".* alpha -> .* balance"))
+          .hasSizeGreaterThanOrEqualTo(4);
       assertThat(number(jobs.get("pipeline"), "moves")).isGreaterThanOrEqualTo(2);
       assertThat(number(jobs.get("pipeline"), "restarts")).isPositive();
       assertThat(jobs.values()).allMatch(row -> Double.parseDouble(row.group("took")) > 0);

@@ -127,7 +127,7 @@ class LiveByDefaultIT {
   @ParameterizedTest
   @CsvSource({
     "mosrun true, live",
-    "sbatch --wait --wrap true, live",
+    "/home/software/mosey/share/slurm/bin/sbatch --wait --wrap true, live",
     "mosrun --move never true, never",
     "MOSEY_MOVE=never mosq submit --wait true, never"
   })

@@ -14,6 +14,8 @@ import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class LocalLoadTest {
@@ -51,5 +53,16 @@ class LocalLoadTest {
     assertThat(report(24, 8, 16, GuestActivity.RUNNING).foreign()).isZero();
     assertThat(report(26, 8, 16, GuestActivity.RUNNING).foreign()).isEqualTo(2.0 / 16);
     assertThat(report(3, 8, 0, GuestActivity.RUNNING).foreign()).isZero();
+  }
+
+  @Test
+  void coresAreReportedFreeThreeSecondsAfterOwnersWorkEnds() {
+    IntFunction<MachineProbe.Sample> sample =
+        runQueue -> new MachineProbe.Sample(runQueue, 2, 0, 0, 0, 0, 0, 0, 0, 0, "pc", List.of());
+    LocalLoad load = new LocalLoad(new HostId(NodeName.of("alpha"), 1), 2, 1, sample.apply(0));
+    IntStream.of(14, 14, 0, 0).mapToObj(sample).forEach(load::onSample);
+    assertThat(load.nextReport(0).load()).isGreaterThan(5);
+    load.onSample(sample.apply(0));
+    assertThat(load.nextReport(0).load()).isLessThan(0.2);
   }
 }

@@ -431,12 +431,12 @@ class LiveIT {
 
     assertThat(result.status()).isOne();
     assertThat(result.err()).contains("the job may need /tmp/part.");
+    assertThat(mosey.json("mosq", "why", id).path("summary").asText())
+        .contains("the job may need /tmp/part.");
     assertThat(finish(id, folder)).isEqualTo("ready\n1\n");
     assertThat(host(id)).isEqualTo(host);
     assertThat(migrationCount(id)).isZero();
     assertThat(mosey.json("mosq", "show", id).path("attempts")).isEmpty();
-    assertThat(mosey.json("mosq", "why", id).path("moves").toString())
-        .contains("the job may need /tmp/part.");
   }
 
   @Test

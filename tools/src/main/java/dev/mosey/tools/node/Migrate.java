@@ -8,15 +8,18 @@ import dev.mosey.protocol.option.Values;
 import dev.mosey.protocol.text.Nearest;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.locks.LockSupport;
 
 /** {@code migrate}: migrates, freezes or checkpoints a task manually. */
 public final class Migrate {
@@ -159,11 +162,49 @@ public final class Migrate {
   private static JsonValue requestMigration(CommandContext context, String id, String target) {
     boolean shouldWait = !context.arguments().has(NO_WAIT);
     JsonValue body = new JsonValue.Members().put("target", target).put("wait", shouldWait);
-    return context
-        .client()
-        .execute(
-            Request.json("POST", "/processes/" + id + "/migrate", body).withExtraTimeout(TIMEOUT))
-        .json();
+    Response response =
+        context
+            .client()
+            .execute(
+                Request.json("POST", "/processes/" + id + "/migrate", body)
+                    .withExtraTimeout(TIMEOUT));
+    return !response.isOk() && response.failure().code().equals("still_migrating")
+        ? awaitLedgerEntry(context, id, response.failure())
+        : response.json();
+  }
+
+  /** Follows a migration that has outlasted the minute for which the node waits. */
+  private static JsonValue awaitLedgerEntry(CommandContext context, String id, Failure unfinished) {
+    // Entries of earlier migrations are at least a minute old, which leaves room for clock skew.
+    Instant since = Instant.now().minusSeconds(30);
+    while (Instant.now().isBefore(since.plus(TIMEOUT)) && !Thread.currentThread().isInterrupted()) {
+      JsonValue page = context.client().execute(Request.get("/moves?limit=1&id=" + id)).json();
+      for (JsonValue entry : page.get("items").items()) {
+        if (Instant.parse(entry.text("at")).isAfter(since)) {
+          return toResult(id, entry);
+        }
+      }
+      LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
+    }
+    throw unfinished;
+  }
+
+  private static JsonValue toResult(String id, JsonValue entry) {
+    String from = entry.text("from");
+    String to = entry.text("to");
+    if (!entry.text("outcome").equals("moved")) {
+      throw Failure.refused(
+          id + " stays on " + from + ": " + entry.text("outcome"),
+          "run 'mosq why " + id + "' for details");
+    }
+    long millis = Math.round(1_000 * entry.number("pause_seconds"));
+    return new JsonValue.Members()
+        .put("id", id)
+        .put("from", from)
+        .put("to", to)
+        .put("moved", true)
+        .put("pause_seconds", entry.get("pause_seconds"))
+        .put("message", id + " migrated from " + from + " to " + to + " in " + millis + " ms");
   }
 
   private static boolean isSuccessful(CommandContext context, JsonValue result) {

@@ -480,4 +480,19 @@ class NodeToolsTest extends ToolTestBase {
     assertThat(result.out()).contains("drained");
     assertThat(result.err()).isEmpty();
   }
+
+  @Test
+  void migrateKeepsWaitingForLongMigration() {
+    node.on(
+        "POST /processes/alpha.3/migrate",
+        409,
+        "{\"code\":\"still_migrating\",\"title\":\"later\"}");
+    String entry =
+        "{'items':[{'at':'%d-01-01T00:00:00Z','from':'alpha','to':'beta','outcome':'%s',"
+            + "'pause_seconds':2}]}";
+    node.on("GET /moves", entry.formatted(2001, "refused").replace('\'', '"'));
+    node.on("GET /moves", entry.formatted(2999, "moved").replace('\'', '"'));
+    assertThat(cli.run("migrate alpha.3 beta"))
+        .isEqualTo(new CliResult(0, "alpha.3 migrated from alpha to beta in 2000 ms\n", ""));
+  }
 }

@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
@@ -320,7 +321,7 @@ public final class MigrateApi {
             request.body());
     return clusterQueries.isSelf(host)
         ? migrateLocalTask(hostRequest, ProcessId.parse(idText))
-        : clusterQueries.forward(host, hostRequest, MOVE_TIMEOUT);
+        : clusterQueries.forward(host, hostRequest, MOVE_TIMEOUT.plus(SETTLE_TIMEOUT));
   }
 
   private CompletableFuture<ApiResponse> migrateLocalTask(ApiRequest request, ProcessId id) {
@@ -335,7 +336,17 @@ public final class MigrateApi {
         .<Scheduler.Command, MoveOutcome>ask(
             queries.actors().scheduler(),
             replyTo -> new Scheduler.Move(id, target, "hand", replyTo))
-        .thenApply(this::toResponse);
+        .thenApply(this::toResponse)
+        .completeOnTimeout(
+            ApiResponse.of(
+                new ApiException(
+                        CONFLICT,
+                        "still_migrating",
+                        "the migration of " + id + " has not finished yet, and continues",
+                        "run 'mosq why " + id + "' later for its result")
+                    .problem()),
+            MOVE_TIMEOUT.toSeconds() - 1,
+            TimeUnit.SECONDS);
   }
 
   private ApiResponse toResponse(MoveOutcome outcome) {

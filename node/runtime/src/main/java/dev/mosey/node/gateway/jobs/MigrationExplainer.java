@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Adds migration details to {@code mosq why}: what past migrations gained, from their source nodes,
@@ -55,7 +56,12 @@ final class MigrationExplainer {
   /** Returns the explanation with the migration details added. */
   CompletableFuture<WhyView> addMigrationDetails(WhyView explanation, JobView job) {
     List<MoveView> moves = explanation.moves() == null ? List.of() : explanation.moves();
-    return fetchLedgers(moves, explanation.id())
+    boolean isActive = "running".equals(job.state()) && !"never".equals(job.move());
+    return fetchLedgers(
+            Stream.concat(
+                Stream.ofNullable(isActive ? job.host() : null),
+                moves.stream().map(MoveView::from)),
+            explanation.id())
         .thenCombine(
             fetchStayReason(job),
             (entries, stayResponse) ->
@@ -70,7 +76,7 @@ final class MigrationExplainer {
     if (job.moves() == null || job.moves().isEmpty()) {
       return CompletableFuture.completedFuture(job);
     }
-    return fetchLedgers(job.moves(), job.id())
+    return fetchLedgers(job.moves().stream().map(MoveView::from), job.id())
         .thenApply(
             entries -> {
               ObjectNode json = Json.MAPPER.valueToTree(job);
@@ -85,10 +91,9 @@ final class MigrationExplainer {
         .completeOnTimeout(job, LOOKUP_DELAY_MILLIS_MAX, TimeUnit.MILLISECONDS);
   }
 
-  private CompletableFuture<List<MoveView>> fetchLedgers(List<MoveView> moves, String id) {
+  private CompletableFuture<List<MoveView>> fetchLedgers(Stream<String> sources, String id) {
     return ClusterQueries.allOf(
-            moves.stream()
-                .map(MoveView::from)
+            sources
                 .distinct()
                 .limit(NODES_MAX)
                 .map(source -> fetchLedger(NodeName.of(source), id))

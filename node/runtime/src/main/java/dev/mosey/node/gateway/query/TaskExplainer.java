@@ -106,6 +106,12 @@ public final class TaskExplainer {
     if (!moves.isEmpty()) {
       summary.append("; ").append(describeMove(moves.getLast()));
     }
+    ledgerEntries.stream()
+        .max(Comparator.comparing(MoveView::at))
+        .filter(entry -> !"moved".equals(entry.outcome()))
+        .filter(entry -> stayReason == null || !stayReason.sentence().contains(entry.outcome()))
+        .ifPresent(
+            entry -> summary.append("; the last migration failed: ").append(entry.outcome()));
     if (stayReason != null) {
       summary.append("; not migrating: ").append(stayReason.sentence());
     }

@@ -2,8 +2,10 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -134,5 +136,24 @@ class LiveByDefaultIT {
   void appliesUnlessUserChooses(String command, String mode) {
     run(command).ok();
     assertThat(mosey.json("mosq", "show", "last").path("move").asText()).isEqualTo(mode);
+  }
+
+  @Test
+  void cpuTimeAndTimeLimitContinueAcrossMigrations() throws IOException {
+    String id = start("mosq submit --time-limit 15s", "perl -e '1 while (times)[0] < 1'; ready");
+    Supplier<JsonNode> view = () -> mosey.json("mosq", "show", id);
+    mosey.await("the CPU time", view, job -> job.path("cpu_seconds").asDouble() >= 1);
+    // No stay on one node comes close to the limit.
+    JsonNode job =
+        mosey.await(
+            "the time limit",
+            () -> {
+              run("migrate " + id + " out; sleep 1");
+              return view.get();
+            },
+            json -> json.hasNonNull("ended"));
+    assertThat(job.path("moves")).isNotEmpty();
+    assertThat(job.path("exit").toString()).contains("time limit");
+    assertThat(job.path("cpu_seconds").asDouble()).isGreaterThanOrEqualTo(1);
   }
 }

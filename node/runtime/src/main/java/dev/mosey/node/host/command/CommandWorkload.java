@@ -4,6 +4,7 @@ import dev.mosey.node.files.wire.Outcome;
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.checkpoint.SigtermMaskDetector;
 import dev.mosey.node.host.live.CriuCheckpointer;
+import dev.mosey.node.host.workload.EarlierUsage;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.ExitDisposition;
 import dev.mosey.node.host.workload.HostHandoverState;
@@ -227,6 +228,9 @@ public final class CommandWorkload implements Workload {
   private void prepareAndSpawn(Blob image, boolean isFirstSpawn) {
     WorkloadEvent.Refused refusal = launcher.prepareDirectories(image, isFirstSpawn);
     if (refusal == null) {
+      synchronized (this) {
+        previousCpuMillis += isFirstSpawn ? earlierUsage().cpuMillis() : 0;
+      }
       prepareProgramAndSpawn();
     } else {
       events.accept(refusal);
@@ -307,10 +311,15 @@ public final class CommandWorkload implements Workload {
   }
 
   @Override
-  public synchronized void setMigrationTarget(NodeName target) {
+  public synchronized void setMigrationTarget(NodeName target, EarlierUsage usage) {
     if (checkpointer instanceof CriuCheckpointer criu) {
-      criu.setMigrationTarget(target);
+      criu.setMigrationTarget(target, usage);
     }
+  }
+
+  @Override
+  public EarlierUsage earlierUsage() {
+    return checkpointer instanceof CriuCheckpointer criu ? criu.earlierUsage() : EarlierUsage.NONE;
   }
 
   @Override

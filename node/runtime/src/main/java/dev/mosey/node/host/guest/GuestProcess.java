@@ -6,6 +6,7 @@ import dev.mosey.node.host.guest.SuspensionClock.Obstacle;
 import dev.mosey.node.host.output.Outbox;
 import dev.mosey.node.host.output.Outboxes;
 import dev.mosey.node.host.output.OutputBufferPool;
+import dev.mosey.node.host.workload.EarlierUsage;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.host.workload.Workload;
@@ -485,7 +486,12 @@ public final class GuestProcess {
   }
 
   private void onStarted() {
-    suspension.reset(0, monotonicMillis());
+    EarlierUsage earlier = workload.earlierUsage();
+    cpuMillis = Math.max(cpuMillis, earlier.cpuMillis());
+    peakRssBytes = Math.max(peakRssBytes, earlier.peakRssBytes());
+    isWarningSent = earlier.wasWarned();
+    // Earlier run time shortens the limit, just as a suspension lengthens it.
+    suspension.reset(-Math.max(0, earlier.runMillis()), monotonicMillis());
     dependencies
         .hostInputs()
         .accept(new HostInput.WorkloadStarted(id, incarnation, wallClockMillis()));
@@ -511,13 +517,14 @@ public final class GuestProcess {
         && !suspension.isSuspended()
         && startMonotonicMillis != 0
         && termination.stopReason() == null) {
-      long remainingMillis =
-          limitMillis
-              + suspension.totalMillis(monotonicMillis())
-              - (monotonicMillis() - startMonotonicMillis);
+      long remainingMillis = limitMillis - runMillis();
       timers.startSingleTimer(new TimeLimit(), Duration.ofMillis(Math.max(1, remainingMillis)));
       scheduleWarning(start.spec().slurm(), remainingMillis);
     }
+  }
+
+  private long runMillis() {
+    return monotonicMillis() - startMonotonicMillis - suspension.totalMillis(monotonicMillis());
   }
 
   /** Stops the time limit while the keeper has suspended the workload for lack of a lease. */
@@ -589,7 +596,8 @@ public final class GuestProcess {
     if (!forMigration) {
       workload.prepareForStorage();
     }
-    workload.setMigrationTarget(target);
+    workload.setMigrationTarget(
+        target, new EarlierUsage(cpuMillis, peakRssBytes, runMillis(), isWarningSent));
     workload.pause(pauseId);
     timers.startSingleTimer(
         new PauseTimeout(pauseId), Duration.ofMillis(Math.max(start.spec().graceMillis(), 1)));

@@ -38,7 +38,8 @@ final class CheckpointCycle {
   /** When the program started, or the last dump ended. */
   private long idleSinceNanos;
 
-  private long lastDumpNanos;
+  /** Until one is measured, a dump is assumed to take as long as on a slow or busy machine. */
+  private long lastDumpNanos = 500_000_000;
 
   CheckpointCycle(CheckpointPace pace) {
     this.pace = pace;

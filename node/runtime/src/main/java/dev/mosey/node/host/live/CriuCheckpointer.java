@@ -2,6 +2,7 @@ package dev.mosey.node.host.live;
 
 import dev.mosey.node.files.daemon.Resumption;
 import dev.mosey.node.host.checkpoint.Checkpointer;
+import dev.mosey.node.host.workload.EarlierUsage;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.LiveTools;
 import dev.mosey.node.host.workload.WorkloadEvent;
@@ -21,6 +22,7 @@ import dev.mosey.protocol.image.Trees;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -53,6 +55,7 @@ public final class CriuCheckpointer extends Checkpointer {
    */
   private static final String UNDO_MARK_FILE = "mark";
 
+  private static final String USAGE_FILE = "usage";
   private static final long IN_PLACE_BYTES_MIN = 1 << 20;
 
   /** Smaller images are not used as a base, because sending them is as fast as comparing them. */
@@ -128,6 +131,10 @@ public final class CriuCheckpointer extends Checkpointer {
 
   private volatile long saveStartNanos;
   private volatile long rssBytes;
+  private volatile EarlierUsage earlierUsage = EarlierUsage.NONE;
+
+  /** The usage to send with the next saved image, or null if that is not for a migration. */
+  private volatile EarlierUsage departingUsage;
 
   /** A base image, and the argument with which {@code save} finds it. */
   private record ExposedBase(Blob image, String argument) {}
@@ -211,7 +218,12 @@ public final class CriuCheckpointer extends Checkpointer {
     sendCommand(workload, "resume");
   }
 
-  public void setMigrationTarget(NodeName target) {
+  public EarlierUsage earlierUsage() {
+    return earlierUsage;
+  }
+
+  public void setMigrationTarget(NodeName target, EarlierUsage usage) {
+    departingUsage = target == null ? null : usage;
     holdsProgram = target != null;
     DirectoryOrigin origin = request.spec().origin();
     migratesLocks =
@@ -251,6 +263,8 @@ public final class CriuCheckpointer extends Checkpointer {
       // The private directory is restored from the image.
       users().runAs(user(), () -> Trees.delete(privateDirectory));
       unpackExceptPages(image);
+      byte[] usage = checkpoints.takeFile(USAGE_FILE);
+      earlierUsage = usage == null ? EarlierUsage.NONE : Json.parse(usage, EarlierUsage.class);
     }
   }
 
@@ -487,6 +501,9 @@ public final class CriuCheckpointer extends Checkpointer {
 
   @Override
   protected void beforeArchive() throws IOException {
+    if (departingUsage != null) {
+      checkpoints.addToCommit(USAGE_FILE, Json.bytes(departingUsage));
+    }
     isIncremental = checkpoints.commitContains("changes");
     if (isIncremental) {
       checkpoints.addToCommit(DirectoryImage.OLDER, DirectoryImage.older(baseImage));

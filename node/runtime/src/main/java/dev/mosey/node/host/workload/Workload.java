@@ -119,7 +119,12 @@ public interface Workload {
   void discard();
 
   /** Sets the target node of the next pause, or null if the pause is not for a migration. */
-  default void setMigrationTarget(NodeName target) {}
+  default void setMigrationTarget(NodeName target, EarlierUsage usage) {}
+
+  /** Returns the usage on earlier hosts, once the workload has started. */
+  default EarlierUsage earlierUsage() {
+    return EarlierUsage.NONE;
+  }
 
   /** Returns whether the program waits for its home's files, and so cannot work. */
   default boolean isBlockedOnFiles() {

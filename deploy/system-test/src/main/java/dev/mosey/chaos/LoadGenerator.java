@@ -45,7 +45,7 @@ final class LoadGenerator implements Runnable {
   private static final double MIGRATE_PROBABILITY = 0.2;
 
   private static final int LONG_TASK_STEPS = 10;
-  private static final int MIGRATING_TASK_STEPS = 80;
+  private static final int MIGRATING_TASK_STEPS = 60;
   private static final String FREEZE = "freeze";
   private static final String CONTINUE = "continue";
   private static final List<String> MIGRATE_TARGETS =
@@ -207,7 +207,10 @@ final class LoadGenerator implements Runnable {
         List<SubmittedTask> unfinishedTasks = unfinishedTasks();
         // A short task would finish before the request arrives.
         List<SubmittedTask> longTasks =
-            unfinishedTasks.stream().filter(task -> task.steps() >= LONG_TASK_STEPS).toList();
+            unfinishedTasks.stream()
+                .filter(
+                    task -> task.steps() >= LONG_TASK_STEPS && task.steps() < MIGRATING_TASK_STEPS)
+                .toList();
         if (!longTasks.isEmpty() && random.nextDouble() < MIGRATE_PROBABILITY) {
           SubmittedTask selectedTask = longTasks.get(random.nextInt(longTasks.size()));
           String target = MIGRATE_TARGETS.get(random.nextInt(MIGRATE_TARGETS.size()));
@@ -382,8 +385,11 @@ final class LoadGenerator implements Runnable {
   }
 
   /** Returns the ID of a new task for the {@link MigrationDriver}, or empty after closing. */
-  Optional<String> submitLongLiveTask(ChaosNode home) {
-    Kind kind = jobFiles.homeDirectories.containsKey(home.name()) ? Kind.MOUNTED_LIVE : Kind.LIVE;
+  Optional<String> submitLongLiveTask(ChaosNode home, boolean mayMount) {
+    Kind kind =
+        mayMount && jobFiles.homeDirectories.containsKey(home.name())
+            ? Kind.MOUNTED_LIVE
+            : Kind.LIVE;
     Submission submission =
         new Submission(
             "chaos-" + submissionCount.incrementAndGet(),

@@ -1,8 +1,8 @@
 package dev.mosey.chaos;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.protocol.json.Json;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,9 +35,10 @@ final class MigrationDriver {
   static final double FULL_RUN_MINUTES = 15;
 
   private static final int MIGRATIONS_PER_FULL_RUN = 200;
-  private static final int TASKS = 3;
-  private static final int FAILURES_MAX = 12;
-  private static final long PAUSE_MILLIS = 500;
+  private static final int TASKS = 5;
+  private static final int FAILURES_MAX = 8;
+  private static final long PAUSE_MILLIS = 400;
+  private static final double REPORT_AGE_SECONDS_MAX = 2.5;
 
   private final FailoverClient client;
   private final AtomicReference<ChaosNode> focus = new AtomicReference<>();
@@ -60,7 +61,7 @@ final class MigrationDriver {
     return gaps;
   }
 
-  /** Makes a node the home of new tasks and the target of every other migration. */
+  /** Makes a node the home of one task, and the target of every other migration of it. */
   boolean tryFocusOn(ChaosNode node) {
     return focus.compareAndSet(null, node);
   }
@@ -74,54 +75,75 @@ final class MigrationDriver {
     List<Future<?>> lanes = new ArrayList<>();
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < TASKS; i++) {
-        lanes.add(executor.submit(() -> runLane(generator)));
+        int lane = i;
+        lanes.add(executor.submit(() -> runLane(generator, lane)));
       }
     }
     LoadGenerator.reapCompleted(lanes);
   }
 
-  private void runLane(LoadGenerator generator) {
+  /** The first lane follows the focus, and the second uses mounted files. */
+  private void runLane(LoadGenerator generator, int lane) {
     while (!generator.isClosing()) {
-      ChaosNode home = preferredNode();
-      if (client.get(home, "nodes").isPresent()) {
-        generator.submitLongLiveTask(home).ifPresent(id -> follow(generator, home, id));
+      boolean followsFocus = lane == 0;
+      ChaosNode home =
+          Objects.requireNonNullElseGet(followsFocus ? focus.get() : null, client::randomNode);
+      if ((followsFocus || home != focus.get()) && healthyNodes(home).size() > 1) {
+        generator
+            .submitLongLiveTask(home, lane == 1)
+            .ifPresent(id -> follow(generator, home, id, followsFocus));
       }
       Chaos.pause(PAUSE_MILLIS);
     }
   }
 
   /** Migrates the task until it ends, or until a fault has kept it from migrating for a while. */
-  private void follow(LoadGenerator generator, ChaosNode home, String id) {
-    for (int failures = 0; failures < FAILURES_MAX && !generator.isClosing(); failures++) {
-      JsonNode job =
-          client
-              .get(home, "jobs/" + id)
-              .map(FailoverClient.Response::body)
-              .orElseGet(Json.MAPPER::createObjectNode);
-      if (job.hasNonNull("ended")) {
+  private void follow(LoadGenerator generator, ChaosNode home, String id, boolean followsFocus) {
+    int failures = 0;
+    while (failures < FAILURES_MAX && !generator.isClosing()) {
+      JsonNode job = client.get(home, "jobs/" + id).map(FailoverClient.Response::body).orElse(null);
+      if (job == null || job.hasNonNull("ended")) {
         return;
       }
       if (!job.hasNonNull("host")) {
         client.post(home, "jobs/" + id + "/run", /* body= */ null);
-      } else if (migrate(home, id, job.path("host").asText())) {
-        failures = 0;
       }
-      Chaos.pause(PAUSE_MILLIS);
+      if (job.path("state").asText().equals("running") && migrate(home, job, followsFocus)) {
+        failures = 0;
+      } else {
+        failures++;
+        Chaos.pause(PAUSE_MILLIS);
+      }
     }
   }
 
-  private boolean migrate(ChaosNode home, String id, String host) {
-    ChaosNode target = preferredNode();
-    while (target.name().equals(host)) {
-      target = client.randomNode();
+  private boolean migrate(ChaosNode home, JsonNode job, boolean followsFocus) {
+    List<String> targets = new ArrayList<>(healthyNodes(home));
+    if (!targets.remove(job.path("host").asText()) || targets.isEmpty()) {
+      return false;
     }
+    Collections.shuffle(targets);
+    ChaosNode preferred = followsFocus ? focus.get() : null;
+    String target =
+        preferred != null && targets.contains(preferred.name())
+            ? preferred.name()
+            : targets.getFirst();
     return client
-        .post(home, "processes/" + id + "/migrate", Map.of("target", target.name()))
+        .post(home, "processes/" + job.path("id").asText() + "/migrate", Map.of("target", target))
         .filter(response -> response.status() == 200)
         .isPresent();
   }
 
-  private ChaosNode preferredNode() {
-    return Objects.requireNonNullElseGet(focus.get(), client::randomNode);
+  /** A migration to any other node would only wait for its timeout. */
+  private List<String> healthyNodes(ChaosNode observer) {
+    return client.get(observer, "nodes").stream()
+        .flatMap(response -> response.body().path("items").valueStream())
+        .filter(
+            node ->
+                node.path("state").asText().equals("up")
+                    && node.path("mode").asText().equals("open")
+                    && node.path("age_seconds").asDouble() < REPORT_AGE_SECONDS_MAX)
+        .map(node -> node.path("name").asText())
+        .toList();
   }
 }

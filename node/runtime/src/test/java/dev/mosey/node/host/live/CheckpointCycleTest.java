@@ -62,9 +62,10 @@ class CheckpointCycleTest {
   @Test
   void largeCheckpointWaitsUntilItCostsTwoPercent() {
     cycle.scheduleFirst(0, false);
-    assertThat(cycle.canAfford(10_000_000, 10 * SECOND)).isTrue();
-    assertThat(cycle.canAfford(500_000_000, 249 * SECOND)).isFalse();
-    assertThat(cycle.canAfford(500_000_000, 250 * SECOND)).isTrue();
+    assertThat(cycle.canAfford(10_000_000, 29 * SECOND)).isFalse();
+    assertThat(cycle.canAfford(10_000_000, 30 * SECOND)).isTrue();
+    assertThat(cycle.canAfford(450_000_000, 249 * SECOND)).isFalse();
+    assertThat(cycle.canAfford(450_000_000, 250 * SECOND)).isTrue();
     cycle.onDumpRequested(250 * SECOND);
     cycle.onDumped(252 * SECOND);
     assertThat(cycle.canAfford(0, 351 * SECOND)).isFalse();

@@ -369,12 +369,27 @@ public final class Chaos {
     }
     JsonNode exit = job.get().body().path("exit").path("code");
     List<String> outputLines =
-        loadGenerator.readResultFile(id).orElse(output.get().text().lines().toList());
+        loadGenerator
+            .readResultFile(id)
+            .map(
+                lines ->
+                    wasLostOnItsHome(job.get().body()) ? lines.stream().distinct().toList() : lines)
+            .orElse(output.get().text().lines().toList());
     return Optional.of(
         new ReportedOutcome(
             job.get().body().path("state").asText(),
             exit.isInt() ? exit.asInt() : null,
             outputLines));
+  }
+
+  /** Writes on the home are not rolled back, so such a live job repeats lines, with a warning. */
+  private static boolean wasLostOnItsHome(JsonNode job) {
+    return job.path("move").asText().equals("live")
+        && job.path("attempts")
+            .valueStream()
+            .anyMatch(
+                attempt ->
+                    attempt.path("host").equals(job.path("home")) && attempt.has("resumed_from"));
   }
 
   private void report(CheckResult checkResult, List<Violation> violations) {

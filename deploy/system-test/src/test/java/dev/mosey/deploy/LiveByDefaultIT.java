@@ -156,4 +156,20 @@ class LiveByDefaultIT {
     assertThat(job.path("exit").toString()).contains("time limit");
     assertThat(job.path("cpu_seconds").asDouble()).isGreaterThanOrEqualTo(1);
   }
+
+  @Test
+  void rollsFilesBackWhenJobLeavesHomeAndResumesThere() throws IOException {
+    String id =
+        start(
+            "mosq submit --on alpha --lock --lease 8s -A 1h",
+            "echo 1 >steps; ready; echo 2 >>steps;"
+                + " until [ $(hostname) = pc-alpha ]; do sleep 0.1; done; cat steps");
+    mosey.run("migrate", id, "beta").ok();
+    mosey.await("the second step", () -> run("touch go; cat steps").out(), "1\n2\n"::equals);
+    mosey.powerOff("beta");
+    mosey.powerOn("beta");
+    assertThat(run("mosq wait %s >&2 && mosq logs %1$s".formatted(id)).ok().out())
+        .isEqualTo("1\n2\n");
+    assertThat(mosey.json("mosq", "show", id).path("note").asText()).startsWith("resumed");
+  }
 }

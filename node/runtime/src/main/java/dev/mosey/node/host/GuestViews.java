@@ -89,7 +89,7 @@ final class GuestViews {
     if (guest
         .spec()
         .movesAsItIs()) { // The program may have grown since its last image, which may be
-                          // incremental.
+      // incremental.
       return Math.max(guest.rssBytes(), guest.image() == null ? 0 : guest.image().blob().bytes());
     }
     if (guest.image() != null) {

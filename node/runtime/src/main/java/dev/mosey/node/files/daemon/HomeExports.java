@@ -174,8 +174,8 @@ public final class HomeExports implements Home.PlacementListener {
         return CompletableFuture.completedFuture(Resumption.Answer.UNSUPPORTED);
       }
       grantStaging(request, spec);
-      if (request
-          .wasRecorded()) { // The source may continue, so its changes must not be rolled back.
+      if (request.wasRecorded()) {
+        // The source may continue, so its changes must not be rolled back.
         return CompletableFuture.completedFuture(new Resumption.Answer(/* obstacle= */ null));
       }
     }

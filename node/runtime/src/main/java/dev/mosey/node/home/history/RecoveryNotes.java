@@ -71,7 +71,7 @@ final class RecoveryNotes {
             + cause
             + (spec.staging() == null
                 ? "; files that the interrupted run had changed were not rolled back to their"
-                      + " initial state"
+                    + " initial state"
                 : "");
       }
       return "resumed from its checkpoint of "

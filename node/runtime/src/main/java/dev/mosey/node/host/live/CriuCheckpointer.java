@@ -271,9 +271,12 @@ public final class CriuCheckpointer extends Checkpointer {
   @Override
   public WorkloadEvent.Refused prepareFiles(Blob image) throws IOException {
     byte[] mark = image == null ? null : checkpoints.takeFile(UNDO_MARK_FILE);
-    if (image == null
-        || request.spec().exports() == null
-        || ((mark == null || isStaged) && request.files() == null)) {
+    if (image == null || request.spec().exports() == null) {
+      return null;
+    }
+    // An image from the home has no mark, but an earlier attempt may have run it on a mount.
+    boolean isNewAttempt = request.image() != null && image.equals(request.image().blob());
+    if (request.files() == null && (isStaged || mark == null && !isNewAttempt)) {
       return null;
     }
     String id = mark == null ? image.sha256() : new String(mark, StandardCharsets.US_ASCII);

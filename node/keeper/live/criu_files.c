@@ -1,12 +1,13 @@
 /*
- * Edits the regular files in CRIU's files.img before a restore. CRIU's --inherit-fd is no substitute: it gives all
+ * Edits CRIU's images of files and credentials before a restore. CRIU's --inherit-fd is no substitute: it gives all
  * descriptors of a path one shared position.
  *
- * The file has two magic numbers, followed by protobuf messages that are each preceded by their size.
+ * Each image has two magic numbers, followed by protobuf messages that are each preceded by their size.
  */
 #define _GNU_SOURCE
 #include "live.h"
 
+#include <dirent.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,8 @@ enum { MAGIC_BYTES = 8, MESSAGE_BYTES_MAX = 64 << 20 };
 enum { VARINT = 0, BYTES = 2 };
 /* Field numbers, from CRIU's images/fdinfo.proto and images/regfile.proto. */
 enum { FILE_ENTRY_REGULAR = 3, REGULAR_NAME = 6, REGULAR_SIZE = 8 };
+/* From images/core.proto and images/creds.proto. */
+enum { CORE_THREAD = 5, THREAD_CREDENTIALS = 10, CREDENTIALS_GROUPS = 14 };
 
 struct edit {
   char *path;
@@ -54,7 +57,7 @@ static void write_bytes_field(FILE *out, uint64_t number, const void *content, s
   fwrite(content, 1, size, out);
 }
 
-/* Reads the field that starts at field->end. The two messages of interest have only varints and byte strings. */
+/* Reads the field that starts at field->end. The messages of interest have only varints and byte strings. */
 static bool next_field(struct field *field, const uint8_t *end) {
   const uint8_t *cursor = field->start = field->end;
   if (cursor >= end) return false;
@@ -115,20 +118,71 @@ static void write_entry(FILE *out, const uint8_t *entry, uint32_t size) {
   free(outer);
 }
 
-bool criu_apply_edits(const char *images) {
-  if (!edits.count) return true;
+/* Returns a copy of a message without the nested field at this path, which ends with 0. The caller frees it. */
+static char *copy_without(const uint8_t *start, const uint8_t *end, const uint64_t *path, size_t *size) {
+  char *copy = NULL;
+  FILE *out = open_memstream(&copy, size);
+  if (!out) abort();
+  struct field field = {.end = start};
+  while (next_field(&field, end)) {
+    if (field.number != *path) {
+      fwrite(field.start, 1, (size_t)(field.end - field.start), out);
+    } else if (path[1]) {
+      size_t inner_size;
+      char *inner = copy_without(field.content, field.end, path + 1, &inner_size);
+      write_bytes_field(out, field.number, inner, inner_size);
+      free(inner);
+    }
+  }
+  fwrite(field.start, 1, (size_t)(end - field.start), out);
+  fclose(out);
+  return copy;
+}
+
+static void write_core_without_groups(FILE *out, const uint8_t *entry, uint32_t size) {
+  static const uint64_t path[] = {CORE_THREAD, THREAD_CREDENTIALS, CREDENTIALS_GROUPS, 0};
+  size_t copy_size;
+  char *copy = copy_without(entry, entry + size, path, &copy_size);
+  size = (uint32_t)copy_size;
+  fwrite(&size, sizeof size, 1, out);
+  fwrite(copy, 1, size, out);
+  free(copy);
+}
+
+static bool rewrite(const char *images, const char *name, void (*write_edited)(FILE *, const uint8_t *, uint32_t)) {
   uint8_t magic[MAGIC_BYTES];
-  FILE *in = fopen(format("%s/files.img", images), "re"), *out = fopen(format("%s/files.new", images), "we");
+  FILE *in = fopen(format("%s/%s", images, name), "re"), *out = fopen(format("%s/edited", images), "we");
   bool is_done = in && out && fread(magic, sizeof magic, 1, in) == 1 && fwrite(magic, sizeof magic, 1, out) == 1;
   for (uint32_t size; is_done && fread(&size, sizeof size, 1, in) == 1;) {
     uint8_t *entry = allocate(size <= MESSAGE_BYTES_MAX ? size : 0);
     is_done = size <= MESSAGE_BYTES_MAX && fread(entry, 1, size, in) == size;
-    if (is_done) write_entry(out, entry, size);
+    if (is_done) write_edited(out, entry, size);
     free(entry);
   }
   if (in) fclose(in);
   if (out && (ferror(out) | fclose(out))) is_done = false;
+  /* Renaming over an existing file would make ext4 write it out, which lengthens the pause. */
+  return is_done && unlink(format("%s/%s", images, name)) == 0 && rename(format("%s/edited", images), format("%s/%s", images, name)) == 0;
+}
+
+bool criu_apply_edits(const char *images) {
+  bool is_done = !edits.count || rewrite(images, "files.img", write_entry);
   EACH(edit, edits) free(edit->path), free(edit->new_path);
   CLEAR(edits);
-  return is_done && rename(format("%s/files.new", images), format("%s/files.img", images)) == 0;
+  return is_done;
+}
+
+static int is_core_image(const struct dirent *entry) { return starts_with(entry->d_name, "core-"); }
+
+bool criu_drop_groups(const char *images) {
+  struct dirent **entries;
+  int count = scandir(images, &entries, is_core_image, NULL);
+  if (count < 0) return false;
+  bool is_done = true;
+  for (int i = 0; i < count; i++) {
+    is_done = is_done && rewrite(images, entries[i]->d_name, write_core_without_groups);
+    free(entries[i]);
+  }
+  free(entries);
+  return is_done;
 }

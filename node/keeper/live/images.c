@@ -137,7 +137,6 @@ static const char *explain_criu_error(const char *log, const char *fallback) {
                {"send_fds failed", "the job uses io_uring"},
                {"External socket is used", EXTERNAL_SOCKET},
                {"half of stream unix", EXTERNAL_SOCKET},
-               {"setgroups(", "the two daemons have different supplementary groups; start both from a login session"},
                {"No space left", "the disk is full"},
                {"ghost file", "the job still uses a deleted file that is too large to checkpoint"},
                {"doesn't live in IPC ns", "the job uses System V shared memory"},
@@ -389,6 +388,7 @@ static const char *restore_files(const struct options *options, struct image *im
 const char *image_restore(const struct options *options, struct image *image, const int streams[3], pid_t *root) {
   const char *reason = locks_check_host(options);
   if (!reason) reason = restore_files(options, image);
+  if (!reason && !options->is_root && !criu_drop_groups(options->source)) reason = "cannot prepare the checkpoint for this node";
   if (reason) return reason;
   const char *argv[ARGUMENTS_MAX] = {options->criu, "restore", "-D", options->source, "-o", "restore.log", "-v2", "-d", "-S", "--file-locks"};
   size_t count = 10;

@@ -205,6 +205,8 @@ void libraries_clear(void);
 void criu_accept_any_size(const char *path);
 void criu_redirect(const char *path, const char *new_path);
 bool criu_apply_edits(const char *images);
+/* Lets the job inherit this daemon's supplementary groups, as a new job does. Only root could set others. */
+bool criu_drop_groups(const char *images);
 uint64_t read_varint(const uint8_t **cursor, const uint8_t *end);
 
 /* tree.c */

@@ -18,8 +18,9 @@ import java.util.stream.Stream;
 
 /**
  * Machines made of Linux namespaces. Each has its own home directory, {@code /tmp}, {@code
- * /var/tmp}, {@code /dev/shm} and host name, and the last one has an additional system library.
- * Commands run there as an unprivileged user. The machines share the kernel and the network.
+ * /var/tmp}, {@code /dev/shm} and host name, and the last one has an additional system library and
+ * supplementary group. Commands run there as an unprivileged user. The machines share the kernel
+ * and the network.
  *
  * <p>A machine is a set of directories, which are mounted in namespaces, so no mount outlives the
  * machine's processes. Root is not required where user namespaces work.
@@ -219,8 +220,13 @@ public final class SeparateMachines implements AutoCloseable {
         "export PATH=%s/bin:%s/bin:/usr/local/bin:/usr/bin:/bin".formatted(DISTRIBUTION, JDK));
     lines.add(
         isRoot()
-            ? "USER=%s LOGNAME=%s exec setpriv --reuid %d --regid %d --clear-groups \"$@\""
-                .formatted(USER, USER, USER_ID, USER_ID)
+            ? "USER=%s LOGNAME=%s exec setpriv --reuid %d --regid %d %s \"$@\""
+                .formatted(
+                    USER,
+                    USER,
+                    USER_ID,
+                    USER_ID,
+                    name.equals(names.getLast()) ? "--groups " + USER_ID : "--clear-groups")
             : "exec unshare --map-user=%d --map-group=%d \"$@\""
                 .formatted(caller.getUid(), caller.getGid()));
     Files.write(script(name), lines);

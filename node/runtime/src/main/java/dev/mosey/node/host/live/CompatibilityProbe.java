@@ -2,6 +2,7 @@ package dev.mosey.node.host.live;
 
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.protocol.id.Sha256;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitOption;
@@ -77,6 +78,11 @@ final class CompatibilityProbe {
           }
           return false;
         };
+    // Most programs map the locale archive, which each machine generates for itself.
+    File locales = new File("/usr/lib/locale/locale-archive");
+    if (locales.exists()) {
+      libraries.put(locales.getName(), locales.length() + " " + locales.lastModified());
+    }
     // Files.find passes the attributes to the predicate, so each file needs only one stat call.
     try (Stream<Path> walk = Files.find(directory, 1, collector, FileVisitOption.FOLLOW_LINKS)) {
       walk.forEach(file -> {});

@@ -129,6 +129,9 @@ public final class CriuCheckpointer extends Checkpointer {
   /** True while a restored program must wait for the commit of its migration. */
   private volatile boolean isStaged;
 
+  /** The target may have had other system files, although its libraries are the same. */
+  private boolean hasFailedMigration;
+
   private volatile long saveStartNanos;
   private volatile long rssBytes;
   private volatile EarlierUsage earlierUsage = EarlierUsage.NONE;
@@ -213,6 +216,7 @@ public final class CriuCheckpointer extends Checkpointer {
 
   /** Continues a program that is staged, or held after a save. */
   public void resume(KeeperWorkload workload) {
+    hasFailedMigration |= !isStaged;
     isStaged = false;
     isIncremental = false;
     sendCommand(workload, "resume");
@@ -441,6 +445,7 @@ public final class CriuCheckpointer extends Checkpointer {
   private void requestDump(KeeperWorkload workload, String command, boolean forStorage) {
     includesLibraries =
         forStorage
+            || hasFailedMigration
             || services.peerCompatibility().get().stream()
                 .anyMatch(compatibility()::isOtherBuildOf);
     if (includesLibraries) {

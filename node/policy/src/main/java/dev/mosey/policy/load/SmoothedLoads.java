@@ -10,16 +10,10 @@ package dev.mosey.policy.load;
  *     falls immediately
  * @param exported the load reported to peers; rises immediately and falls by 1/8 of the gap per
  *     sample
- * @param peak bounds the exported load
  */
-public record SmoothedLoads(double internal, double exported, RecentPeak peak) {
+public record SmoothedLoads(double internal, double exported) {
   /** The loads of an idle node. */
   public static final SmoothedLoads NONE = new SmoothedLoads(0, 0);
-
-  /** Creates loads whose recent samples equal the exported load. */
-  public SmoothedLoads(double internal, double exported) {
-    this(internal, exported, RecentPeak.of(exported));
-  }
 
   /**
    * Applies a change in the node's own tasks, which is known exactly, without waiting for a sample.
@@ -31,23 +25,13 @@ public record SmoothedLoads(double internal, double exported, RecentPeak peak) {
   public SmoothedLoads withImmediateChange(double currentLoad) {
     return currentLoad == 0
         ? NONE
-        : new SmoothedLoads(
-            Math.min(internal, currentLoad),
-            Math.max(exported, currentLoad),
-            currentLoad > peak.value() ? RecentPeak.of(currentLoad) : peak);
+        : new SmoothedLoads(Math.min(internal, currentLoad), Math.max(exported, currentLoad));
   }
 
   /** Returns the loads after one more non-negative sample. */
   public SmoothedLoads withSample(double sample) {
-    RecentPeak newPeak = peak.withSample(sample);
     return new SmoothedLoads(
         sample > internal ? (5 * internal + 3 * sample) / 8 : sample,
-        sample >= exported ? sample : Math.min(newPeak.value(), (7 * exported + sample) / 8),
-        newPeak);
-  }
-
-  /** Returns the loads, reduced to a bound that is known from elsewhere. */
-  public SmoothedLoads atMost(double load) {
-    return new SmoothedLoads(Math.min(internal, load), Math.min(exported, load), peak);
+        sample >= exported ? sample : (7 * exported + sample) / 8);
   }
 }

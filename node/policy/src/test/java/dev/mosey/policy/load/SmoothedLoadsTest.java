@@ -3,7 +3,6 @@ package dev.mosey.policy.load;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import java.util.function.Predicate;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.DoubleRange;
@@ -14,15 +13,15 @@ class SmoothedLoadsTest {
   @Test
   void internalLoadRisesSlowlyAndExportedLoadImmediately() {
     SmoothedLoads loads = SmoothedLoads.NONE.withSample(8);
-    assertThat(loads).matches(hasLoads(3.0, 8.0));
-    assertThat(loads.withSample(8)).matches(hasLoads((5 * 3.0 + 3 * 8) / 8, 8.0));
+    assertThat(loads).isEqualTo(new SmoothedLoads(3.0, 8.0));
+    assertThat(loads.withSample(8)).isEqualTo(new SmoothedLoads((5 * 3.0 + 3 * 8) / 8, 8.0));
   }
 
   @Test
   void internalLoadFallsImmediatelyAndExportedLoadSlowly() {
-    assertThat(new SmoothedLoads(8, 8).withSample(0)).matches(hasLoads(0, 7));
+    assertThat(new SmoothedLoads(8, 8).withSample(0)).isEqualTo(new SmoothedLoads(0, 7));
     assertThat(new SmoothedLoads(8, 8).withSample(0).withSample(0))
-        .matches(hasLoads(0, 7 * 7 / 8.0));
+        .isEqualTo(new SmoothedLoads(0, 7 * 7 / 8.0));
   }
 
   @Test
@@ -55,15 +54,5 @@ class SmoothedLoadsTest {
       assertThat(loads.internal()).isLessThanOrEqualTo(sample + 1e-9);
       assertThat(loads.exported()).isGreaterThanOrEqualTo(sample - 1e-9);
     }
-  }
-
-  private static Predicate<SmoothedLoads> hasLoads(double internal, double exported) {
-    return loads -> loads.internal() == internal && loads.exported() == exported;
-  }
-
-  @Test
-  void exportedLoadForgetsPeakAfterThreeSamples() {
-    assertThat(new SmoothedLoads(8, 8).withSample(1).withSample(2).withSample(1))
-        .matches(hasLoads(1, 2));
   }
 }

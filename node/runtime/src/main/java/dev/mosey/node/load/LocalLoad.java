@@ -6,8 +6,8 @@ import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.load.MachineShare;
-import dev.mosey.policy.load.RecentPeak;
 import dev.mosey.policy.load.SmoothedLoads;
+import dev.mosey.policy.load.SteadyValue;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
@@ -25,8 +25,10 @@ final class LocalLoad {
   /** The weight of the newest run queue sample. Samples are instantaneous and need smoothing. */
   private static final double SMOOTHING_FACTOR = 0.25;
 
-  /** A light, intermittent load is often absent from several samples in a row. */
-  private static final double INTERMITTENT_CORES = 0.25;
+  /**
+   * An intermittent load of up to this many cores is often absent from several samples in a row.
+   */
+  private static final double INTERMITTENT_CORES = 1;
 
   private static final Set<GuestActivity> PHASES_WITHOUT_LOAD =
       EnumSet.of(
@@ -50,7 +52,8 @@ final class LocalLoad {
   /** The smoothed run queue without Mosey's tasks. Negative samples cancel out positive noise. */
   private double otherRunnable = Double.NaN;
 
-  private RecentPeak otherPeak = RecentPeak.of(0);
+  private SteadyValue steadyGuestLoad = SteadyValue.NONE;
+  private SteadyValue steadyOthers = SteadyValue.NONE;
   private SmoothedLoads guestLoads = SmoothedLoads.NONE;
   private SmoothedLoads externalLoads = SmoothedLoads.NONE;
   private Mode mode = Mode.OPEN;
@@ -114,15 +117,18 @@ final class LocalLoad {
         Double.isNaN(otherRunnable)
             ? others
             : otherRunnable + SMOOTHING_FACTOR * (others - otherRunnable);
-    otherPeak = otherPeak.withSample(others);
-    double demandMax = Math.max(0, otherPeak.value()) + INTERMITTENT_CORES;
-    otherRunnable = Math.min(otherRunnable, demandMax);
-    guestLoads = guestLoads.withSample(currentGuestLoad());
+    steadyOthers = steadyOthers.withSample(Math.max(0, others));
+    if (steadyOthers.limit(otherRunnable, INTERMITTENT_CORES) < otherRunnable) {
+      // Heavy work has ended.
+      otherRunnable = steadyOthers.value();
+      externalLoads = SmoothedLoads.NONE;
+    }
+    steadyGuestLoad = steadyGuestLoad.withSample(currentGuestLoad());
+    guestLoads = steadyGuestLoad.limit(guestLoads.withSample(currentGuestLoad()), 0);
     double externalDemand = Math.max(0, otherRunnable);
     externalLoads =
-        externalLoads
-            .withSample(MachineShare.externalLoad(externalDemand, newSample.cores(), speed))
-            .atMost(MachineShare.externalLoad(demandMax, newSample.cores(), speed));
+        externalLoads.withSample(
+            MachineShare.externalLoad(externalDemand, newSample.cores(), speed));
   }
 
   private double currentGuestLoad() {

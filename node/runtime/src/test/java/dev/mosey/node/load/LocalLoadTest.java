@@ -65,4 +65,13 @@ class LocalLoadTest {
     load.onSample(sample.apply(0));
     assertThat(load.nextReport(0).load()).isLessThan(0.2);
   }
+
+  @Test
+  void intermittentLoadStaysVisibleBetweenItsBursts() {
+    IntFunction<MachineProbe.Sample> sample =
+        runQueue -> new MachineProbe.Sample(runQueue, 1, 0, 0, 0, 0, 0, 0, 0, 0, "pc", List.of());
+    LocalLoad load = new LocalLoad(new HostId(NodeName.of("alpha"), 1), 1, 1, sample.apply(0));
+    IntStream.of(2, 0, 3, 1, 0, 0, 0).mapToObj(sample).forEach(load::onSample);
+    assertThat(load.nextReport(0).load()).isGreaterThan(1);
+  }
 }

@@ -4,6 +4,7 @@ import dev.mosey.policy.balance.MoveAudit;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.load.SmoothedLoads;
+import dev.mosey.policy.load.SteadyValue;
 import dev.mosey.policy.schedule.ClusterView;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -38,6 +39,7 @@ final class SimulatedNode {
   int outgoingCount;
   private final int tableCapacity;
   private SmoothedLoads loads = SmoothedLoads.NONE;
+  private SteadyValue steadyLoad = SteadyValue.NONE;
 
   private long seq;
   private double lastLoad;
@@ -68,7 +70,12 @@ final class SimulatedNode {
   /** Updates the smoothed loads. Called once per second. */
   void sample(double load, long nowMillis) {
     sampledAtMillis = nowMillis;
-    loads = loads.withSample(load);
+    addSample(load);
+  }
+
+  private void addSample(double load) {
+    steadyLoad = steadyLoad.withSample(load);
+    loads = steadyLoad.limit(loads.withSample(load), 0);
   }
 
   /** Takes the samples that were skipped while the load was constant, then applies the new load. */
@@ -79,7 +86,7 @@ final class SimulatedNode {
       loads = new SmoothedLoads(lastLoad, lastLoad);
     } else {
       for (int i = 0; i < seconds; i++) {
-        loads = loads.withSample(lastLoad);
+        addSample(lastLoad);
       }
     }
     refresh(load);

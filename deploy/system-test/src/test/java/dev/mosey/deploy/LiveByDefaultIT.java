@@ -129,7 +129,7 @@ class LiveByDefaultIT {
   @ParameterizedTest
   @CsvSource({
     "mosrun true, live",
-    "/home/software/mosey/share/slurm/bin/sbatch --wait --wrap true, live",
+    "$(dirname $(command -v mosq))/../share/slurm/bin/sbatch --wait --wrap true, live",
     "mosrun --move never true, never",
     "MOSEY_MOVE=never mosq submit --wait true, never"
   })

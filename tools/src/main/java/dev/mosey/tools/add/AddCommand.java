@@ -233,9 +233,8 @@ public final class AddCommand {
           new JsonValue.Members().put("items", results.stream().map(AddResult::json).toList()));
     }
     if (context.format() == OutputFormat.TABLE
-        && results.stream().anyMatch(result -> result.failure() == null)) {
-      context.printNote(
-          "jobs migrate between machines by themselves once you have run 'tune --set move=live'");
+        && results.stream().anyMatch(result -> result.state() == AddResult.State.JOINED)) {
+      context.printNote("unless you already have, run 'tune --set move=live' to let jobs migrate");
     }
     return results.stream().allMatch(result -> result.failure() == null) ? 0 : Failure.REFUSED;
   }

@@ -123,8 +123,13 @@ final class ShowCommand {
     json.get(JobKey.OPTIONS)
         .members()
         .forEach(
-            (name, value) ->
-                printField(context, Table.printable(name.replace('_', ' ')), value.asText()));
+            (name, value) -> {
+              if (name.equals("checkpoint_lease_ms")) {
+                printField(context, "short lease", value.asText() + "ms after a checkpoint");
+              } else {
+                printField(context, Table.printable(name.replace('_', ' ')), value.asText());
+              }
+            });
     printField(context, "begin", context.localizeTimes(json.text(JobKey.BEGIN)));
     printField(context, "stdout", json.text(JobKey.STDOUT_FILE));
     printField(context, "stderr", json.text(JobKey.STDERR_FILE));

@@ -98,7 +98,12 @@ class AddCommandTest extends ToolTestBase {
     createMachine("pc1");
     cli.withEnv("SHELL", Files.exists(Path.of(shell)) ? shell : "/bin/sh");
     assertThat(cli.run("moskey add ann@pc1"))
-        .isEqualTo(new CliResult(0, "pc1  joined: 8 cores, 31 GB\n", ""));
+        .isEqualTo(
+            new CliResult(
+                0,
+                "pc1  joined: 8 cores, 31 GB\n",
+                "moskey: unless you already have, run 'tune --set move=live' to let jobs"
+                    + " migrate\n"));
     assertThat(InvitationLine.parse(readFile("pc1/invitation")))
         .isEqualTo(new InvitationLine(KEY, List.of("10.0.0.5:17355", "10.0.0.7:17355")));
     assertThat(readFile("asked"))

@@ -490,8 +490,8 @@ class NodeToolsTest extends ToolTestBase {
     String entry =
         "{'items':[{'at':'%d-01-01T00:00:00Z','from':'alpha','to':'beta','outcome':'%s',"
             + "'pause_seconds':2}]}";
-    node.on("GET /moves", entry.formatted(2001, "refused").replace('\'', '"'));
-    node.on("GET /moves", entry.formatted(2999, "moved").replace('\'', '"'));
+    node.on("GET /moves?limit=1&id=alpha.3", entry.formatted(2001, "refused").replace('\'', '"'));
+    node.on("GET /moves?limit=1&id=alpha.3", entry.formatted(2999, "moved").replace('\'', '"'));
     assertThat(cli.run("migrate alpha.3 beta"))
         .isEqualTo(new CliResult(0, "alpha.3 migrated from alpha to beta in 2000 ms\n", ""));
   }

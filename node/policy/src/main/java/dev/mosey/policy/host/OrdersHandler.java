@@ -155,26 +155,29 @@ final class OrdersHandler {
     return start.now() && !spec.resources().exclusive();
   }
 
+  private GuestBuilder arrivingGuest(Order.Start start, Lease lease, JobSpec spec) {
+    return Guest.arriving(start.id(), start.incarnation(), transition.now.epochMillis())
+        .spec(
+            LiveDefault.onHost(
+                spec.sizedFor(table.capacity.resources()),
+                table.self.node(),
+                table.capacity.resources(),
+                table.capacity.devices().keySet(),
+                start.image() != null))
+        .entry(start.entry())
+        .lease(lease)
+        .lastMove(start.move())
+        .forced(ignoresLoad(start, spec))
+        .startImage(start.image());
+  }
+
   private void onStart(Order.Start start, Lease lease, JobSpec spec) {
     Guest latestAttempt = table.latestAttempt(start.id());
     if (spec == null
         || latestAttempt != null && latestAttempt.incarnation() > start.incarnation()) {
       return;
     }
-    GuestBuilder builder =
-        Guest.arriving(start.id(), start.incarnation(), transition.now.epochMillis())
-            .spec(
-                LiveDefault.onHost(
-                    spec.sizedFor(table.capacity.resources()),
-                    table.self.node(),
-                    table.capacity.resources(),
-                    table.capacity.devices().keySet(),
-                    start.image() != null))
-            .entry(start.entry())
-            .lease(lease)
-            .lastMove(start.move())
-            .forced(ignoresLoad(start, spec))
-            .startImage(start.image());
+    GuestBuilder builder = arrivingGuest(start, lease, spec);
     IncomingMigration incoming = table.incomingMigration(start.id());
     boolean isMigration = incoming != null && incoming.incarnation() < start.incarnation();
     if (isMigration) {

@@ -67,7 +67,7 @@ final class CrashInjector implements Consumer<Object> {
           case HostEffect.Send(_, Report report) ->
               report.guests().stream().map(Report.Guest::state);
           case HostEffect.Send send -> Stream.of(send.message());
-          default -> Stream.empty();
+          case Object other -> Stream.empty();
         };
     Stream<String> names =
         Stream.concat(Stream.of(effect), parts).map(part -> part.getClass().getSimpleName());

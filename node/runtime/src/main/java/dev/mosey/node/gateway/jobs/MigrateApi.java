@@ -237,7 +237,9 @@ public final class MigrateApi {
    */
   private ApiException migrationDisabled(String idText, JobView job) {
     if (job.options().liveObstacle() != null) {
-      return ApiException.refused(idText + " cannot migrate: " + job.options().liveObstacle());
+      return ApiException.refused(
+          idText + " cannot migrate: " + job.options().liveObstacle(),
+          "it keeps running on its node");
     }
     return ApiException.refused(
         "migration is off for "

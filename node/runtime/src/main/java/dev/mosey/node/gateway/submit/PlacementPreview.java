@@ -63,7 +63,7 @@ final class PlacementPreview {
 
   private static String describeWait(List<Candidate> nodes) {
     return PlacementObstacles.areAllClosed(nodes)
-        ? "no suitable node is accepting tasks"
+        ? "no suitable node is accepting tasks; 'mosctl status' shows which are blocked or drained"
         : "no node has free capacity";
   }
 

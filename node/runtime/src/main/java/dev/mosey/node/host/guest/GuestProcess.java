@@ -434,36 +434,7 @@ public final class GuestProcess {
         reportUsage();
       }
       case WorkloadEvent.Usage usage -> {
-        setObstacle(
-            Obstacle.BLOCKED_ON_HOME,
-            usage.cpuMillis() - cpuMillis < BLOCKED_CPU_MILLIS
-                && (workload.isBlockedOnFiles() || outputSender.isBlocked()));
-        cpuMillis = usage.cpuMillis();
-        rssBytes = usage.rssBytes();
-        peakRssBytes = Math.max(peakRssBytes, rssBytes);
-        if (usage.processes() == 0) {
-          return Behaviors.same(); // The final usage is reported with the exit.
-        }
-        // A pause says nothing about the program.
-        cpuUsage =
-            pauseTracker.isActive()
-                ? cpuUsage.skipping(cpuMillis, monotonicMillis())
-                : cpuUsage.withSample(cpuMillis, usage.runnable(), monotonicMillis());
-        dependencies.oomDetector().poll();
-        reportUsage();
-        int processesMax = dependencies.settings().processesMax();
-        if (processesMax > 0 && usage.processes() > processesMax) {
-          return kill(ExitReasons.processLimit(usage.processes(), processesMax));
-        }
-        boolean couldWork =
-            outbox.isEmpty()
-                && !pauseTracker.isActive()
-                && !suspension.isSuspended()
-                && !workload.isBlockedOnFiles();
-        if (idleTracker.checkIdleLimit(cpuMillis, couldWork, monotonicMillis())
-            && termination.stopReason() == null) {
-          return stop(new ProcessCommand.Stop(start.spec().graceMillis(), ExitReasons.IDLE_LIMIT));
-        }
+        return onUsage(usage);
       }
       case WorkloadEvent.LimitExceeded(Reason limit) -> {
         return kill(limit);
@@ -481,6 +452,40 @@ public final class GuestProcess {
             new HostInput.WorkloadLost(id, incarnation, lost.reason(), outbox.endOffsets());
         return finish(lost.cpuMillis(), input, outbox.isEmpty());
       }
+    }
+    return Behaviors.same();
+  }
+
+  private Behavior<ProcessCommand> onUsage(WorkloadEvent.Usage usage) {
+    setObstacle(
+        Obstacle.BLOCKED_ON_HOME,
+        usage.cpuMillis() - cpuMillis < BLOCKED_CPU_MILLIS
+            && (workload.isBlockedOnFiles() || outputSender.isBlocked()));
+    cpuMillis = usage.cpuMillis();
+    rssBytes = usage.rssBytes();
+    peakRssBytes = Math.max(peakRssBytes, rssBytes);
+    if (usage.processes() == 0) {
+      return Behaviors.same(); // The final usage is reported with the exit.
+    }
+    // A pause says nothing about the program.
+    cpuUsage =
+        pauseTracker.isActive()
+            ? cpuUsage.skipping(cpuMillis, monotonicMillis())
+            : cpuUsage.withSample(cpuMillis, usage.runnable(), monotonicMillis());
+    dependencies.oomDetector().poll();
+    reportUsage();
+    int processesMax = dependencies.settings().processesMax();
+    if (processesMax > 0 && usage.processes() > processesMax) {
+      return kill(ExitReasons.processLimit(usage.processes(), processesMax));
+    }
+    boolean couldWork =
+        outbox.isEmpty()
+            && !pauseTracker.isActive()
+            && !suspension.isSuspended()
+            && !workload.isBlockedOnFiles();
+    if (idleTracker.checkIdleLimit(cpuMillis, couldWork, monotonicMillis())
+        && termination.stopReason() == null) {
+      return stop(new ProcessCommand.Stop(start.spec().graceMillis(), ExitReasons.IDLE_LIMIT));
     }
     return Behaviors.same();
   }

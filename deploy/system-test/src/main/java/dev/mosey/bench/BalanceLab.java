@@ -103,9 +103,10 @@ final class BalanceLab implements AutoCloseable {
   /** Starts programs outside Mosey. The variable only subjects them to the machine's CPU limit. */
   void startOwner(String machine, int processes, double afterSeconds, double forSeconds) {
     String script =
-        "for i in $(seq %d); do (sleep %s; MOSEY_ID=owner timeout %s sh -c 'while :; do :; done')"
-            + " >/dev/null 2>&1 & done";
-    testbed.shell(machine).run("sh", "-c", script.formatted(processes, afterSeconds, forSeconds));
+        ("for i in $(seq %d); do (sleep %s; MOSEY_ID=owner timeout %s sh -c 'while :; do :; done')"
+                + " >/dev/null 2>&1 & done")
+            .formatted(processes, afterSeconds, forSeconds);
+    testbed.shell(machine).run("sh", "-c", script);
   }
 
   /** Returns the number of running tasks on each machine. */

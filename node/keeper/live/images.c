@@ -197,6 +197,7 @@ static bool write_notes(const struct options *options, const char *directory, co
   waits_write_notes(file);
   attributes_write_notes(file, snapshot);
   files_write_notes(file, snapshot, options->directory);
+  locales_write_notes(file);
   scratch_write_notes(file, snapshot, image->started_ns, options);
   bool written = (!request.includes_libraries || libraries_write(file, directory, snapshot, request.base_image)) && !ferror(file);
   return fclose(file) == 0 && written;
@@ -331,6 +332,7 @@ static bool read_note(const char *name, char *value, const char *directory, stru
   if (strcmp(name, "program") == 0) return libraries_read_legacy_note(value, directory);
   if (strcmp(name, "scratch") == 0) return scratch_read_note(value);
   if (strcmp(name, "scratch-created-ns") == 0) scratch_read_creation_time(value);
+  if (strcmp(name, "locale") == 0) locales_read_note(value);
   if (strcmp(name, "call") == 0) waits_read_note(value);
   if (strcmp(name, "wipe-on-fork") == 0) attributes_read_wipe_on_fork(value);
   if (strcmp(name, "scheduling") == 0) attributes_read_scheduling(value);
@@ -377,6 +379,7 @@ static const char *restore_files(const struct options *options, struct image *im
   const char *reason = tree_rebuild(SHM_DIR, join_path(source, "shm.manifest"));
   if (!reason && options->private_dir) reason = tree_rebuild(PRIVATE_DIR, join_path(source, "job.manifest"));
   if (!reason && !memory_prepare(source)) reason = "the checkpoint is damaged";
+  if (!reason) reason = locales_check();
   if (!reason) reason = libraries_restore(source);
   if (!reason) reason = scratch_check();
   if (!reason) reason = files_restore(options->shares_directory ? options->directory : NULL, !options->is_staged, &image->is_stale);

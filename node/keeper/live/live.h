@@ -189,6 +189,12 @@ void scratch_read_creation_time(const char *words);
 bool scratch_read_note(char *words);
 const char *scratch_check(void);
 
+/* locales.c */
+
+void locales_write_notes(FILE *notes);
+void locales_read_note(char *name);
+const char *locales_check(void);
+
 /* libraries.c */
 
 /* Whether a file comes with the operating system. Users keep files elsewhere identical themselves. */

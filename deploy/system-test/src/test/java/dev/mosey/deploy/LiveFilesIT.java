@@ -70,6 +70,19 @@ class LiveFilesIT {
         .isEqualTo("{'before': 1, 'after': 2} True\n");
   }
 
+  @Test
+  void resumesOnlyWhereItsLocaleIsInstalled() throws IOException {
+    for (String machine : List.of("alpha", "gamma")) {
+      job.runOn(machine, "mkdir -p /var/tmp/locales/eo_XX.utf8").ok();
+    }
+    job.withEnvironment("LOCPATH", "/var/tmp/locales").withEnvironment("LC_ALL", "eo_XX.UTF-8");
+    job.start("ready; echo end").checkpointAndExit();
+
+    assertThat(job.restore("beta")).contains("locale eo_XX.UTF-8 is not installed");
+    assertThat(job.restore("gamma")).isEqualTo("up");
+    assertThat(job.finish()).isEqualTo("end\n");
+  }
+
   static Stream<Arguments> obstacles() {
     return Stream.of(
         Arguments.of("d = os.open('.', os.O_RDONLY)", "has the directory %s open"),

@@ -10,6 +10,7 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.client.Pages;
+import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
@@ -233,10 +234,20 @@ public final class AddCommand {
           new JsonValue.Members().put("items", results.stream().map(AddResult::json).toList()));
     }
     if (context.format() == OutputFormat.TABLE
-        && results.stream().anyMatch(result -> result.state() == AddResult.State.JOINED)) {
+        && results.stream().anyMatch(result -> result.state() == AddResult.State.JOINED)
+        && !isMigrationOn()) {
       context.printNote("unless you already have, run 'tune --set move=live' to let jobs migrate");
     }
     return results.stream().allMatch(result -> result.failure() == null) ? 0 : Failure.REFUSED;
+  }
+
+  private boolean isMigrationOn() {
+    try {
+      return context.client().execute(Request.get("/tunes")).json().get("items").items().stream()
+          .anyMatch(tune -> "move".equals(tune.text("name")) && "live".equals(tune.text("value")));
+    } catch (Failure e) {
+      return false; // The machines have joined, so this must not fail the command.
+    }
   }
 
   private void print(AddResult result, int width) {

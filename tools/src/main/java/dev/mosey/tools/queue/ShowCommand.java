@@ -125,7 +125,11 @@ final class ShowCommand {
         .forEach(
             (name, value) -> {
               if (name.equals("checkpoint_lease_ms")) {
-                printField(context, "short lease", value.asText() + "ms after a checkpoint");
+                printField(
+                    context,
+                    "short lease",
+                    formatDuration(Long.parseLong(value.asText()) / 1e3)
+                        + ", while there is a recent checkpoint");
               } else {
                 printField(context, Table.printable(name.replace('_', ' ')), value.asText());
               }

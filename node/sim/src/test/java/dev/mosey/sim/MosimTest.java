@@ -134,7 +134,7 @@ class MosimTest {
   @Test
   void failsWhenPolicyIsWorseThanBestBaseline() {
     String commandLine =
-        "compare heavy-memory --nodes 8 --tasks 60 --seeds 5 --check opportunity-cost"
+        "compare heavy-memory --nodes 8 --tasks 60 --seeds 10 --check opportunity-cost"
             + " --policies opportunity-cost,static,random,round-robin";
     assertThat(run(commandLine.split(" "))).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8)).doesNotContain("%!").contains("%*");

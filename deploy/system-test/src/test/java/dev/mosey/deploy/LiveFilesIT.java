@@ -90,9 +90,10 @@ class LiveFilesIT {
         Arguments.of(
             """
             import shutil, subprocess
-            subprocess.Popen([shutil.copy('/bin/sleep', './f'), '99']); os.unlink('f')\
+            os.mkdir('bin'); subprocess.Popen([shutil.copy('/bin/sleep', 'bin/f'), '99'])
+            os.unlink('bin/f'); os.chmod('bin', 0o555)\
             """,
-            "%s/f, which has been replaced or deleted"),
+            "%s/bin/f, which has been replaced or deleted"),
         Arguments.of(
             "import fcntl; f = open('f', 'w'); fcntl.flock(f, fcntl.LOCK_EX)",
             "holds a lock on %s/f,"),

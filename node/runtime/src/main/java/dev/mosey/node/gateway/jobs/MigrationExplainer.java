@@ -10,6 +10,7 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
+import dev.mosey.policy.balance.StayReason;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.api.WhyView;
@@ -130,6 +131,11 @@ final class MigrationExplainer {
   private CompletableFuture<StayResponse> fetchStayReason(JobView job) {
     if (!"running".equals(job.state()) || job.host() == null || job.id() == null) {
       return CompletableFuture.completedFuture(StayResponse.NONE);
+    }
+    if (job.options().liveObstacle() != null) {
+      // The host's balancer reports the same reason, but only after its next round.
+      Stay stay = Stay.because(StayReason.CANNOT_MOVE, job.options().liveObstacle());
+      return CompletableFuture.completedFuture(new StayResponse(toView(stay)));
     }
     NodeName host = NodeName.of(job.host());
     if (clusterQueries.isSelf(host)) {

@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -194,8 +195,20 @@ static void stop_children(pid_t root, const pid_t *excluded, size_t excluded_cou
   }
 }
 
+/* The kernel assigns a signal to the main thread even if that is blocked, and the other threads would keep running. */
+static void stop_process(const struct process *process) {
+  kill(process->pid, SIGSTOP);
+  if (process->state != 'D' || process->threads <= 1) return;
+  char path[32];
+  snprintf(path, sizeof path, "/proc/%d/task", process->pid);
+  DIR *threads = opendir(path);
+  for (struct dirent *entry; threads && (entry = readdir(threads));)
+    if (isdigit((unsigned char)entry->d_name[0])) syscall(SYS_tgkill, process->pid, atoi(entry->d_name), SIGSTOP);
+  if (threads) closedir(threads);
+}
+
 /* Stores the last scan in *processes and returns its length. */
-static size_t freeze(pid_t root, const pid_t *excluded, size_t excluded_count, struct process **processes) {
+static size_t freeze(pid_t root, const pid_t *excluded, size_t excluded_count, bool awaits_blocked, struct process **processes) {
   size_t count = 0;
   for (int round = 0; round < FREEZE_ROUNDS_MAX; round++) {
     for (int pass = 0; pass < CHILD_LIST_PASSES; pass++) stop_children(root, excluded, excluded_count);
@@ -205,8 +218,8 @@ static size_t freeze(pid_t root, const pid_t *excluded, size_t excluded_count, s
     for (size_t i = 0; i < count; i++) {
       struct process *process = &(*processes)[i];
       if (!process->selected || is_stopped_or_dead(process)) continue;
-      kill(process->pid, SIGSTOP);
-      running++;
+      stop_process(process);
+      running += awaits_blocked || process->state != 'D';
     }
     if (running == 0) break;
     /* A stop takes effect when the process next leaves the kernel. */
@@ -292,12 +305,13 @@ static bool stop_live_helpers(pid_t root) {
 
 void tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count) {
   struct process *processes;
-  if (!stop_live_helpers(root)) freeze(root, excluded, excluded_count, &processes);
+  if (!stop_live_helpers(root)) freeze(root, excluded, excluded_count, true, &processes);
 }
 
 size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count) {
   struct process *processes;
-  size_t count = freeze(root, excluded, excluded_count, &processes), alive = 0;
+  /* Waiting for a process that is blocked on its home's files would delay the kill beyond the lease's margin. */
+  size_t count = freeze(root, excluded, excluded_count, false, &processes), alive = 0;
   for (size_t i = 0; i < count; i++) {
     if (!processes[i].selected || is_dead(&processes[i])) continue;
     kill(processes[i].pid, SIGKILL);
@@ -311,7 +325,7 @@ void tree_stop(pid_t root, pid_t excluded) {
   size_t count = tree_scan(&processes);
   select_stoppable(processes, count, root, excluded);
   for (size_t i = 0; i < count; i++)
-    if (processes[i].selected && !is_stopped_or_dead(&processes[i])) kill(processes[i].pid, SIGSTOP);
+    if (processes[i].selected && !is_stopped_or_dead(&processes[i])) stop_process(&processes[i]);
 }
 
 pid_t *tree_list_stopped(pid_t root, size_t *stopped_count) {

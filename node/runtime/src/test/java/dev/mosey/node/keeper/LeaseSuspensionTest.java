@@ -1,9 +1,12 @@
 package dev.mosey.node.keeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
+import dev.mosey.testkit.Prerequisites;
+import java.io.File;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -144,5 +147,34 @@ class LeaseSuspensionTest extends KeeperFixture {
     workload.thaw();
     renew();
     awaitTree('S');
+  }
+
+  /** The main thread waits for a child's exec in the way that it would wait for a mounted file. */
+  @Test
+  void stopsOtherThreadsOfBlockedProcess() {
+    Prerequisites.assumeInstalled("python3");
+    String script =
+        """
+        exec python3 -c 'import ctypes, threading, time
+        thread = threading.Thread(target=time.sleep, args=[300])
+        thread.start()
+        print(thread.native_id, flush=True)
+        libc, stack, CLONE_VFORK = ctypes.CDLL(None), ctypes.create_string_buffer(65536), 0x4000
+        libc.clone(libc.pause, ctypes.byref(stack, 65536), CLONE_VFORK, None)'
+        """;
+    Recorder blocked = new Recorder();
+    workload = keeper.spawn(KeeperTestSupport.shell(script).build(), blocked);
+    ProcessHandle process =
+        ProcessHandle.of(KeeperTestSupport.awaitResult(blocked.started)).orElseThrow();
+    KeeperTestSupport.await(
+        "the child has started",
+        () ->
+            blocked.text(WorkloadStream.STDOUT).endsWith("\n") && process.children().count() == 1);
+    awaitState("the main thread is blocked", process.pid(), 'D');
+    File status = new File("/proc/" + blocked.text(WorkloadStream.STDOUT).strip() + "/status");
+    workload.suspendAt(EXPIRED);
+    KeeperTestSupport.await("the thread stops", () -> contentOf(status).contains("State:\tT"));
+    renew();
+    KeeperTestSupport.await("the thread resumes", () -> contentOf(status).contains("State:\tS"));
   }
 }

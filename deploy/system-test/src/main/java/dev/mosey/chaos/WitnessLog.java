@@ -18,7 +18,8 @@ final class WitnessLog {
    *
    * <p>A lock detects concurrent attempts. A checkpointing job may hold it for a second after its
    * lease expired, if it was killed during a write to a stalled disk. A live job takes the lock
-   * only briefly in each step, because it cannot be checkpointed while holding one. A job that
+   * only briefly in each step, because it cannot be checkpointed while holding one. The holder has
+   * no mounted file open, because closing one can delay the exit of a killed process. A job that
    * lease expiry suspends takes no lock, because its stale attempt would keep it; two running
    * attempts interleave their log lines instead.
    *
@@ -53,7 +54,7 @@ final class WitnessLog {
           exit 85
         fi
         if [ -n "${LIVE:-}" ]; then
-          flock -n -E 99 "$log.$MOSEY_ID" sleep 0.03
+          flock -n -E 99 "$log.$MOSEY_ID" sleep 0.03 >/dev/null
           [ $? != 99 ] || say twice 0
         fi
         sleep "$pause" 9>&-

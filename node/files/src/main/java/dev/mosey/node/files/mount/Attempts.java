@@ -74,9 +74,15 @@ final class Attempts {
   boolean isDying(int thread) {
     String status = status(thread);
     // An exiting thread gives up its memory before it closes its files.
-    return !status.isEmpty()
-        && (!status.contains("\nVmSize:")
-            || ((field(status, "SigPnd", 16) | field(status, "ShdPnd", 16)) & SIGKILL_BIT) != 0);
+    return !status.isEmpty() && (!status.contains("\nVmSize:") || hasSigkill(status));
+  }
+
+  boolean isKilled(int thread) {
+    return hasSigkill(status(thread));
+  }
+
+  private static boolean hasSigkill(String status) {
+    return ((field(status, "SigPnd", 16) | field(status, "ShdPnd", 16)) & SIGKILL_BIT) != 0;
   }
 
   /**

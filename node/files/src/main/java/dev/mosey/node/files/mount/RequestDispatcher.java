@@ -269,6 +269,11 @@ final class RequestDispatcher {
     Runnable sendReply = () -> device.reply(request, handle.error);
     locks.onClose(
         request, handle.inode, lockOwner, () -> writes.afterWrites(handle.inode, sendReply));
+    // A killed process flushes its descriptors one by one, and keeps its local locks until the
+    // last.
+    if (!request.isAnswered && attempts.isKilled(request.pid)) {
+      sendReply.run();
+    }
   }
 
   private String readName() {

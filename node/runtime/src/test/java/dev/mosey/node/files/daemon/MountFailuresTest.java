@@ -101,6 +101,24 @@ class MountFailuresTest {
     assertThat(mount.file("c")).hasContent("kept");
   }
 
+  /** An exiting process flushes each descriptor in turn, and keeps its locks until the last. */
+  @Test
+  void killedTaskDoesNotWaitForUnreachableHomeToCloseItsFiles() throws IOException {
+    TestMount.Task task =
+        mount.start(
+            "beta",
+            "exec 8>a; for i in {1..900}; do exec {copy}>&8; done; echo ready; read; echo x >&8");
+    assertThat(task.readLine()).isEqualTo("ready");
+    mount.dropConnections(false);
+    task.proceed();
+    TestMount.await(() -> task.taskMount.usage().blockedMillis() > 0);
+    task.kill();
+    assertThat(task.exitStatus()).isEqualTo(137);
+    mount.dropConnections(true);
+    assertThat(task.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+    assertThat(mount.file("a")).hasContent("x");
+  }
+
   @Test
   void lockSurvivesHomeDaemonRestart() throws IOException {
     TestMount.Task task = mount.start("beta", HOLD_LOCK);

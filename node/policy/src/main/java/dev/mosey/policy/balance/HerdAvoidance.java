@@ -43,7 +43,7 @@ record HerdAvoidance(int competitorCount, double quota, double averageLoad) {
                                 && peer.slowdown() > best.slowdownAfterArrival()
                             || hasSlowTasks(peer, best, differential)))
             .toList();
-    if (competitors.isEmpty()) {
+    if (competitors.isEmpty() || hasCoresForAll(best, self, competitors)) {
       return NONE;
     }
     double work = self.load() / self.loadPerTask();
@@ -73,6 +73,14 @@ record HerdAvoidance(int competitorCount, double quota, double averageLoad) {
         competitors.size(),
         Math.min(localSurplus, totalHeadroom * localSurplus / totalSurplus) / rounds,
         averageLoad);
+  }
+
+  /** True if the target is not overloaded even if every sender migrates all its tasks there. */
+  private static boolean hasCoresForAll(
+      NodeState target, NodeState self, List<NodeState> competitors) {
+    int taskCount = self.running() + competitors.stream().mapToInt(NodeState::running).sum();
+    long busyCores = Math.round(target.load() / target.loadPerTask());
+    return taskCount <= Math.min(target.freeSlots(), target.cores() - busyCores);
   }
 
   /** True if the node's tasks would run faster on the target, even though each has a core. */

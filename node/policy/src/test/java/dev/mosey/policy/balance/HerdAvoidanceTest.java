@@ -1,0 +1,30 @@
+package dev.mosey.policy.balance;
+
+import static dev.mosey.policy.balance.BalanceFixtures.node;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class HerdAvoidanceTest {
+  /** Two slow nodes with one task each see the same idle, faster node. */
+  private static HerdAvoidance forTargetCores(int cores) {
+    NodeState target = node("gamma", 0, 1, cores, 0);
+    return HerdAvoidance.of(
+        node("alpha", 2, 0.5, 1, 0),
+        List.of(node("beta", 2, 0.5, 1, 0), target),
+        List.of(target),
+        0.3,
+        1000);
+  }
+
+  @Test
+  void sendersShareASingleFreeCore() {
+    assertThat(forTargetCores(1).quota()).isEqualTo(0.5);
+  }
+
+  @Test
+  void nobodyWaitsIfEveryTaskGetsACore() {
+    assertThat(forTargetCores(2)).isEqualTo(HerdAvoidance.NONE);
+  }
+}

@@ -24,6 +24,12 @@ public final class ReservationRequests {
   /** Hosts on which the job did not fit even when they were idle, despite their reports. */
   private final Set<NodeName> tooSmallHosts = new HashSet<>();
 
+  /**
+   * Hosts that the job has left since the last {@link #refresh}. Homes that act on outdated offers
+   * could otherwise follow each other from host to host without pause.
+   */
+  private final Set<NodeName> leftHosts = new HashSet<>();
+
   /** A queue head and the host that should reserve capacity for it. */
   public record Request(QueueHead head, NodeName host) {}
 
@@ -55,12 +61,14 @@ public final class ReservationRequests {
       job = null;
       host = null;
       tooSmallHosts.clear();
+      leftHosts.clear();
       return Optional.empty();
     }
     if (!head.id().equals(job)) {
       job = head.id();
       host = null;
       tooSmallHosts.clear();
+      leftHosts.clear();
     }
     for (OfferedCapacity capacity : capacities) {
       boolean isIdle = capacity.state().running() == 0;
@@ -70,8 +78,17 @@ public final class ReservationRequests {
         tooSmallHosts.add(capacity.state().name());
       }
     }
+    NodeName previousHost = host;
     host = bestHost(home, head, capacities).map(capacity -> capacity.state().name()).orElse(null);
+    if (previousHost != null && !previousHost.equals(host)) {
+      leftHosts.add(previousHost);
+    }
     return host == null ? Optional.empty() : Optional.of(new Request(head, host));
+  }
+
+  /** Lets the job return to the hosts that it has left. Call this periodically. */
+  public void refresh() {
+    leftHosts.clear();
   }
 
   /**
@@ -93,7 +110,8 @@ public final class ReservationRequests {
     Comparator<OfferedCapacity> order =
         Comparator.comparing(
                 (OfferedCapacity capacity) ->
-                    capacity.reservation() != null && !capacity.isReservedFor(head.id()))
+                    capacity.reservation() != null && !capacity.isReservedFor(head.id())
+                        || isSameJob && leftHosts.contains(capacity.state().name()))
             .thenComparing(capacity -> !isSameJob || !capacity.state().name().equals(host))
             .thenComparingDouble(capacity -> shortfall(capacity.state(), head.spec().resources()))
             .thenComparing(capacity -> !capacity.state().name().equals(home))

@@ -112,6 +112,10 @@ final class JobPlacement {
     return Optional.ofNullable(head);
   }
 
+  void refreshReservation() {
+    reservationRequests.refresh();
+  }
+
   /** Uses the same criteria as {@code mosq why}. */
   private boolean hasCapacity(QueueHead head, ClusterView cluster, long nowMillis) {
     List<OfferedCapacity> capacities =

@@ -189,6 +189,7 @@ public final class PlacementLoop {
    */
   public Optional<JobId> refresh() {
     Optional<JobId> stalledJob = placement.resetIfStalled(cluster, bootMillis()).map(QueueHead::id);
+    placement.refreshReservation();
     offerPauseEndMillis = 0;
     offers.requestResend();
     scheduleOffers();

@@ -51,6 +51,7 @@ public final class Chaos {
   private static final long STARTUP_TIMEOUT_SECONDS = 180;
   private static final long SETTLE_TIMEOUT_SECONDS = 120;
   private static final int STUCK_TASKS_SHOWN = 5;
+  private static final int PARALLEL_QUERIES = 64;
   private static final int HELP_WIDTH = 100;
   private static final double DEFAULT_LEASE_SECONDS_MIN = 2;
 
@@ -325,7 +326,7 @@ public final class Chaos {
       int countBefore = unfinishedTasks.size();
       // Query in parallel, so that stuck tasks do not delay the others.
       List<Future<?>> queries = new ArrayList<>();
-      try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      try (ExecutorService executor = Executors.newFixedThreadPool(PARALLEL_QUERIES)) {
         for (SubmittedTask task : unfinishedTasks) {
           queries.add(
               executor.submit(

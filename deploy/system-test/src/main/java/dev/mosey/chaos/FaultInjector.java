@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BooleanSupplier;
 
 /** Injects the faults of a {@link FaultPlan} into the nodes and repairs each afterwards. */
 final class FaultInjector {
@@ -90,13 +91,18 @@ final class FaultInjector {
   }
 
   /**
-   * Injects faults for the given time, and at least one of each kind. All are repaired on return.
+   * Injects faults for the given time, and at least one of each kind. Continues for up to twice
+   * that time while migration steps remain untested. All faults are repaired on return.
    */
   void run(long millis) {
-    long deadline = System.nanoTime() + millis * 1_000_000;
+    long startNanos = System.nanoTime();
+    BooleanSupplier hasTime =
+        () ->
+            (System.nanoTime() - startNanos) / 1_000_000
+                < (remainingSteps.isEmpty() ? millis : 2 * millis);
     List<Thread> threads = new ArrayList<>();
     for (FaultPlan plan : plans) {
-      threads.add(Thread.ofPlatform().name("trouble").start(() -> runLane(plan, deadline)));
+      threads.add(Thread.ofPlatform().name("trouble").start(() -> runLane(plan, hasTime)));
     }
     try {
       for (Thread thread : threads) {
@@ -111,10 +117,10 @@ final class FaultInjector {
     }
   }
 
-  private void runLane(FaultPlan plan, long deadline) {
+  private void runLane(FaultPlan plan, BooleanSupplier hasTime) {
     try {
       for (int faultCount = 0;
-          faultCount < plan.firstRoundSize() || System.nanoTime() < deadline;
+          faultCount < plan.firstRoundSize() || hasTime.getAsBoolean();
           faultCount++) {
         FaultPlan.Step step = plan.next();
         Chaos.pause(step.pauseMillis());

@@ -129,13 +129,14 @@ final class MigrationExplainer {
   }
 
   private CompletableFuture<StayResponse> fetchStayReason(JobView job) {
-    if (!"running".equals(job.state()) || job.host() == null || job.id() == null) {
-      return CompletableFuture.completedFuture(StayResponse.NONE);
-    }
-    if (job.options().liveObstacle() != null) {
+    boolean isRunning = "running".equals(job.state());
+    if (job.options().liveObstacle() != null && (isRunning || "starting".equals(job.state()))) {
       // The host's balancer reports the same reason, but only after its next round.
       Stay stay = Stay.because(StayReason.CANNOT_MOVE, job.options().liveObstacle());
       return CompletableFuture.completedFuture(new StayResponse(toView(stay)));
+    }
+    if (!isRunning || job.host() == null || job.id() == null) {
+      return CompletableFuture.completedFuture(StayResponse.NONE);
     }
     NodeName host = NodeName.of(job.host());
     if (clusterQueries.isSelf(host)) {

@@ -1,0 +1,40 @@
+package dev.mosey.node.gateway.jobs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.api.WhyView;
+import dev.mosey.protocol.job.JobOptions;
+import dev.mosey.protocol.json.Json;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class MigrationExplainerTest {
+  /** A task's first output can reach its home before the report that it is running. */
+  @ParameterizedTest
+  @ValueSource(strings = {"starting", "running"})
+  void saysWhyJobIsNotLive(String state) {
+    JobView job =
+        Json.MAPPER.convertValue(
+            Map.of(
+                "id",
+                "alpha.1",
+                "state",
+                state,
+                "host",
+                "alpha",
+                "move",
+                "never",
+                "options",
+                JobOptions.NONE.withLiveObstacle("the job uses a GPU")),
+            JobView.class);
+    WhyView explanation =
+        Json.MAPPER.convertValue(Map.of("id", "alpha.1", "summary", state), WhyView.class);
+
+    WhyView result =
+        new MigrationExplainer(null, null).addMigrationDetails(explanation, job).join();
+
+    assertThat(result.summary()).contains("the job uses a GPU");
+  }
+}

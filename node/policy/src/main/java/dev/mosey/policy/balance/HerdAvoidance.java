@@ -78,9 +78,14 @@ record HerdAvoidance(int competitorCount, double quota, double averageLoad) {
   /** True if the target is not overloaded even if every sender migrates all its tasks there. */
   private static boolean hasCoresForAll(
       NodeState target, NodeState self, List<NodeState> competitors) {
-    int taskCount = self.running() + competitors.stream().mapToInt(NodeState::running).sum();
-    long busyCores = Math.round(target.load() / target.loadPerTask());
-    return taskCount <= Math.min(target.freeSlots(), target.cores() - busyCores);
+    long neededCores =
+        usedCores(self) + competitors.stream().mapToLong(HerdAvoidance::usedCores).sum();
+    return neededCores <= Math.min(target.freeSlots(), target.cores() - usedCores(target));
+  }
+
+  /** Converts the node's load to cores, counting at least one per task. */
+  private static long usedCores(NodeState node) {
+    return Math.max(node.running(), Math.round(node.load() / node.loadPerTask()));
   }
 
   /** True if the node's tasks would run faster on the target, even though each has a core. */

@@ -25,8 +25,8 @@ public final class ReservationRequests {
   private final Set<NodeName> tooSmallHosts = new HashSet<>();
 
   /**
-   * Hosts that the job has left since the last {@link #refresh}. Homes that act on outdated offers
-   * could otherwise follow each other from host to host without pause.
+   * Hosts from which the request was withdrawn since the last {@link #refresh}. Homes that act on
+   * outdated offers could otherwise follow each other from host to host without pause.
    */
   private final Set<NodeName> leftHosts = new HashSet<>();
 
@@ -86,7 +86,7 @@ public final class ReservationRequests {
     return host == null ? Optional.empty() : Optional.of(new Request(head, host));
   }
 
-  /** Lets the job return to the hosts that it has left. Call this periodically. */
+  /** Lets the request return to its earlier hosts. Call this periodically. */
   public void refresh() {
     leftHosts.clear();
   }

@@ -3,6 +3,7 @@ package dev.mosey.policy.balance;
 import static dev.mosey.policy.balance.BalanceFixtures.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.protocol.job.Resources;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -26,5 +27,18 @@ class HerdAvoidanceTest {
   @Test
   void nobodyWaitsIfEveryTaskGetsACore() {
     assertThat(forTargetCores(2)).isEqualTo(HerdAvoidance.NONE);
+  }
+
+  @Test
+  void parallelTasksCountWithAllTheirCores() {
+    Resources request = Resources.of(4, 0);
+    NodeState self = node("alpha", 0, 0.5, 4, 0).withArrival(request);
+    NodeState competitor = node("beta", 0, 0.5, 4, 0).withArrival(request);
+    NodeState target = node("gamma", 0, 1, 4, 0);
+
+    assertThat(
+            HerdAvoidance.of(self, List.of(competitor, target), List.of(target), 0.3, 1000)
+                .competitorCount())
+        .isOne();
   }
 }

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
  * @param revealed the paths that are normally hidden and that the submitter has named
  * @param uid the submitter's user id on that machine
  * @param gid the submitter's group id there
- * @param machine identifies the machine, whose job records could be opened on another one
+ * @param machine identifies the machine, whose job records could be opened on another one, and the
+ *     submitter's groups there
  * @param platform which hosts can run the programs in these directories
  * @param toPartners whether nodes of partner clusters may mount them
  */

@@ -9,6 +9,8 @@ public final class CachePolicy {
   public static final int CHUNK_BYTES = 256 << 10;
 
   private static final int READ_AHEAD_CHUNKS_MAX = 16;
+  private static final int RANDOM_READ_BYTES_MAX = 32 << 10;
+  private static final int LIBRARY_BYTES_MAX = 64 << 20;
 
   private CachePolicy() {}
 
@@ -51,5 +53,13 @@ public final class CachePolicy {
   /** Returns how many chunks to prefetch after this many were read in sequence. */
   public static int readAheadChunks(int sequentialChunks) {
     return sequentialChunks < 1 ? 0 : Math.min(READ_AHEAD_CHUNKS_MAX, 2 * sequentialChunks);
+  }
+
+  /**
+   * Returns whether the rest of a chunk is likely to be read too. The kernel reads ahead around
+   * page faults, so the reads of a mapped library are long.
+   */
+  public static boolean fetchesWholeChunk(boolean isSequential, int readBytes, long fileBytes) {
+    return isSequential || (readBytes > RANDOM_READ_BYTES_MAX && fileBytes <= LIBRARY_BYTES_MAX);
   }
 }

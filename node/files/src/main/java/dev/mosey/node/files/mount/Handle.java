@@ -35,6 +35,7 @@ final class Handle {
   Attempt reader;
 
   boolean hasLocked;
+  long nextReadOffset;
   long lastChunk;
   int sequentialChunks;
 

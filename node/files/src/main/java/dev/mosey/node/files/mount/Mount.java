@@ -2,6 +2,7 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.linux.HeapTrimmer;
 import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.linux.Poller;
@@ -31,6 +32,7 @@ public final class Mount {
   private static final long START_NANOS = System.nanoTime();
 
   private final Poller poller = new Poller(4);
+  private final HeapTrimmer heap = new HeapTrimmer();
   private final FuseDevice device;
   private final HomeLink home;
   private final RequestDispatcher dispatcher;
@@ -136,6 +138,7 @@ public final class Mount {
           now + (device.blockedRequests().isEmpty() ? SECOND_MILLIS : BUSY_TICK_MILLIS);
       dispatcher.tickEverySecond();
       reportStatus(now);
+      heap.maintain(!attempts.all().isEmpty(), now);
     }
     if (now >= unblockDueMillis) {
       unblockDueMillis = now + BUSY_TICK_MILLIS;

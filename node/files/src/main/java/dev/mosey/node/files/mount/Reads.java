@@ -35,8 +35,13 @@ final class Reads {
       handle.reader = attempt;
       attempt.transferredBytes += Math.clamp(handle.inode.attributes.size() - offset, 0, length);
     }
+    boolean usesChunks =
+        chunks.find(handle.inode, offset / CHUNK_BYTES) != null
+            || CachePolicy.fetchesWholeChunk(
+                offset == handle.nextReadOffset, length, handle.inode.attributes.size());
+    handle.nextReadOffset = offset + length;
     // The rest of a chunk would be dropped again by the next write or lock.
-    if (handle.inode.hasWriter() || handle.hasLocked) {
+    if (!usesChunks || handle.inode.hasWriter() || handle.hasLocked) {
       fetch(handle, offset, length, (errno, data) -> replyUncached(request, errno, data));
       return;
     }

@@ -1,5 +1,6 @@
 package dev.mosey.node.files.server;
 
+import dev.mosey.node.files.linux.HeapTrimmer;
 import dev.mosey.node.files.linux.Poller;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.undo.UndoLog;
@@ -39,7 +40,7 @@ public final class FileServer {
   /** After this time the server exits, and mounts continue from their saved sessions. */
   private static final long DAEMON_ABSENCE_MILLIS = 900_000;
 
-  private final String user;
+  private final String name;
   private final Grants grants = new Grants();
   private final InitialVersions initialVersions = new InitialVersions();
   private final Watches watches;
@@ -50,6 +51,7 @@ public final class FileServer {
   private final AtomicInteger rollbacks = new AtomicInteger();
   private final Map<String, MountSession> sessions = new ConcurrentHashMap<>();
   private final Poller poller = new Poller(2);
+  private final HeapTrimmer heap = new HeapTrimmer();
   private FrameSocket control;
   private long connectedMillis = now();
   private long lastBusyMillis = now();
@@ -57,15 +59,15 @@ public final class FileServer {
   private boolean isDaemonStopped;
   private volatile boolean isExiting;
 
-  private FileServer(String user, int watchesMax, long undoBytesMax, Path sessionsDirectory) {
+  private FileServer(String name, int watchesMax, long undoBytesMax, Path sessionsDirectory) {
     this.savedSessions = new SavedSessions(sessionsDirectory);
     this.undoLogs = new UndoLogs(Path.of(UndoLogs.DIRECTORY), undoBytesMax);
-    this.user = user;
+    this.name = name;
     this.watches = new Watches(watchesMax);
   }
 
   /**
-   * The arguments are the user's name, the maximum number of inotify watches, the maximum size of
+   * The arguments are the server's name, the maximum number of inotify watches, the maximum size of
    * one undo log in bytes, and the directory of saved sessions.
    */
   public static void main(String[] arguments) {
@@ -93,10 +95,11 @@ public final class FileServer {
   private void run() {
     boolean hasDrained = false;
     while (isNeeded()) {
+      heap.maintain(sessions.values().stream().anyMatch(MountSession::hasAttempts), now());
       if (!FrameSocket.isOpen(control) && now() >= connectDueMillis) {
         connectDueMillis = now() + RECONNECT_MILLIS;
         // The flag announces support for the grants of staged attempts.
-        control = FrameSocket.connect(Frame.of(Control.SERVER_HELLO).put(user).put(true));
+        control = FrameSocket.connect(Frame.of(Control.SERVER_HELLO).put(name).put(true));
       }
       FrameSocket.register(control, poller, CONTROL_SLOT);
       poller.set(WATCHES_SLOT, hasDrained ? -1 : watches.descriptor(), false);

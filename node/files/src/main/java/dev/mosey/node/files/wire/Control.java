@@ -8,7 +8,7 @@ public enum Control {
   MOUNT_HELLO,
   /** From a mount that wants a connection to the home: its id and the key of an attempt. */
   MOUNT_DATA,
-  /** From a file server: the user's name. */
+  /** From a file server: its name. */
   SERVER_HELLO,
   /** From a file server: the ticket of a {@link #CONNECT}. */
   SERVER_DATA,

@@ -111,7 +111,7 @@ public final class ExportPlanner {
         revealedPaths,
         account == null ? daemon.getUid() : Integer.toUnsignedLong(account.uid()),
         account == null ? daemon.getGid() : Integer.toUnsignedLong(account.gid()),
-        machineId,
+        ExportKeys.machineAndGroups(machineId, account == null ? List.of() : account.groups()),
         platform,
         settings.exportToPartners());
   }
@@ -159,7 +159,7 @@ public final class ExportPlanner {
   }
 
   boolean isFromThisMachine(Exports exports) {
-    return machineId.equals(exports.machine());
+    return machineId.equals(ExportKeys.withoutGroups(exports.machine()));
   }
 
   /** Returns null if the path does not exist or cannot be reached. */

@@ -41,15 +41,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves this node's files to the hosts of its tasks, through one file server per user. The user
- * and the directories come from the job records, never from the host's request.
+ * Serves this node's files to the hosts of its tasks, through one file server per user and set of
+ * groups. The user and the directories come from the job records, never from the host's request.
  */
 public final class HomeExports implements Home.PlacementListener {
   private static final Logger LOG = LoggerFactory.getLogger(HomeExports.class);
   private static final long START_SECONDS = 20;
   private static final long STOP_SECONDS = 10;
 
-  private record PendingRollback(String user, CompletableFuture<Resumption.Answer> response) {}
+  private record PendingRollback(
+      String serverName, CompletableFuture<Resumption.Answer> response) {}
 
   private record Placement(int incarnation, String host, JobSpec spec, String image) {}
 
@@ -65,15 +66,15 @@ public final class HomeExports implements Home.PlacementListener {
   /** The tasks that have a second placement, for the target of a migration. */
   private final Set<String> stagedTasks = new HashSet<>();
 
-  /** The users whose file server has outlived an upgrade, and ignores such placements. */
-  private final Set<String> usersOfOlderServers = ConcurrentHashMap.newKeySet();
+  /** The file servers that have outlived an upgrade, and ignore such placements. */
+  private final Set<String> olderServers = ConcurrentHashMap.newKeySet();
 
   private final Map<String, CompletableFuture<HelperConnection>> servers = new HashMap<>();
   private final Map<String, Ticket> tickets = new ConcurrentHashMap<>();
   private final CompletableFuture<Void> recordsOpen = new CompletableFuture<>();
 
   private record Ticket(
-      String user,
+      String serverName,
       Account account,
       CompletableFuture<HelperConnection> dataConnection,
       CompletableFuture<Void> completion) {}
@@ -93,11 +94,6 @@ public final class HomeExports implements Home.PlacementListener {
     this.planner = planner;
   }
 
-  /** Identifies a set of exports without naming its paths. */
-  static String keyOf(JobSpec spec) {
-    return UUID.nameUUIDFromBytes(Json.bytes(List.of(spec.user(), spec.exports()))).toString();
-  }
-
   @Override
   public synchronized void onPlaced(
       ProcessId task, int incarnation, String host, JobSpec spec, Image image) {
@@ -108,7 +104,8 @@ public final class HomeExports implements Home.PlacementListener {
       blockingExecutor.execute(() -> prepareUndoLog(task, spec.user()));
     }
     sendToServer(
-        spec.user(), () -> writeGrant(Frame.of(Control.GRANT), task.toString(), placement));
+        ExportKeys.serverName(spec),
+        () -> writeGrant(Frame.of(Control.GRANT), task.toString(), placement));
   }
 
   @Override
@@ -119,7 +116,7 @@ public final class HomeExports implements Home.PlacementListener {
   private void revoke(String name) {
     Placement placement = placements.remove(name);
     sendToServer(
-        placement.spec().user(),
+        ExportKeys.serverName(placement.spec()),
         () -> Frame.of(Control.GRANT).put(name).put(0).put("").put("").put(""));
   }
 
@@ -147,7 +144,8 @@ public final class HomeExports implements Home.PlacementListener {
     Placement placement = new Placement(request.incarnation(), request.stagingHost(), spec, "");
     placements.put(name, placement);
     stagedTasks.add(request.task().toString());
-    sendToServer(spec.user(), () -> writeGrant(Frame.of(Control.GRANT), name, placement));
+    sendToServer(
+        ExportKeys.serverName(spec), () -> writeGrant(Frame.of(Control.GRANT), name, placement));
   }
 
   private void prepareUndoLog(ProcessId task, String user) {
@@ -170,7 +168,7 @@ public final class HomeExports implements Home.PlacementListener {
     }
     JobSpec spec = placement.spec();
     if (isStaged) {
-      if (usersOfOlderServers.contains(spec.user())) {
+      if (olderServers.contains(ExportKeys.serverName(spec))) {
         return CompletableFuture.completedFuture(Resumption.Answer.UNSUPPORTED);
       }
       grantStaging(request, spec);
@@ -184,12 +182,13 @@ public final class HomeExports implements Home.PlacementListener {
     Frame resume = Frame.of(Control.RESUME).put(id).put(request.task().toString());
     resume.put(request.mark()).put(request.wasRecorded()).put(spec.exports().directories());
     CompletableFuture<Resumption.Answer> response = new CompletableFuture<>();
-    CompletableFuture<HelperConnection> server = serverOf(spec.user(), users.account(spec.user()));
-    resumptions.put(id, new PendingRollback(spec.user(), response));
+    CompletableFuture<HelperConnection> server =
+        serverOf(ExportKeys.serverName(spec), users.account(spec.user()));
+    resumptions.put(id, new PendingRollback(ExportKeys.serverName(spec), response));
     response.whenComplete(
         (result, failure) -> {
           resumptions.remove(id);
-          forgetIfStarting(spec.user(), server);
+          forgetIfStarting(ExportKeys.serverName(spec), server);
         });
     server.thenAccept(connection -> connection.send(resume));
     return response;
@@ -204,12 +203,12 @@ public final class HomeExports implements Home.PlacementListener {
         .put(task)
         .put(placement.incarnation())
         .put(placement.host())
-        .put(keyOf(placement.spec()))
+        .put(ExportKeys.mountKey(placement.spec()))
         .put(placement.image());
   }
 
-  private void sendToServer(String user, Supplier<Frame> frame) {
-    CompletableFuture<HelperConnection> server = servers.get(user);
+  private void sendToServer(String serverName, Supplier<Frame> frame) {
+    CompletableFuture<HelperConnection> server = servers.get(serverName);
     if (server != null && server.isDone()) {
       server.resultNow().send(frame.get());
     }
@@ -232,16 +231,21 @@ public final class HomeExports implements Home.PlacementListener {
     String id = UUID.randomUUID().toString();
     Ticket ticket =
         new Ticket(
-            spec.user(),
+            ExportKeys.serverName(spec),
             users.account(spec.user()),
             new CompletableFuture<>(),
             new CompletableFuture<>());
     Frame connect =
-        Frame.of(Control.CONNECT).put(id).put(fields[1]).put(fields[0]).put(keyOf(spec));
+        Frame.of(Control.CONNECT)
+            .put(id)
+            .put(fields[1])
+            .put(fields[0])
+            .put(ExportKeys.mountKey(spec));
     connect.put(ExportRules.toMount(exports, fields[4].equals("named")));
     connect.put(planner.hiddenPaths(spec.user(), exports));
     tickets.put(id, ticket);
-    CompletableFuture<HelperConnection> server = serverOf(spec.user(), ticket.account());
+    CompletableFuture<HelperConnection> server =
+        serverOf(ExportKeys.serverName(spec), ticket.account());
     try {
       server.get(START_SECONDS, TimeUnit.SECONDS).send(connect);
       HelperConnection data = ticket.dataConnection().get(START_SECONDS, TimeUnit.SECONDS);
@@ -249,7 +253,7 @@ public final class HomeExports implements Home.PlacementListener {
       data.relay(in, out, connection);
     } catch (ExecutionException | TimeoutException e) {
       LOG.warn("event=file-server-unavailable user={}", spec.user());
-      forgetIfStarting(spec.user(), server);
+      forgetIfStarting(ExportKeys.serverName(spec), server);
     } finally {
       tickets.remove(id);
       ticket.completion().complete(null);
@@ -269,20 +273,20 @@ public final class HomeExports implements Home.PlacementListener {
     return isCurrent ? placement.spec() : null;
   }
 
-  private synchronized CompletableFuture<HelperConnection> serverOf(String user, Account account)
-      throws IOException {
-    CompletableFuture<HelperConnection> server = servers.get(user);
+  private synchronized CompletableFuture<HelperConnection> serverOf(
+      String serverName, Account account) throws IOException {
+    CompletableFuture<HelperConnection> server = servers.get(serverName);
     if (server == null) {
       Path directory = socket.open();
       server = new CompletableFuture<>();
-      servers.put(user, server);
+      servers.put(serverName, server);
       List<String> javaCommand =
           HelperPrograms.javaCommand(
               FileServer.class,
-              user,
+              serverName,
               Integer.toString(settings.watchesMax()),
               Long.toString(settings.rollbackBytes()),
-              createSessionsDirectory(directory, user).toString());
+              createSessionsDirectory(directory, ExportKeys.withoutGroups(serverName)).toString());
       Process starter =
           HelperPrograms.start(
               account, directory, HelperPrograms.viewCommand("detach", javaCommand));
@@ -308,26 +312,26 @@ public final class HomeExports implements Home.PlacementListener {
   }
 
   private synchronized void forgetIfStarting(
-      String user, CompletableFuture<HelperConnection> server) {
+      String serverName, CompletableFuture<HelperConnection> server) {
     if (!server.isDone()) {
-      servers.remove(user, server);
+      servers.remove(serverName, server);
     }
   }
 
   /** Runs the control connection of a file server. */
   void serveControl(Frame hello, HelperConnection connection) throws IOException {
-    String user = hello.readString();
-    if (!connection.isFrom(users.account(user))) {
+    String serverName = hello.readString();
+    if (!connection.isFrom(users.account(ExportKeys.withoutGroups(serverName)))) {
       return;
     }
     recordsOpen.join();
-    CompletableFuture<HelperConnection> server = register(user, connection);
+    CompletableFuture<HelperConnection> server = register(serverName, connection);
     if (server == null) {
       connection.send(Frame.of(Control.EXIT).put(true));
       return;
     }
     if (!hello.hasMore()) {
-      usersOfOlderServers.add(user);
+      olderServers.add(serverName);
     }
     try {
       while (true) {
@@ -343,11 +347,11 @@ public final class HomeExports implements Home.PlacementListener {
       }
     } finally {
       synchronized (this) {
-        usersOfOlderServers.remove(user);
-        servers.remove(user, server);
+        olderServers.remove(serverName);
+        servers.remove(serverName, server);
         notifyAll();
       }
-      failRequestsOf(user);
+      failRequestsOf(serverName);
     }
   }
 
@@ -355,28 +359,28 @@ public final class HomeExports implements Home.PlacementListener {
    * A request can race with the exit of an idle server. Failing the request makes the host retry
    * immediately.
    */
-  private void failRequestsOf(String user) {
+  private void failRequestsOf(String serverName) {
     IOException failure = new IOException("the home node's file server exited");
     tickets.values().stream()
-        .filter(ticket -> ticket.user().equals(user))
+        .filter(ticket -> ticket.serverName().equals(serverName))
         .forEach(ticket -> ticket.dataConnection().completeExceptionally(failure));
     resumptions.values().stream()
-        .filter(pending -> pending.user().equals(user))
+        .filter(pending -> pending.serverName().equals(serverName))
         .forEach(pending -> pending.response().completeExceptionally(failure));
   }
 
-  /** Returns null if the user already has a server. */
+  /** Returns null if a server of that name is already connected. */
   private synchronized CompletableFuture<HelperConnection> register(
-      String user, HelperConnection connection) {
+      String serverName, HelperConnection connection) {
     CompletableFuture<HelperConnection> server =
-        servers.computeIfAbsent(user, unused -> new CompletableFuture<>());
+        servers.computeIfAbsent(serverName, unused -> new CompletableFuture<>());
     if (server.isDone()) {
       return null;
     }
     Frame grants = Frame.of(Control.GRANTS);
     placements.forEach(
         (task, placement) -> {
-          if (placement.spec().user().equals(user)) {
+          if (ExportKeys.serverName(placement.spec()).equals(serverName)) {
             writeGrant(grants, task, placement);
           }
         });
@@ -398,7 +402,7 @@ public final class HomeExports implements Home.PlacementListener {
   /** Waits until the servers have saved their sessions, because systemd kills them afterwards. */
   synchronized void close() {
     List.copyOf(servers.keySet())
-        .forEach(user -> sendToServer(user, () -> Frame.of(Control.EXIT).put(false)));
+        .forEach(serverName -> sendToServer(serverName, () -> Frame.of(Control.EXIT).put(false)));
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(STOP_SECONDS);
     try {
       while (!placements.isEmpty()

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** The daemon's view of one mount process, and of the tasks that use it. Thread-safe. */
 public final class HostMount {
@@ -129,8 +130,14 @@ public final class HostMount {
     return failure == null;
   }
 
+  /** Returns how long the mount has had no task, or 0 if it is in use or has ended. */
+  synchronized long idleNanos(long nowNanos) {
+    return tasks.isEmpty() && failure == null ? nowNanos - lastUsedNanos : 0;
+  }
+
   /** Runs the control connection until the mount process has ended. */
-  void serve(Frame hello, HelperConnection connection, Duration keepMounted) throws IOException {
+  void serve(Frame hello, HelperConnection connection, Supplier<Duration> idleLifetime)
+      throws IOException {
     synchronized (this) {
       if (control != null || failure != null) {
         connection.send(Frame.of(Control.EXIT));
@@ -143,7 +150,7 @@ public final class HostMount {
     }
     ready.complete(this);
     try {
-      while (!expireIfIdle(keepMounted)) {
+      while (!expireIfIdle(idleLifetime.get())) {
         Frame frame = connection.read();
         if (frame.readEnum(Control.ALL) == Control.STATUS) {
           readStatus(frame);

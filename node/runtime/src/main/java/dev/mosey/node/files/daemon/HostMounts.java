@@ -34,6 +34,7 @@ import org.slf4j.LoggerFactory;
 public final class HostMounts {
   private static final Logger LOG = LoggerFactory.getLogger(HostMounts.class);
   private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
+  private static final int IDLE_MOUNTS_MAX = 4;
 
   /** Opens a stream to another node. */
   public interface Streams {
@@ -72,7 +73,7 @@ public final class HostMounts {
             ":",
             sharesDirectory ? "named" : "all",
             spec.origin().node().value(),
-            HomeExports.keyOf(spec),
+            sharesDirectory ? ExportKeys.namedMountKey(spec) : ExportKeys.mountKey(spec),
             "");
     byId.values().removeIf(HostMount::hasFailed);
     for (HostMount mount : byId.values()) {
@@ -171,10 +172,22 @@ public final class HostMounts {
   void serveControl(Frame hello, HelperConnection connection) throws IOException {
     HostMount mount = authenticate(hello.readString(), connection);
     if (mount != null) {
-      mount.serve(hello, connection, settings.keepMounted());
+      mount.serve(hello, connection, () -> idleLifetime(mount));
     } else if (System.nanoTime() - startedNanos > START_TIMEOUT.toNanos()) {
       connection.send(Frame.of(Control.EXIT)); // No task of the previous daemon has claimed it.
     }
+  }
+
+  /** Only the most recently used of the idle mounts are kept. */
+  private Duration idleLifetime(HostMount mount) {
+    long now = System.nanoTime();
+    long idleNanos = mount.idleNanos(now);
+    long newerCount =
+        byId.values().stream()
+            .mapToLong(other -> other.idleNanos(now))
+            .filter(nanos -> nanos > 0 && nanos < idleNanos)
+            .count();
+    return newerCount < IDLE_MOUNTS_MAX ? settings.keepMounted() : Duration.ZERO;
   }
 
   /** Connects a mount to its home. */

@@ -55,7 +55,8 @@ final class TestMount implements AutoCloseable {
   private final Map<String, FileService> hosts = new HashMap<>();
   private final Set<Socket> connections = ConcurrentHashMap.newKeySet();
   private final List<Task> tasks = new ArrayList<>();
-  private final JobSpec spec;
+  private final List<Process> homeProcesses = new ArrayList<>();
+  private JobSpec spec;
   private volatile FileService home;
   private volatile UnaryOperator<BlobConnectionPool.Duplex> wrapper = UnaryOperator.identity();
   private volatile boolean isReachable = true;
@@ -74,7 +75,12 @@ final class TestMount implements AutoCloseable {
     home = service(HOME);
     home.exports().onAllReported(task -> true);
     assumeTrue(home.mountCapability().obstacle() == null, home.mountCapability().obstacle());
-    Exports exports = home.planner().plan("ann", directory, directory, List.of());
+    submitFrom(directory, List.of());
+  }
+
+  /** Sets the working directory and the further exports in the job record of later tasks. */
+  void submitFrom(Path workingDirectory, List<String> namedPaths) throws IOException {
+    Exports exports = home.planner().plan("ann", directory, workingDirectory, namedPaths);
     JobSpec baseSpec =
         Json.parse("{\"user\":\"ann\"}".getBytes(StandardCharsets.UTF_8), JobSpec.class);
     spec =
@@ -213,6 +219,24 @@ final class TestMount implements AutoCloseable {
     return output;
   }
 
+  /** Starts a script directly on the home. */
+  Process startAtHome(String script) throws IOException {
+    Process process =
+        new ProcessBuilder("bash", "-c", script)
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .start();
+    homeProcesses.add(process);
+    return process;
+  }
+
+  String runAtHome(String script) throws IOException {
+    Process process = startAtHome(script);
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.onExit().join().exitValue()).as(output).isZero();
+    return output.strip();
+  }
+
   Task start(String host, String script) throws IOException {
     Task task = new Task(host, new ProcessId(HOME, tasks.size() + 1L, ProcessId.SINGLE), script);
     tasks.add(task);
@@ -225,6 +249,7 @@ final class TestMount implements AutoCloseable {
     final TaskMount taskMount;
     private final String host;
     private final ProcessId id;
+    private final JobSpec taskSpec = spec;
     private final Process warden;
     private final BufferedReader output;
     private boolean isPlaced;
@@ -250,7 +275,7 @@ final class TestMount implements AutoCloseable {
 
     private void place() {
       isPlaced = true;
-      home.exports().onPlaced(id, 1, host, spec, null);
+      home.exports().onPlaced(id, 1, host, taskSpec, null);
     }
 
     /** Has the home supersede the attempt. */
@@ -280,6 +305,13 @@ final class TestMount implements AutoCloseable {
       warden.getOutputStream().flush();
     }
 
+    /** Sends a line to the script, and returns the line that it answers. */
+    String ask(String line) throws IOException {
+      warden.getOutputStream().write(line.getBytes(StandardCharsets.UTF_8));
+      proceed();
+      return readLine();
+    }
+
     String readRemainingOutput() {
       return output.lines().collect(Collectors.joining("\n"));
     }
@@ -304,6 +336,7 @@ final class TestMount implements AutoCloseable {
   @Override
   public void close() throws IOException {
     tasks.forEach(Task::kill);
+    homeProcesses.forEach(Process::destroyForcibly);
     home.close();
     hosts.values().forEach(FileService::close);
     dropConnections(false);

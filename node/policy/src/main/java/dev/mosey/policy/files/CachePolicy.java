@@ -14,30 +14,6 @@ public final class CachePolicy {
 
   private CachePolicy() {}
 
-  /** The ways in which a mount involves the home when a task opens a file. */
-  public enum OpenStrategy {
-    /** Wait for the home, which checks the file and sends its first chunk. */
-    ASK,
-    /** Have the home hold the file open, but do not wait. */
-    NOTIFY,
-    /** Do nothing unless the file stays open or must be read from the home. */
-    DEFER
-  }
-
-  /**
-   * Chooses how to open a file.
-   *
-   * @param isCurrent whether the file is watched and unchanged since it was last opened
-   * @param isFullyCached whether the kernel has been given all of its data
-   */
-  public static OpenStrategy openStrategy(
-      boolean writes, boolean isCurrent, boolean isFullyCached) {
-    if (writes || !isCurrent) {
-      return OpenStrategy.ASK;
-    }
-    return isFullyCached ? OpenStrategy.DEFER : OpenStrategy.NOTIFY;
-  }
-
   /**
    * Returns whether a cached response from the home may still be used.
    *

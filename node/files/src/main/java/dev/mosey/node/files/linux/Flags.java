@@ -2,7 +2,7 @@ package dev.mosey.node.files.linux;
 
 /** Constants of the Linux system call interface on x86-64 and AArch64. */
 public final class Flags {
-  private static final boolean IS_ARM = "aarch64".equals(System.getProperty("os.arch"));
+  public static final boolean IS_ARM = "aarch64".equals(System.getProperty("os.arch"));
 
   /** Whether these constants hold on this machine. */
   public static final boolean IS_SUPPORTED =

@@ -24,6 +24,9 @@ final class Attempt {
 
   boolean isAttached;
 
+  /** The {@link InodeTable#settledGeneration} when the attempt started. */
+  long startGeneration;
+
   /** Null unless its locks are being handed over. */
   LockHandover.State handover;
 

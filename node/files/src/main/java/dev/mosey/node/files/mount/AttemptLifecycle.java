@@ -63,7 +63,10 @@ final class AttemptLifecycle {
           attach(
               request.attempt,
               /* hasUnknownChanges= */ false,
-              () -> reply(request, request.attempt.isLost() ? request.attempt.reason : ""));
+              () -> {
+                request.attempt.startGeneration = inodes.settledGeneration();
+                reply(request, request.attempt.isLost() ? request.attempt.reason : "");
+              });
       case "checkpoint" -> checkpoint(request, request.attempt, /* carriesLocks= */ false);
       case "migrate" -> checkpoint(request, request.attempt, /* carriesLocks= */ true);
       case "parked" -> reply(request, handover.checkParked(request.attempt));

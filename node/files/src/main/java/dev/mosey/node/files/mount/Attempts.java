@@ -1,10 +1,6 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.wire.AttemptKey;
-import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -23,7 +19,7 @@ final class Attempts {
   private final Map<Integer, Attempt> byWarden = new HashMap<>();
 
   private final Map<Integer, Attempt> byThread = new HashMap<>();
-  private final NativeBuffer text = new NativeBuffer(16 << 10);
+  private final Procfs procfs = new Procfs();
   private long cacheExpiryMillis;
   private long lastNumber;
 
@@ -108,12 +104,6 @@ final class Attempts {
 
   /** Reading {@code stat} instead would wait for a process in execve, which may wait for us. */
   private String status(int pid) {
-    long file = Libc.OPEN.tryCall(text.putName("/proc/" + pid + "/status"), Flags.O_RDONLY);
-    if (file < 0) {
-      return "";
-    }
-    long size = Libc.READ.tryCall(file, text.address(), text.bytes().capacity());
-    Libc.CLOSE.tryCall(file);
-    return new String(text.copy(0, (int) Math.max(0, size)), StandardCharsets.ISO_8859_1);
+    return procfs.read("/proc/" + pid + "/status");
   }
 }

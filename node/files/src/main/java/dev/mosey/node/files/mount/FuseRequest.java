@@ -22,7 +22,9 @@ final class FuseRequest {
   static final int FSYNC = 20;
   static final int FLUSH = 25;
   static final int INIT = 26;
+  static final int OPENDIR = 27;
   static final int READDIR = 28;
+  static final int RELEASEDIR = 29;
   static final int FSYNCDIR = 30;
   static final int GETLK = 31;
   static final int SETLK = 32;
@@ -47,6 +49,11 @@ final class FuseRequest {
 
   long blockedSinceMillis;
   boolean isAnswered;
+
+  /**
+   * Whether the kernel is repeating the system call, and would pass a second ESTALE to the task.
+   */
+  boolean isRetry;
 
   /** Whether the caller received a signal. The request still needs an answer. */
   boolean isInterrupted;

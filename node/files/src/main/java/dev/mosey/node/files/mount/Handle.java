@@ -1,18 +1,7 @@
 package dev.mosey.node.files.mount;
 
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.IntConsumer;
-
 /** One open file description of a task. */
 final class Handle {
-  /** Whether the home holds the file open too. */
-  enum State {
-    LOCAL,
-    OPENING,
-    OPEN,
-    RELEASED
-  }
 
   final long number;
   final Inode inode;
@@ -20,10 +9,6 @@ final class Handle {
 
   /** The attempt that opened the file for writing; null for a read-only handle. */
   final Attempt attempt;
-
-  final long openedMillis = Mount.now();
-  final List<IntConsumer> waiters = new ArrayList<>(0);
-  State state = State.LOCAL;
 
   /** The error of a rejected write, which every later write and close reports. */
   int error;

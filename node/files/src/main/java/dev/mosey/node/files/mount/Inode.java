@@ -39,8 +39,11 @@ final class Inode {
   /** Whether the pages in the kernel may be kept when the file is opened. */
   boolean isCacheCurrent;
 
-  /** Bytes of the file's current version that have been passed to the kernel. */
-  long deliveredBytes;
+  /** The {@link InodeTable#generation} in which another machine last removed a name of the file. */
+  long movedGeneration;
+
+  /** Whether the kernel has ever been allowed to cache this directory's entries. */
+  boolean wasWatched;
 
   /** Null if the home has answered all writes. */
   HomeLink.Call lastWrite;
@@ -92,11 +95,23 @@ final class Inode {
     return String.join("/", names);
   }
 
+  /** Returns whether another machine has moved or removed the file or one of its ancestors. */
+  boolean hasMovedSince(long generation) {
+    Inode current = this;
+    for (int depth = 0; current.movedGeneration <= generation; depth++) {
+      if (current.links.isEmpty() || depth == DEPTH_MAX) {
+        return false;
+      }
+      current = current.links.getLast().parent();
+    }
+    return true;
+  }
+
   /** Identifies the file for the home, preferably by a writable handle. */
   Target target() {
     long handleNumber = 0;
     for (Handle handle : openHandles()) {
-      if (handle.state == Handle.State.OPEN && (handleNumber == 0 || handle.isWritable())) {
+      if (handleNumber == 0 || handle.isWritable()) {
         handleNumber = handle.number;
       }
     }

@@ -1,6 +1,7 @@
 package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileId;
 import java.util.HashMap;
@@ -26,9 +27,16 @@ final class InodeTable {
   /** Directories with cached names, oldest first. */
   private final LinkedHashSet<Inode> cachedDirectories = new LinkedHashSet<>();
 
+  private final Map<String, Long> outdatedNames = new HashMap<>();
   private final Consumer<FileId> unwatch;
   private Consumer<Inode> onChange = inode -> {};
   private long lastNumber;
+  private long generation;
+  private long settledGeneration;
+
+  /** The kernel does not report which symbolic links it follows, so one affects every path. */
+  private long linkGeneration;
+
   private int nameCount;
   private int pruneThreshold = NAMES_MAX;
 
@@ -117,7 +125,7 @@ final class InodeTable {
   /** Invalidates a file's cached content. */
   void invalidateContent(Inode inode) {
     inode.isCacheCurrent = false;
-    inode.deliveredBytes = 0;
+
     if (inode.listing != null) {
       inode.listing.isPageCurrent = false;
     }
@@ -133,10 +141,8 @@ final class InodeTable {
     if (inode == oldInode) {
       return inode;
     }
-    boolean wasAbsent = listing.absentNames.remove(name);
-    nameCount -= wasAbsent ? 1 : 0;
-    if (!isLocal && (wasAbsent || (oldInode != null && oldInode.lookups > 0))) {
-      notifier.invalidate(directory, name);
+    if (!isLocal && oldInode != null && oldInode.lookups > 0) {
+      invalidateName(directory, name, oldInode);
     }
     if (oldInode != null) {
       removeEntry(directory, name);
@@ -159,10 +165,42 @@ final class InodeTable {
     return inode;
   }
 
-  /** Remembers that the kernel will cache a name as missing. */
-  void setAbsent(Inode directory, String name) {
-    nameCount += listingOf(directory).absentNames.add(name) ? 1 : 0;
-    cachedDirectories.add(directory);
+  /** Drops a name from the kernel's cache. The inode to which it led is null if that is unknown. */
+  void invalidateName(Inode directory, String name, Inode inode) {
+    long newGeneration = ++generation;
+    if (inode == null || inode.attributes.type() == Flags.S_IFLNK) {
+      linkGeneration = newGeneration;
+    } else {
+      inode.movedGeneration = newGeneration;
+    }
+    String key = directory.number + "/" + name;
+    outdatedNames.put(key, newGeneration);
+    notifier.invalidate(directory, name);
+    notifier.afterInvalidations(
+        () -> {
+          outdatedNames.remove(key, newGeneration);
+          settledGeneration = Math.max(settledGeneration, newGeneration);
+        });
+  }
+
+  /** Returns whether the kernel may still have an older file under this name. */
+  boolean isNameOutdated(Inode directory, String name) {
+    return outdatedNames.containsKey(directory.number + "/" + name);
+  }
+
+  /** Counts the names in the kernel's cache that other machines have removed or replaced. */
+  long generation() {
+    return generation;
+  }
+
+  /** Returns the generation up to which the kernel has dropped those names. */
+  long settledGeneration() {
+    return settledGeneration;
+  }
+
+  /** Returns whether a path lookup that began in a generation may have led to the wrong file. */
+  boolean isPathOutdated(Inode inode, long lookupGeneration) {
+    return linkGeneration > lookupGeneration || inode.hasMovedSince(lookupGeneration);
   }
 
   private Inode intern(Attributes file, boolean isLocal) {
@@ -197,7 +235,7 @@ final class InodeTable {
     inode.lookups -= count;
     if (inode.lookups == 0) {
       inode.isCacheCurrent = false;
-      inode.deliveredBytes = 0;
+
       discardListing(inode);
       discardIfUnused(inode);
     }
@@ -224,22 +262,18 @@ final class InodeTable {
    */
   void dropNames(Inode directory, Predicate<Inode> filter) {
     Listing listing = directory.listing;
-    boolean isKnownToKernel = directory.lookups > 0;
+
     for (String name : List.copyOf(listing.entries.keySet())) {
       if (filter.test(listing.entries.get(name))) {
         Inode inode = removeEntry(directory, name);
         if (inode.lookups > 0) {
           notifier.invalidate(inode);
-          notifier.invalidate(directory, name);
+          invalidateName(directory, name, inode);
         }
         discardIfUnused(inode);
       }
     }
-    if (isKnownToKernel) {
-      listing.absentNames.forEach(name -> notifier.invalidate(directory, name));
-    }
-    nameCount -= listing.absentNames.size();
-    listing.absentNames.clear();
+
     listing.isComplete = false;
     listing.page = null;
     cachedDirectories.remove(directory);

@@ -1,10 +1,8 @@
 package dev.mosey.node.files.mount;
 
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.IntConsumer;
 
 /** The mount's cached entries of one directory. */
@@ -29,9 +27,6 @@ final class Listing {
   }
 
   final Map<String, Inode> entries = new HashMap<>();
-
-  /** Names that the kernel has cached as missing. */
-  final Set<String> absentNames = new HashSet<>();
 
   /** Whether a name that is not in {@link #entries} does not exist. */
   boolean isComplete;

@@ -21,9 +21,6 @@ final class Listings {
   private final Notifier notifier;
   private final List<Runnable> barriers = new ArrayList<>();
 
-  /** Directories whose entries the kernel has cached, although the home reports no changes. */
-  private final Set<Inode> scannedUnwatched = new HashSet<>();
-
   private int pendingRefreshes;
   private long barrierMillis;
   private boolean isSaturated;
@@ -48,8 +45,26 @@ final class Listings {
    */
   void barrier(Runnable callback) {
     expireUnwatched();
+    afterNotices(callback);
+  }
+
+  /** Like {@link #barrier}, but only for watched directories. */
+  void afterNotices(Runnable callback) {
+    afterRefreshes(() -> notifier.afterInvalidations(callback));
+  }
+
+  /**
+   * Fetches the home's changes to watched directories. This does not wait for the kernel, because a
+   * lookup holds the directory lock that an invalidation needs.
+   */
+  void catchUp(IntConsumer callback) {
+    home.send(
+        home.begin(Op.BARRIER), (errno, reply) -> afterRefreshes(() -> callback.accept(errno)));
+  }
+
+  private void afterRefreshes(Runnable callback) {
     if (pendingRefreshes == 0) {
-      notifier.afterInvalidations(callback);
+      callback.run();
     } else {
       barriers.add(callback);
     }
@@ -57,18 +72,6 @@ final class Listings {
 
   void expireUnwatched() {
     barrierMillis = Mount.now();
-    scannedUnwatched.forEach(notifier::invalidate);
-    scannedUnwatched.clear();
-  }
-
-  void invalidateEntry(Inode directory, String name) {
-    notifier.invalidate(directory, name);
-  }
-
-  void recordScan(Inode directory) {
-    if (!directory.isWatched()) {
-      scannedUnwatched.add(directory);
-    }
   }
 
   /** Fetches the first page of a directory, unless that is already under way. */
@@ -133,6 +136,7 @@ final class Listings {
       boolean wasWatched = listing.isWatched;
       inodes.dropNames(directory, inode -> wasWatched || inode.lookups == 0);
       listing.isWatched = isWatched;
+      directory.wasWatched |= isWatched;
       if (isWatched) {
         List.copyOf(listing.entries.keySet())
             .forEach(name -> runRefreshStep(onDone -> lookUp(directory, name, onDone)));
@@ -217,7 +221,7 @@ final class Listings {
 
   /** Revalidates a directory's cached entries against the home after events were lost. */
   void refresh(Inode directory) {
-    if (directory.listing == null) {
+    if (!directory.isWatched()) {
       return;
     }
     runRefreshStep(
@@ -252,7 +256,7 @@ final class Listings {
           if (--pendingRefreshes == 0) {
             List<Runnable> pendingBarriers = List.copyOf(barriers);
             barriers.clear();
-            pendingBarriers.forEach(notifier::afterInvalidations);
+            pendingBarriers.forEach(Runnable::run);
           }
         });
   }

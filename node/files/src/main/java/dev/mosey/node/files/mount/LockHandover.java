@@ -10,7 +10,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 
 /**
  * Hands a migrating task's locks to its home, and takes them over on the next host. {@code
@@ -61,35 +60,24 @@ final class LockHandover {
     Attempt attempt = request.attempt;
     boolean isLocked =
         locks.ownersOf(attempt).stream().anyMatch(lockOwner -> lockOwner.inode == handle.inode);
-    IntConsumer sendReply =
-        errno -> {
-          if (errno == 0) {
-            device
-                .begin()
-                .putLong(0)
-                .putLong(0)
-                .putInt(isLocked ? Flags.F_WRLCK : Flags.F_UNLCK)
-                .putInt(0);
-            device.send(request);
-          } else {
-            device.reply(request, errno);
-          }
+    Runnable sendReply =
+        () -> {
+          device
+              .begin()
+              .putLong(0)
+              .putLong(0)
+              .putInt(isLocked ? Flags.F_WRLCK : Flags.F_UNLCK)
+              .putInt(0);
+          device.send(request);
         };
     if (!isLocked && !attempt.handover.isAdopting) {
-      sendReply.accept(0);
+      sendReply.run();
       return;
     }
     // The home executes requests in order, so the second reply completes both.
-    handles.whenOpen(
-        handle,
-        errno -> {
-          if (errno != 0) {
-            sendReply.accept(errno);
-            return;
-          }
-          transfer(attempt, handle, owner, LockKind.RANGE, label, () -> {});
-          transfer(attempt, handle, owner, LockKind.WHOLE_FILE, label, () -> sendReply.accept(0));
-        });
+
+    transfer(attempt, handle, owner, LockKind.RANGE, label, () -> {});
+    transfer(attempt, handle, owner, LockKind.WHOLE_FILE, label, sendReply);
   }
 
   /** A failure shows when the handover is completed, because the owner is missing then. */

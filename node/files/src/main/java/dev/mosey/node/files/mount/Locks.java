@@ -106,21 +106,11 @@ final class Locks {
   }
 
   private void send(Op op, LockRequest lockRequest, HomeLink.Reply reply) {
-    handles.whenOpen(
-        lockRequest.handle(),
-        errno -> {
-          if (errno != 0) {
-            reply.accept(errno, new Frame(0));
-            return;
-          }
-          HomeLink.Call call = home.begin(op, lockRequest.request().attempt);
-          call.frame
-              .put(lockRequest.handle().number)
-              .put(lockRequest.owner())
-              .put(lockRequest.kind());
-          call.frame.put(lockRequest.type()).put(lockRequest.first()).put(lockRequest.length());
-          home.send(call, reply);
-        });
+
+    HomeLink.Call call = home.begin(op, lockRequest.request().attempt);
+    call.frame.put(lockRequest.handle().number).put(lockRequest.owner()).put(lockRequest.kind());
+    call.frame.put(lockRequest.type()).put(lockRequest.first()).put(lockRequest.length());
+    home.send(call, reply);
   }
 
   private void replyToTest(FuseRequest request, int errno, Frame reply) {

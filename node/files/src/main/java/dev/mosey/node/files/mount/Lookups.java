@@ -17,6 +17,7 @@ final class Lookups {
   private static final int DIRENT_HEADER_BYTES = 24;
   private static final long STATFS_LIFETIME_MILLIS = 1_000;
   private static final int DEVICE_BITS_SHIFT = 48;
+  private static final long RECENT_MILLIS = 60_000;
 
   private record Usage(long[] numbers, long expiryMillis) {}
 
@@ -26,6 +27,9 @@ final class Lookups {
   private final HomeLink home;
   private final Writes writes;
   private final HiddenNames hiddenNames;
+  private final Opens opens;
+  private final PathRetries retries;
+  private final Locks locks;
   private final Map<Long, Usage> usageByDevice = new HashMap<>();
 
   Lookups(
@@ -34,7 +38,13 @@ final class Lookups {
       Listings listings,
       HomeLink home,
       Writes writes,
-      HiddenNames hiddenNames) {
+      HiddenNames hiddenNames,
+      Opens opens,
+      PathRetries retries,
+      Locks locks) {
+    this.opens = opens;
+    this.retries = retries;
+    this.locks = locks;
     this.device = device;
     this.inodes = inodes;
     this.listings = listings;
@@ -46,17 +56,22 @@ final class Lookups {
   void lookup(FuseRequest request, Inode directory, String name) {
     Listing listing = inodes.listingOf(directory);
     Inode cachedInode = listing.entries.get(name);
-    boolean isCached =
-        cachedInode != null
-            ? listings.isFresh(listing.isWatched, cachedInode.fetchedMillis)
-            : (listing.isComplete || listing.absentNames.contains(name))
-                && listings.isFresh(listing.isWatched, listing.fetchedMillis);
+
     IntConsumer sendReply = errno -> replyLookup(request, directory, name, errno);
     if ((directory.attributes.access() & Flags.X_OK) == 0) {
       device.reply(request, Errno.EACCES);
-    } else if (isCached) {
+    } else if (isCached(request, listing, cachedInode, name)) {
       sendReply.accept(0);
-    } else if (listing.isLookedUpByName) {
+    } else if (listing.isWatched && (listing.isComplete || cachedInode != null)) {
+      listings.catchUp(
+          errno -> {
+            if (errno == 0 && !isKnown(directory, name)) {
+              lookup(request, directory, name);
+            } else {
+              sendReply.accept(errno);
+            }
+          });
+    } else if (listing.isLookedUpByName || (cachedInode == null && listing.isComplete)) {
       listings.lookUp(directory, name, sendReply);
     } else {
       listings.list(
@@ -72,20 +87,83 @@ final class Lookups {
     }
   }
 
+  /** Returns whether a lookup can do without the home. A missing name never can. */
+  private boolean isCached(FuseRequest request, Listing listing, Inode inode, String name) {
+    if (inode == null) {
+      return listing.isWatched
+          && listing.isComplete
+          && isJournalOfLockedFile(request, listing, name);
+    }
+    return listing.isWatched
+        ? !mayBeRecreated(inode)
+        : listings.isFresh(/* isWatched= */ false, inode.fetchedMillis);
+  }
+
+  /**
+   * An outdated entry would fail an exclusive creation. The kernel looks up a name that it knows
+   * only to create or replace it.
+   */
+  private static boolean mayBeRecreated(Inode inode) {
+    long ageMillis = System.currentTimeMillis() - inode.attributes.modifiedNanos() / 1_000_000;
+    return inode.lookups > 0 || inode.attributes.isDirectory() || ageMillis < RECENT_MILLIS;
+  }
+
+  /**
+   * SQLite looks for these files in each transaction, and its lock has just fetched all changes.
+   */
+  private boolean isJournalOfLockedFile(FuseRequest request, Listing listing, String name) {
+    if (!name.endsWith("-journal") && !name.endsWith("-wal")) {
+      return false;
+    }
+    Inode database = listing.entries.get(name.substring(0, name.lastIndexOf('-')));
+    return locks.ownersOf(request.attempt).stream().anyMatch(owner -> owner.inode == database);
+  }
+
+  private static boolean isKnown(Inode directory, String name) {
+    return directory.isWatched()
+        && (directory.listing.isComplete || directory.listing.entries.containsKey(name));
+  }
+
   private void replyLookup(FuseRequest request, Inode directory, String name, int errno) {
+    Inode inode = errno == 0 ? directory.listing.entries.get(name) : null;
+    if (inode == null) {
+      replyMissing(request, directory, name, errno);
+    } else if (request.isRetry && inode.attributes.type() == Flags.S_IFREG) {
+      opens.pin(
+          directory,
+          name,
+          pin -> {
+            Inode found = inodes.listingOf(directory).entries.get(name);
+            if (found == null) {
+              replyMissing(request, directory, name, 0);
+            } else {
+              retries.onFound(request, found, pin);
+              replyFound(request, directory, name, found);
+            }
+          });
+    } else {
+      if (request.isRetry) {
+        retries.onFound(request, inode, /* pin= */ null);
+      }
+      replyFound(request, directory, name, inode);
+    }
+  }
+
+  private void replyMissing(FuseRequest request, Inode directory, String name, int errno) {
+    if (retries.retryIfOutdatedMiss(request, directory, name, errno)) {
+      return;
+    }
     if (errno != 0) {
       // Nothing exists in a directory that has been removed.
       device.reply(request, directory.attributes.links() == 0 ? Errno.ENOENT : errno);
-      return;
+    } else {
+      device.replyEntry(
+          request, hiddenNames.find(request, directory, name), /* isWatched= */ false);
     }
-    Inode inode = directory.listing.entries.get(name);
-    if (inode == null) {
-      Inode link = hiddenNames.find(request, directory, name);
-      if (link == null && directory.isWatched()) {
-        inodes.setAbsent(directory, name);
-      }
-      device.replyEntry(request, link, link == null && directory.isWatched());
-    } else if (inode.lastWrite == null) {
+  }
+
+  private void replyFound(FuseRequest request, Inode directory, String name, Inode inode) {
+    if (inode.lastWrite == null) {
       device.replyEntry(request, inode, directory.isWatched());
     } else {
       // An older size would make the kernel cut off data that has already been written.
@@ -168,7 +246,7 @@ final class Lookups {
 
   private void replyItems(FuseRequest request, Inode directory, int from, int maxBytes) {
     List<Listing.Item> items = directory.listing.page.items();
-    listings.recordScan(directory);
+
     ByteBuffer out = device.begin();
     int end = out.position() + maxBytes;
     for (Listing.Item item : items.subList(from, items.size())) {

@@ -2,7 +2,7 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.files.linux.HeapTrimmer;
+import dev.mosey.node.files.linux.HelperHeap;
 import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.linux.Poller;
@@ -32,7 +32,7 @@ public final class Mount {
   private static final long START_NANOS = System.nanoTime();
 
   private final Poller poller = new Poller(4);
-  private final HeapTrimmer heap = new HeapTrimmer();
+  private final HelperHeap heap = new HelperHeap();
   private final FuseDevice device;
   private final HomeLink home;
   private final RequestDispatcher dispatcher;

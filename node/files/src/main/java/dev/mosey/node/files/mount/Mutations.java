@@ -6,8 +6,6 @@ import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
 import java.nio.ByteBuffer;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /**
@@ -21,28 +19,27 @@ final class Mutations {
   private static final int FATTR_MTIME = 1 << 5;
   private static final int FATTR_ATIME_NOW = 1 << 7;
   private static final int FATTR_MTIME_NOW = 1 << 8;
-  private static final int RETRIES_REMEMBERED_MAX = 1_000;
 
   private final FuseDevice device;
   private final InodeTable inodes;
-  private final Listings listings;
+
   private final HomeLink home;
   private final Handles handles;
   private final ChunkCache chunks;
 
-  /** For each thread, the name whose lookup the kernel was last made to retry. */
-  private final Map<Integer, String> retriedNames = new HashMap<>();
+  private final PathRetries retries;
 
   Mutations(
       FuseDevice device,
       InodeTable inodes,
-      Listings listings,
       HomeLink home,
       Handles handles,
-      ChunkCache chunks) {
+      ChunkCache chunks,
+      PathRetries retries) {
+    this.retries = retries;
     this.device = device;
     this.inodes = inodes;
-    this.listings = listings;
+
     this.home = home;
     this.handles = handles;
     this.chunks = chunks;
@@ -76,7 +73,7 @@ final class Mutations {
         file -> {
           Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
           Handle handle = handles.add(number, inode, flags, request.attempt);
-          handle.state = Handle.State.OPEN;
+
           if (request.isAnswered) {
             handles.release(handle);
           } else {
@@ -87,7 +84,7 @@ final class Mutations {
   }
 
   void remove(FuseRequest request, Inode directory, String name, boolean isDirectory) {
-    holdOpen(directory, name);
+
     changeEntry(
         request,
         Op.REMOVE,
@@ -118,7 +115,7 @@ final class Mutations {
             onDirectoryChanged(request, directory, Attributes.read(reply));
             onSuccess.accept(Attributes.read(reply));
           } else {
-            fail(request, name, errno);
+            fail(request, errno);
           }
         });
   }
@@ -142,7 +139,7 @@ final class Mutations {
   }
 
   void rename(FuseRequest request, Inode from, String name, Inode to, String newName, int flags) {
-    holdOpen(to, newName);
+
     home.send(
         Op.RENAME,
         request.attempt,
@@ -150,7 +147,7 @@ final class Mutations {
         call -> to.target().write(nameEntry(call, from, name).frame).put(newName).put(flags),
         (errno, reply) -> {
           if (errno != 0) {
-            fail(request, name, errno);
+            fail(request, errno);
             return;
           }
           onDirectoryChanged(request, from, Attributes.read(reply));
@@ -160,12 +157,15 @@ final class Mutations {
           updateLocal(Attributes.read(reply));
           // The kernel has moved the entries that it had cached. If the home's entries differed,
           // the rename counts as a remote change.
-          boolean isLocal = !request.isAnswered && isCached(from, name, targetAttributes);
+          boolean isLocal =
+              !request.isAnswered
+                  && isCached(from, name, targetAttributes)
+                  && !inodes.isNameOutdated(from, name);
           inodes.setEntry(to, newName, targetAttributes, isLocal);
           inodes.setEntry(from, name, sourceAttributes, isLocal);
           device.reply(request, 0);
           if (!isLocal) {
-            listings.invalidateEntry(to, newName);
+            inodes.invalidateName(to, newName, /* inode= */ null);
           }
         });
   }
@@ -173,13 +173,6 @@ final class Mutations {
   private static boolean isCached(Inode directory, String name, Attributes file) {
     Inode cached = directory.listing == null ? null : directory.listing.entries.get(name);
     return cached != null && file != null && cached.attributes.isSameFile(file);
-  }
-
-  private void holdOpen(Inode directory, String name) {
-    Inode inode = inodes.listingOf(directory).entries.get(name);
-    if (inode != null) {
-      handles.hold(inode);
-    }
   }
 
   private void updateLocal(Attributes file) {
@@ -190,7 +183,7 @@ final class Mutations {
   }
 
   private void onDirectoryChanged(FuseRequest request, Inode directory, Attributes attributes) {
-    retriedNames.remove(request.pid);
+
     inodes.listingOf(directory).isPageCurrent = false;
     if (request.isAnswered) {
       inodes.update(directory, attributes);
@@ -200,23 +193,15 @@ final class Mutations {
   }
 
   /**
-   * The kernel only creates names that it has cached as missing, and only removes names that it has
-   * cached as present. If another machine won the race, {@code ESTALE} makes the kernel repeat the
-   * lookup, so that the task's next {@code stat} agrees with the error. The kernel retries only
-   * once.
+   * If another machine has removed the name first, the kernel repeats the lookup, so that the
+   * task's next {@code stat} agrees with the error.
    */
-  private void fail(FuseRequest request, String name, int errno) {
-    boolean isRace = errno == Errno.EEXIST || errno == Errno.ENOENT;
-    if (retriedNames.size() > RETRIES_REMEMBERED_MAX) {
-      retriedNames.clear();
+  private void fail(FuseRequest request, int errno) {
+    if ((errno == Errno.ENOENT || errno == Errno.ESTALE) && !request.isRetry) {
+      retries.retry(request);
+    } else {
+      device.reply(request, errno == Errno.ESTALE ? Errno.ENOENT : errno);
     }
-    boolean isFirst = !name.equals(retriedNames.remove(request.pid));
-    if (isRace && isFirst) {
-      retriedNames.put(request.pid, name);
-    } else if (errno == Errno.ESTALE) {
-      listings.expireUnwatched();
-    }
-    device.reply(request, isRace && isFirst ? Errno.ESTALE : errno);
   }
 
   /**
@@ -265,7 +250,7 @@ final class Mutations {
           }
           inodes.update(inode, Attributes.read(reply));
           inodes.store(inode, Attributes.read(reply));
-          inode.deliveredBytes = 0;
+
           if (request.isAnswered) {
             inodes.invalidateContent(inode);
           }

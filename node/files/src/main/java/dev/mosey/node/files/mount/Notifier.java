@@ -36,7 +36,7 @@ final class Notifier {
 
   /** Drops a file's attributes and pages. Dirty pages of shared mappings are written first. */
   void invalidate(Inode inode) {
-    if (inode.lookups == 0) {
+    if (inode.lookups == 0 || (inode.attributes.isDirectory() && !inode.wasWatched)) {
       return;
     }
     long number = inode.number;
@@ -57,7 +57,9 @@ final class Notifier {
   }
 
   void invalidate(Inode directory, String name) {
-    submit(() -> sendEntry(directory.number, name));
+    if (directory.wasWatched) {
+      submit(() -> sendEntry(directory.number, name));
+    }
   }
 
   /** Runs the callback on the main thread once all earlier invalidations have taken effect. */

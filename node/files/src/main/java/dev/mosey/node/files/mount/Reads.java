@@ -16,15 +16,15 @@ final class Reads {
 
   private final FuseDevice device;
   private final HomeLink home;
-  private final Handles handles;
+
   private final ChunkCache chunks;
   private final Attempts attempts;
   private int chunksInFlight;
 
-  Reads(FuseDevice device, HomeLink home, Handles handles, ChunkCache chunks, Attempts attempts) {
+  Reads(FuseDevice device, HomeLink home, ChunkCache chunks, Attempts attempts) {
     this.device = device;
     this.home = home;
-    this.handles = handles;
+
     this.chunks = chunks;
     this.attempts = attempts;
   }
@@ -94,21 +94,14 @@ final class Reads {
   }
 
   private void fetch(Handle handle, long offset, int length, HomeLink.Reply reply) {
-    handles.whenOpen(
-        handle,
-        errno -> {
-          if (errno != 0) {
-            reply.accept(errno, new Frame(0));
-            return;
-          }
-          HomeLink.Call call = home.begin(Op.READ);
-          call.frame.put(handle.number).put(offset).put(length);
-          home.send(
-              call,
-              (error, data) -> {
-                handle.loseIfStale(handle.reader);
-                reply.accept(error, data);
-              });
+
+    HomeLink.Call call = home.begin(Op.READ);
+    call.frame.put(handle.number).put(offset).put(length);
+    home.send(
+        call,
+        (error, data) -> {
+          handle.loseIfStale(handle.reader);
+          reply.accept(error, data);
         });
   }
 
@@ -140,7 +133,7 @@ final class Reads {
       int from = Math.clamp(offset - start, 0, size);
       int count = Math.clamp(offset + length - start, 0, size) - from;
       out.put(chunk.data.slice(from, count));
-      chunk.inode.deliveredBytes += count;
+
       chunk.deliveredBytes += count;
       if (chunk.deliveredBytes >= size) {
         chunks.remove(chunk);

@@ -32,6 +32,8 @@ final class RequestDispatcher {
   private final Inode root;
   private final Listings listings;
   private final Handles handles;
+  private final PathRetries retries;
+  private final Opens opens;
   private final Reads reads;
   private final Writes writes;
   private final Lookups lookups;
@@ -55,22 +57,20 @@ final class RequestDispatcher {
     }
     ChunkCache chunks = new ChunkCache();
     listings = new Listings(inodes, home, notifier);
-    handles = new Handles(device, inodes, home, notifier, chunks);
-    reads = new Reads(device, home, handles, chunks, attempts);
+    handles = new Handles(device, home, chunks);
+    retries = new PathRetries(device, inodes, listings, handles);
+    opens = new Opens(device, inodes, listings, home, handles, chunks, retries);
+    reads = new Reads(device, home, chunks, attempts);
     writes = new Writes(device, inodes, home, chunks);
     HiddenNames hidden =
         new HiddenNames(
             inodes, home, attempts, path -> FileNames.of(layout.hostPath(FileNames.text(path))));
-    lookups = new Lookups(device, inodes, listings, home, writes, hidden);
-    mutations = new Mutations(device, inodes, listings, home, handles, chunks);
     locks = new Locks(device, inodes, listings, home, handles, notifier);
+    lookups = new Lookups(device, inodes, listings, home, writes, hidden, opens, retries, locks);
+    mutations = new Mutations(device, inodes, home, handles, chunks, retries);
     lifecycle =
         new AttemptLifecycle(device, inodes, listings, home, handles, locks, attempts, exports);
-    inodes.onChange(
-        inode -> {
-          chunks.drop(inode);
-          handles.hold(inode);
-        });
+    inodes.onChange(chunks::drop);
     home.listen(new HomeListener());
   }
 
@@ -94,20 +94,20 @@ final class RequestDispatcher {
 
   /** Returns whether {@link #tick} has work to do soon. */
   boolean hasTimedWork() {
-    return writes.hasBuffered() || home.hasDeferred() || handles.hasLocal() || locks.hasWaiters();
+    return writes.hasBuffered() || home.hasDeferred() || locks.hasWaiters();
   }
 
-  /** Runs deferred work: buffered writes, delayed opens, lock retries and cache eviction. */
+  /** Runs deferred work: buffered writes, lock retries and cache eviction. */
   void tick() {
     writes.sendBuffered();
     home.sendDeferred();
-    handles.holdLongOpenFiles();
+
     locks.retry();
     inodes.prune();
   }
 
   void tickEverySecond() {
-    listings.expireUnwatched();
+    retries.expire();
   }
 
   void dispatch(FuseRequest request) {
@@ -136,6 +136,7 @@ final class RequestDispatcher {
       if (inode == root) {
         handleRootRequest(request);
       } else {
+        retries.classify(request);
         route(request, inode, in);
       }
     } catch (Errno e) {
@@ -161,7 +162,15 @@ final class RequestDispatcher {
 
   private void route(FuseRequest request, Inode inode, ByteBuffer in) {
     switch (request.opcode) {
-      case FuseRequest.LOOKUP -> lookups.lookup(request, inode, readName());
+      case FuseRequest.LOOKUP -> {
+        request.attempt = attempts.of(request.pid);
+        lookups.lookup(request, inode, readName());
+      }
+      case FuseRequest.OPENDIR -> {
+        request.attempt = attempts.of(request.pid);
+        opens.openDirectory(request, inode);
+      }
+      case FuseRequest.RELEASEDIR -> device.reply(request, 0);
       case FuseRequest.GETATTR -> lookups.getAttributes(request, inode);
       case FuseRequest.ACCESS -> lookups.access(request, inode, in.getInt());
       case FuseRequest.STATFS -> lookups.statfs(request, inode);
@@ -174,7 +183,7 @@ final class RequestDispatcher {
       case FuseRequest.OPEN -> {
         int flags = in.getInt();
         if ((flags & Flags.O_ACCMODE) == Flags.O_RDONLY || mayChange(request)) {
-          handles.open(request, inode, flags, request.attempt);
+          opens.open(request, inode, flags);
         }
       }
       case FuseRequest.READ ->
@@ -217,7 +226,7 @@ final class RequestDispatcher {
           case FuseRequest.FSYNCDIR -> () -> mutations.sync(request, inode, /* handle= */ null);
           case FuseRequest.GETLK, FuseRequest.SETLK, FuseRequest.SETLKW ->
               () -> lifecycle.lock(request, in);
-          // For OPENDIR, this tells the kernel to open directories without asking.
+
           default -> throw new Errno(Errno.ENOSYS);
         };
     if (mayChange(request)) {

@@ -1,6 +1,6 @@
 package dev.mosey.node.files.server;
 
-import dev.mosey.node.files.linux.HeapTrimmer;
+import dev.mosey.node.files.linux.HelperHeap;
 import dev.mosey.node.files.linux.Poller;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.undo.UndoLog;
@@ -51,7 +51,7 @@ public final class FileServer {
   private final AtomicInteger rollbacks = new AtomicInteger();
   private final Map<String, MountSession> sessions = new ConcurrentHashMap<>();
   private final Poller poller = new Poller(2);
-  private final HeapTrimmer heap = new HeapTrimmer();
+  private final HelperHeap heap = new HelperHeap();
   private FrameSocket control;
   private long connectedMillis = now();
   private long lastBusyMillis = now();

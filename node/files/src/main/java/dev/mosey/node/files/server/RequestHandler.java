@@ -176,6 +176,9 @@ final class RequestHandler {
   }
 
   private void execute(Op op, long attempt, Frame request, Frame reply) {
+    if (op == Op.OPEN || op == Op.LOOKUP || op == Op.LIST) {
+      feed.flush(); // The mount checks the path that led to the request.
+    }
     switch (op) {
       case ATTACH -> attach(attempt, request, reply);
       case DETACH -> detach(attempt);

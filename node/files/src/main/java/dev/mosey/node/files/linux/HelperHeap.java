@@ -1,7 +1,7 @@
 package dev.mosey.node.files.linux;
 
 /** Returns a helper's heap to the system after a burst of work, which an idle JVM never does. */
-public final class HeapTrimmer {
+public final class HelperHeap {
   private static final long INTERVAL_MILLIS = 10_000;
   private static final long GROWTH_BYTES = 8 << 20;
 

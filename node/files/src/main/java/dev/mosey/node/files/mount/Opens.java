@@ -1,0 +1,147 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.FileId;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.node.files.wire.Target;
+import dev.mosey.policy.files.CachePolicy;
+import java.util.function.Consumer;
+
+/**
+ * Opens files and directories with close-to-open consistency: each open asks the home, and waits
+ * until the home's earlier changes have reached the kernel.
+ */
+final class Opens {
+  private static final long COARSE_TIMESTAMP_NANOS = 2_000_000_000;
+  private static final int FMODE_EXEC = 0x20;
+  private static final int FOPEN_CACHE_DIR = 1 << 3;
+
+  private final FuseDevice device;
+  private final InodeTable inodes;
+  private final Listings listings;
+  private final HomeLink home;
+  private final Handles handles;
+  private final ChunkCache chunks;
+  private final PathRetries retries;
+
+  Opens(
+      FuseDevice device,
+      InodeTable inodes,
+      Listings listings,
+      HomeLink home,
+      Handles handles,
+      ChunkCache chunks,
+      PathRetries retries) {
+    this.device = device;
+    this.inodes = inodes;
+    this.listings = listings;
+    this.home = home;
+    this.handles = handles;
+    this.chunks = chunks;
+    this.retries = retries;
+  }
+
+  void open(FuseRequest request, Inode inode, int flags) {
+    Attempt writer = (flags & Flags.O_ACCMODE) == Flags.O_RDONLY ? null : request.attempt;
+    int length = writer != null || inode.isCacheCurrent ? 0 : CachePolicy.CHUNK_BYTES;
+    long number = handles.nextNumber();
+    // No notice reports that an unwatched file was replaced, so the home must check its path.
+    Target target =
+        inode.isWatched() || request.isRetry
+            ? inode.target()
+            : new Target(0, inode.path(), inode.attributes.id());
+    HomeLink.Call call = home.begin(Op.OPEN, writer);
+    target.write(call.frame).put(number).put(flags).put(length);
+    home.send(
+        call,
+        (errno, reply) -> {
+          retries.onOpened(request);
+          if (errno != 0) {
+            fail(request, inode, errno);
+            return;
+          }
+          inodes.update(inode, Attributes.read(reply));
+          Handle handle = handles.add(number, inode, flags, writer);
+          if (length > 0 && inode.lastWrite == null) {
+            chunks.putFirst(inode, reply.remainingBytes());
+          }
+          listings.afterNotices(() -> complete(request, handle));
+        });
+  }
+
+  private void fail(FuseRequest request, Inode inode, int errno) {
+    if (retries.isOutdated(request, inode) || (errno == Errno.ESTALE && !request.isRetry)) {
+      retries.retry(request);
+    } else {
+      device.reply(request, errno);
+    }
+  }
+
+  private void complete(FuseRequest request, Handle handle) {
+    Inode inode = handle.inode;
+    boolean executes = (handle.flags & FMODE_EXEC) != 0;
+    if (retries.isOutdated(request, inode)) {
+      retries.retry(request);
+    } else if (executes && (inode.attributes.access() & Flags.X_OK) == 0) {
+      device.reply(request, Errno.EACCES);
+    }
+    long age = System.currentTimeMillis() * 1_000_000 - inode.attributes.changedNanos();
+    inode.isCacheCurrent &= inode.isWatched() || age > COARSE_TIMESTAMP_NANOS;
+    handles.replyWithHandle(request, handle, device.begin());
+  }
+
+  /** Opens whichever file has a name now, and updates the entry. Passes null on failure. */
+  void pin(Inode directory, String name, Consumer<Handle> callback) {
+    long number = handles.nextNumber();
+    HomeLink.Call call = home.begin(Op.OPEN);
+    new Target(0, directory.path() + "/" + name, FileId.ANY)
+        .write(call.frame)
+        .put(number)
+        .put(Flags.O_RDONLY)
+        .put(0);
+    long generation = inodes.generation();
+    home.send(
+        call,
+        (errno, reply) -> {
+          if (errno != 0) {
+            callback.accept(null);
+          } else if (directory.hasMovedSince(generation)) {
+            handles.release(handles.add(number, directory, Flags.O_RDONLY, /* writer= */ null));
+            callback.accept(null);
+          } else {
+            Inode inode =
+                inodes.setEntry(directory, name, Attributes.read(reply), /* isLocal= */ false);
+            callback.accept(handles.add(number, inode, Flags.O_RDONLY, /* writer= */ null));
+          }
+        });
+  }
+
+  void openDirectory(FuseRequest request, Inode directory) {
+    // mosd-view opens an export in order to announce its attempt.
+    if (request.attempt == null) {
+      replyDirectory(request, directory);
+      return;
+    }
+    listings.catchUp(
+        errno ->
+            listings.afterNotices(
+                () -> {
+                  if (retries.isOutdated(request, directory)) {
+                    retries.retry(request);
+                  } else {
+                    replyDirectory(request, directory);
+                  }
+                }));
+  }
+
+  private void replyDirectory(FuseRequest request, Inode directory) {
+    if (directory.listing != null && !directory.isWatched()) {
+      directory.listing.isPageCurrent = false;
+    }
+    int flags = directory.isWatched() ? FOPEN_CACHE_DIR | Handles.FOPEN_KEEP_CACHE : 0;
+    device.begin().putLong(0).putInt(flags).putInt(0);
+    device.send(request);
+  }
+}

@@ -1,0 +1,159 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Makes the kernel repeat a path lookup that may have used outdated names. After {@code ESTALE},
+ * Linux looks up every component again, but only once per system call. Requests do not show whether
+ * they belong to such a retry, so this class follows each thread.
+ */
+final class PathRetries {
+  /** A retry can end without a request, for example with a successful {@code stat}. */
+  private static final long RETRY_MILLIS = 1_000;
+
+  private static final long THREAD_LIFETIME_MILLIS = 60_000;
+
+  /**
+   * The variants of open, stat, access, execve and chdir. Others, such as mkdir, do not retry a
+   * failed lookup.
+   */
+  private static final Set<Integer> RETRIED_CALLS =
+      Flags.IS_ARM
+          ? Set.of(56, 437, 79, 291, 48, 439, 221, 49)
+          : Set.of(2, 85, 257, 437, 4, 6, 262, 332, 21, 269, 439, 59, 80);
+
+  private static final class ThreadState {
+    /** No current lookup of the thread uses a name that was outdated in this generation. */
+    long generation;
+
+    long activeMillis;
+    boolean isRetrying;
+    FuseRequest lastRequest;
+
+    /** The file or directory that the retry has reached. */
+    long node;
+
+    /** Keeps the file that the retry has found from vanishing before it is opened; or null. */
+    Handle pin;
+
+    /** The missing entry that ended the last retry. The kernel may ask for it a second time. */
+    String missingEntry;
+  }
+
+  private final FuseDevice device;
+  private final InodeTable inodes;
+  private final Listings listings;
+  private final Handles handles;
+  private final Procfs procfs = new Procfs();
+  private final Map<Integer, ThreadState> threads = new HashMap<>();
+
+  PathRetries(FuseDevice device, InodeTable inodes, Listings listings, Handles handles) {
+    this.device = device;
+    this.inodes = inodes;
+    this.listings = listings;
+    this.handles = handles;
+  }
+
+  /** Sets {@link FuseRequest#isRetry} of a new request. */
+  void classify(FuseRequest request) {
+    ThreadState thread = threads.get(request.pid);
+    if (thread == null || !thread.isRetrying) {
+      return;
+    }
+    thread.lastRequest = request;
+    thread.activeMillis = Mount.now();
+    switch (request.opcode) {
+      case FuseRequest.LOOKUP, FuseRequest.GETATTR, FuseRequest.READLINK -> request.isRetry = true;
+      default -> {
+        boolean opens = request.opcode == FuseRequest.OPEN || request.opcode == FuseRequest.OPENDIR;
+        request.isRetry = !opens || request.node == thread.node;
+        thread.isRetrying = false;
+      }
+    }
+  }
+
+  void retry(FuseRequest request) {
+    ThreadState thread = stateOf(request);
+    thread.isRetrying = true;
+    thread.node = request.node;
+    listings.expireUnwatched();
+    device.reply(request, Errno.ESTALE);
+  }
+
+  /** Returns whether the path to a file needs a retry. The home's changes must have arrived. */
+  boolean isOutdated(FuseRequest request, Inode inode) {
+    if (inodes.generation() == 0) {
+      return false;
+    }
+    ThreadState thread = stateOf(request);
+    long generation = thread.generation;
+    thread.generation = inodes.settledGeneration();
+    return !request.isRetry && inodes.isPathOutdated(inode, generation);
+  }
+
+  /** Handles a name that was not found, which ends a retry. Returns true if it starts one. */
+  boolean retryIfOutdatedMiss(FuseRequest request, Inode directory, String name, int errno) {
+    if (inodes.generation() == 0 && !request.isRetry && errno != Errno.ESTALE) {
+      return false;
+    }
+    ThreadState thread = stateOf(request);
+    String entry = inodes.generation() + "/" + directory.number + "/" + name;
+    boolean mayRetry = !request.isRetry && !entry.equals(thread.missingEntry);
+    thread.missingEntry = request.isRetry ? entry : null;
+    thread.isRetrying = false;
+    if ((isOutdated(request, directory) || errno == Errno.ESTALE)
+        && mayRetry
+        && RETRIED_CALLS.contains(procfs.systemCall(request.pid))) {
+      retry(request);
+    }
+    return request.isAnswered;
+  }
+
+  /** Records the result of a retry's lookup. The pin is null unless it is a readable file. */
+  void onFound(FuseRequest request, Inode inode, Handle pin) {
+    ThreadState thread = stateOf(request);
+    unpin(thread);
+    thread.node = inode.number;
+    thread.pin = pin;
+  }
+
+  void onOpened(FuseRequest request) {
+    if (request.isRetry) {
+      unpin(stateOf(request));
+    }
+  }
+
+  void expire() {
+    long now = Mount.now();
+    for (ThreadState thread : threads.values()) {
+      if (!thread.lastRequest.isAnswered) {
+        thread.activeMillis = now;
+      } else if (now - thread.activeMillis > RETRY_MILLIS) {
+        thread.isRetrying = false;
+        unpin(thread);
+      }
+    }
+    threads.values().removeIf(thread -> now - thread.activeMillis > THREAD_LIFETIME_MILLIS);
+  }
+
+  private void unpin(ThreadState thread) {
+    if (thread.pin != null) {
+      handles.release(thread.pin);
+      thread.pin = null;
+    }
+  }
+
+  private ThreadState stateOf(FuseRequest request) {
+    ThreadState thread = threads.computeIfAbsent(request.pid, unused -> new ThreadState());
+    if (request.attempt != null) {
+      thread.generation = Math.max(thread.generation, request.attempt.startGeneration);
+    }
+    thread.lastRequest = request;
+    thread.activeMillis = Mount.now();
+    return thread;
+  }
+}

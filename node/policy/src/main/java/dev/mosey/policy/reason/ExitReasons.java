@@ -104,6 +104,11 @@ public final class ExitReasons {
     return new Reason(Cause.OUTPUT_FAILED, home + " rejected a write to " + pathAndError);
   }
 
+  /** The task was killed because another machine interfered with one of its mounted files. */
+  public static Reason fileConflict(String pathAndExplanation) {
+    return new Reason(Cause.OUTPUT_FAILED, "conflict on " + pathAndExplanation);
+  }
+
   /** The task failed after it looked for a path that is hidden by default. */
   public static Reason notExported(String path) {
     return new Reason(

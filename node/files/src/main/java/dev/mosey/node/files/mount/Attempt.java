@@ -6,6 +6,8 @@ import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Outcome;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /** One attempt of a task that uses the mount. */
 final class Attempt {
@@ -14,6 +16,7 @@ final class Attempt {
 
   final AttemptKey key;
   final UncommittedChanges uncommitted = new UncommittedChanges();
+  final Map<Inode, OpenDirectory> openDirectories = new LinkedHashMap<>();
   Outcome outcome = Outcome.DELIVERED;
 
   /** Explains an outcome other than {@code DELIVERED}. */
@@ -24,6 +27,9 @@ final class Attempt {
 
   boolean isAttached;
 
+  /** False with a home of version 0.2.0, which takes whole pages of mapped files. */
+  boolean canMerge;
+
   /** The {@link InodeTable#settledGeneration} when the attempt started. */
   long startGeneration;
 
@@ -33,6 +39,7 @@ final class Attempt {
   /** True once a change or lock request has been sent to the home for this attempt. */
   boolean hasChanges;
 
+  long bytesInFlight;
   long transferredBytes;
   long waitedMillis;
 
@@ -41,8 +48,9 @@ final class Attempt {
     this.key = key;
   }
 
+  /** Returns whether the attempt must not continue. */
   boolean isLost() {
-    return outcome == Outcome.LOST;
+    return outcome == Outcome.LOST || outcome == Outcome.CONFLICT;
   }
 
   /** From now on the attempt's changes are held back until its daemon has killed it. */
@@ -50,6 +58,14 @@ final class Attempt {
     if (!isLost()) {
       outcome = Outcome.LOST;
       reason = lossReason;
+    }
+  }
+
+  /** Like {@link #markLost}, but the task is not restarted. */
+  void markConflict(Inode file, String explanation) {
+    if (!isLost()) {
+      outcome = Outcome.CONFLICT;
+      reason = FileNames.displayName(file.path()) + ": " + explanation;
     }
   }
 

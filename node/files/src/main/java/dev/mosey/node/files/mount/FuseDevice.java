@@ -70,6 +70,12 @@ final class FuseDevice {
     return input.bytes();
   }
 
+  /** Copies the last request's arguments, and returns the action that makes them current again. */
+  Runnable saveArguments() {
+    byte[] copy = input.copy(0, input.bytes().limit());
+    return () -> input.bytes().clear().put(copy).flip().position(IN_HEADER_BYTES);
+  }
+
   /** Reads a name from the arguments. */
   String readName() {
     String name = input.nameAt(input.bytes().position());
@@ -119,7 +125,7 @@ final class FuseDevice {
     int kernelFlags = in.getInt(IN_HEADER_BYTES + 12);
     int kernelFlags2 = in.remaining() > 16 ? in.getInt(IN_HEADER_BYTES + 16) : 0;
     ByteBuffer out = begin().putInt(7).putInt(38).putInt(readAhead).putInt(FEATURES & kernelFlags);
-    out.putShort((short) 1024).putShort((short) 768); // background requests: maximum, congested
+    out.putShort((short) 128).putShort((short) 96); // background requests: maximum, congested
     out.putInt(TRANSFER_BYTES_MAX).putInt(1); // time granularity in nanoseconds
     out.putShort((short) (TRANSFER_BYTES_MAX / 4096)).putShort((short) 0);
     out.putInt(DIRECT_IO_ALLOW_MMAP & kernelFlags2).put(new byte[28]);

@@ -67,4 +67,24 @@ final class FuseRequest {
     this.node = node;
     this.pid = pid;
   }
+
+  /** Returns whether the request is part of a system call that names a file. */
+  boolean usesPath() {
+    return switch (opcode) {
+      case LOOKUP,
+          OPEN,
+          OPENDIR,
+          CREATE,
+          MKNOD,
+          MKDIR,
+          SYMLINK,
+          LINK,
+          UNLINK,
+          RMDIR,
+          RENAME,
+          RENAME2 ->
+          true;
+      default -> false;
+    };
+  }
 }

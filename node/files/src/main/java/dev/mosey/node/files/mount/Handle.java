@@ -1,5 +1,7 @@
 package dev.mosey.node.files.mount;
 
+import dev.mosey.node.files.linux.Flags;
+
 /** One open file description of a task. */
 final class Handle {
 
@@ -19,6 +21,15 @@ final class Handle {
   /** The attempt that last read through this handle, or null. */
   Attempt reader;
 
+  /** The attempt that runs this file as a program, or null. */
+  Attempt executor;
+
+  /** Whether another machine has changed the file since it was opened. */
+  boolean hasSeenOtherWriter;
+
+  /** Whether the task has written under a directory lock that it took after opening the file. */
+  boolean predatesDirectoryLock;
+
   boolean hasLocked;
   long nextReadOffset;
   long lastChunk;
@@ -33,6 +44,10 @@ final class Handle {
 
   boolean isWritable() {
     return attempt != null;
+  }
+
+  boolean canWriteThroughMapping() {
+    return (flags & Flags.O_ACCMODE) == Flags.O_RDWR;
   }
 
   /** Restarts an attempt that uses a stale handle, because the program may ignore the error. */

@@ -53,6 +53,9 @@ final class Handles {
   /** Registers a file that the home has opened. The writer is null if it is read-only. */
   Handle add(long number, Inode inode, int flags, Attempt writer) {
     Handle handle = new Handle(number, inode, flags, writer);
+    if (handle.canWriteThroughMapping() && !inode.mayHaveWritableMapping()) {
+      inode.isCacheCurrent = false; // OriginalPages has not seen the cached pages.
+    }
     byNumber.put(number, handle);
     if (inode.handles == null) {
       inode.handles = new ArrayList<>(1);

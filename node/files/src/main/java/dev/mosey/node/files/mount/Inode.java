@@ -66,6 +66,27 @@ final class Inode {
     return false;
   }
 
+  boolean mayHaveWritableMapping() {
+    for (Handle handle : openHandles()) {
+      if (handle.canWriteThroughMapping()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Fails the tasks that run this file. Only the kernel that runs a program protects it. */
+  void onOverwritten() {
+    for (Handle handle : openHandles()) {
+      if (handle.executor != null) {
+        handle.executor.markConflict(
+            this,
+            "the program was overwritten while it ran; delete the file before you copy a new"
+                + " build");
+      }
+    }
+  }
+
   /** Returns whether the home reports changes of this file. */
   boolean isWatched() {
     if (attributes.isDirectory()) {

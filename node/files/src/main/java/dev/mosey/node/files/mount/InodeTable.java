@@ -89,6 +89,13 @@ final class InodeTable {
 
   /** Applies attributes that another machine may have changed. */
   void update(Inode inode, Attributes newAttributes) {
+    boolean isResized = inode.attributes.size() != newAttributes.size();
+    if (isResized || inode.attributes.modifiedNanos() != newAttributes.modifiedNanos()) {
+      inode.openHandles().forEach(handle -> handle.hasSeenOtherWriter = true);
+      if (isResized || !inode.isWatched()) {
+        inode.onOverwritten();
+      }
+    }
     boolean isSame =
         inode.attributes.isSameVersion(newAttributes)
             && inode.attributes.id().equals(newAttributes.id());

@@ -2,6 +2,7 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.EntryChange;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Notice;
@@ -201,19 +202,26 @@ final class Listings {
     if (inode != null && inode.attributes.isSameFile(attributes)) {
       inodes.update(inode, attributes);
       while (inode.listing != null && fields.hasMore()) {
-        onEntryChanged(inode, fields.readString(), fields.readBoolean(), Attributes.read(fields));
+        onEntryChanged(
+            inode, fields.readString(), fields.readEnum(EntryChange.ALL), Attributes.read(fields));
       }
     }
   }
 
-  private void onEntryChanged(Inode directory, String name, boolean wasWritten, Attributes file) {
+  private void onEntryChanged(Inode directory, String name, EntryChange change, Attributes file) {
     Inode oldInode = directory.listing.entries.get(name);
     boolean looksUnchanged =
         oldInode != null && file != null && oldInode.attributes.isSameVersion(file);
     Inode inode = inodes.setEntry(directory, name, file, /* isLocal= */ false);
+    if (inode != null && inode == oldInode && change == EntryChange.WRITTEN) {
+      inode.onOverwritten();
+    }
     if (inode != oldInode || (inode == null && !directory.listing.isComplete)) {
       inodes.invalidateContent(directory);
-    } else if (wasWritten && looksUnchanged && !file.isDirectory() && !inode.hasWriter()) {
+    } else if (change != EntryChange.METADATA
+        && looksUnchanged
+        && !file.isDirectory()
+        && !inode.hasWriter()) {
       // Timestamps can be too coarse to show a second write of the same size.
       inodes.invalidateContent(inode);
     }

@@ -9,6 +9,7 @@ import dev.mosey.node.files.wire.LockKind;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.policy.files.ByteRanges;
 import dev.mosey.policy.files.LockRecovery;
+import dev.mosey.policy.files.SharedMemoryFiles;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -134,7 +135,7 @@ final class Locks {
         (errno, reply) -> {
           if (errno == 0) {
             onLocked(lockRequest, Attributes.read(reply));
-          } else if (errno == Errno.EAGAIN && request.opcode == FuseRequest.SETLKW) {
+          } else if (errno == Errno.EAGAIN && mustWait(lockRequest)) {
             request.isWaitingForLock = true;
             long waitedMillis = Mount.now() - request.blockedSinceMillis;
             retries.add(
@@ -142,6 +143,31 @@ final class Locks {
           } else {
             device.reply(request, errno);
           }
+        });
+  }
+
+  /** LMDB's first user on a machine waits for its exclusive lock, so that it resets the mutexes. */
+  private boolean mustWait(LockRequest lock) {
+    Inode inode = lock.handle().inode;
+    return lock.request().opcode == FuseRequest.SETLKW
+        || (!owners.containsKey(inode)
+            && SharedMemoryFiles.isLmdb(inode.path(), lock.first(), lock.length()));
+  }
+
+  /** Tries to take a {@code flock} lock that lasts until its handle is released. */
+  void tryLock(Handle handle, Attempt attempt, boolean isExclusive, IntConsumer callback) {
+    HomeLink.Call call = home.begin(Op.LOCK, attempt);
+    call.frame.put(handle.number).put(handle.number).put(LockKind.WHOLE_FILE);
+    call.frame.put(isExclusive ? Flags.F_WRLCK : Flags.F_RDLCK).put(0).put(0);
+    home.send(
+        call,
+        (errno, reply) -> {
+          if (errno == 0) {
+            add(handle, LockKind.WHOLE_FILE, handle.number, attempt)
+                .ranges
+                .lock(0, Long.MAX_VALUE, isExclusive);
+          }
+          callback.accept(errno);
         });
   }
 
@@ -176,7 +202,7 @@ final class Locks {
 
   /** While this host has locks on SQLite's shared memory, no other machine can use that file. */
   private static boolean isSharedMemory(Inode inode) {
-    return !inode.links.isEmpty() && inode.links.getLast().name().endsWith("-shm");
+    return !inode.links.isEmpty() && SharedMemoryFiles.isSqlite(inode.links.getLast().name());
   }
 
   private void unlock(LockRequest lockRequest, IntConsumer callback) {
@@ -233,7 +259,7 @@ final class Locks {
       changes.discardWrites();
     }
     for (HomeLink.Call call : home.unansweredCalls(owner.attempt)) {
-      if (call.op == Op.WRITE) {
+      if (call.op == Op.WRITE || call.op == Op.MERGE) {
         call.needsReleasedLock = true;
         changes.addUnrecoverable(call.sequence);
       }

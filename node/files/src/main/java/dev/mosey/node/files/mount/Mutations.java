@@ -19,6 +19,7 @@ final class Mutations {
   private static final int FATTR_MTIME = 1 << 5;
   private static final int FATTR_ATIME_NOW = 1 << 7;
   private static final int FATTR_MTIME_NOW = 1 << 8;
+  private static final int FALLOC_FL_KEEP_SIZE = 1;
 
   private final FuseDevice device;
   private final InodeTable inodes;
@@ -232,7 +233,17 @@ final class Mutations {
 
   void fallocate(FuseRequest request, Inode inode, long offset, long length, int mode) {
     Frame fields = new Frame().put(mode).put(offset).put(length);
-    changeFile(request, Op.FALLOCATE, inode, fields, () -> device.reply(request, 0));
+    changeFile(
+        request,
+        Op.FALLOCATE,
+        inode,
+        fields,
+        () -> {
+          if (mode > FALLOC_FL_KEEP_SIZE) {
+            inodes.invalidateContent(inode); // The kernel zeroes parts of cached pages.
+          }
+          device.reply(request, 0);
+        });
   }
 
   private void changeFile(

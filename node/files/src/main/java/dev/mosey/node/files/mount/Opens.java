@@ -25,6 +25,7 @@ final class Opens {
   private final Handles handles;
   private final ChunkCache chunks;
   private final PathRetries retries;
+  private final DirectoryLocks directoryLocks;
 
   Opens(
       FuseDevice device,
@@ -33,7 +34,9 @@ final class Opens {
       HomeLink home,
       Handles handles,
       ChunkCache chunks,
-      PathRetries retries) {
+      PathRetries retries,
+      DirectoryLocks directoryLocks) {
+    this.directoryLocks = directoryLocks;
     this.device = device;
     this.inodes = inodes;
     this.listings = listings;
@@ -87,6 +90,7 @@ final class Opens {
     } else if (executes && (inode.attributes.access() & Flags.X_OK) == 0) {
       device.reply(request, Errno.EACCES);
     }
+    handle.executor = executes ? request.attempt : null;
     long age = System.currentTimeMillis() * 1_000_000 - inode.attributes.changedNanos();
     inode.isCacheCurrent &= inode.isWatched() || age > COARSE_TIMESTAMP_NANOS;
     handles.replyWithHandle(request, handle, device.begin());
@@ -141,7 +145,7 @@ final class Opens {
       directory.listing.isPageCurrent = false;
     }
     int flags = directory.isWatched() ? FOPEN_CACHE_DIR | Handles.FOPEN_KEEP_CACHE : 0;
-    device.begin().putLong(0).putInt(flags).putInt(0);
+    device.begin().putLong(directoryLocks.onOpen(request, directory)).putInt(flags).putInt(0);
     device.send(request);
   }
 }

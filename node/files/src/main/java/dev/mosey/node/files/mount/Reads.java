@@ -14,14 +14,24 @@ final class Reads {
   /** Bounds the queue in front of other requests, and the host's share of the home's link. */
   private static final int CHUNKS_IN_FLIGHT_MAX = 16;
 
+  /** Only direct I/O sets this flag. */
+  private static final int FUSE_READ_LOCKOWNER = 2;
+
   private final FuseDevice device;
   private final HomeLink home;
 
   private final ChunkCache chunks;
   private final Attempts attempts;
+  private final OriginalPages originals;
   private int chunksInFlight;
 
-  Reads(FuseDevice device, HomeLink home, ChunkCache chunks, Attempts attempts) {
+  Reads(
+      FuseDevice device,
+      HomeLink home,
+      ChunkCache chunks,
+      Attempts attempts,
+      OriginalPages originals) {
+    this.originals = originals;
     this.device = device;
     this.home = home;
 
@@ -29,7 +39,11 @@ final class Reads {
     this.attempts = attempts;
   }
 
-  void read(FuseRequest request, Handle handle, long offset, int length) {
+  /** Handles a READ request. The buffer is positioned at the {@code offset} argument. */
+  void read(FuseRequest request, Handle handle, ByteBuffer in) {
+    long offset = in.getLong();
+    int length = in.getInt();
+    boolean fillsPages = (in.getInt() & FUSE_READ_LOCKOWNER) == 0;
     Attempt attempt = attempts.of(request.pid);
     if (attempt != null) {
       handle.reader = attempt;
@@ -42,7 +56,16 @@ final class Reads {
     handle.nextReadOffset = offset + length;
     // The rest of a chunk would be dropped again by the next write or lock.
     if (!usesChunks || handle.inode.hasWriter() || handle.hasLocked) {
-      fetch(handle, offset, length, (errno, data) -> replyUncached(request, errno, data));
+      fetch(
+          handle,
+          offset,
+          length,
+          (errno, data) -> {
+            if (errno == 0 && fillsPages && handle.inode.mayHaveWritableMapping()) {
+              originals.put(handle.inode, offset, length, data.remainingBytes());
+            }
+            replyUncached(request, errno, data);
+          });
       return;
     }
     long last = (offset + length - 1) / CHUNK_BYTES;

@@ -39,6 +39,8 @@ final class RequestDispatcher {
   private final Lookups lookups;
   private final Mutations mutations;
   private final Locks locks;
+  private final DirectoryLocks directoryLocks;
+  private final OriginalPages originals = new OriginalPages();
   private final AttemptLifecycle lifecycle;
 
   /**
@@ -59,13 +61,15 @@ final class RequestDispatcher {
     listings = new Listings(inodes, home, notifier);
     handles = new Handles(device, home, chunks);
     retries = new PathRetries(device, inodes, listings, handles);
-    opens = new Opens(device, inodes, listings, home, handles, chunks, retries);
-    reads = new Reads(device, home, chunks, attempts);
-    writes = new Writes(device, inodes, home, chunks);
+    locks = new Locks(device, inodes, listings, home, handles, notifier);
+    directoryLocks = new DirectoryLocks(home, handles, locks);
+    opens = new Opens(device, inodes, listings, home, handles, chunks, retries, directoryLocks);
+    reads = new Reads(device, home, chunks, attempts, originals);
+    writes = new Writes(device, inodes, home, chunks, originals);
     HiddenNames hidden =
         new HiddenNames(
             inodes, home, attempts, path -> FileNames.of(layout.hostPath(FileNames.text(path))));
-    locks = new Locks(device, inodes, listings, home, handles, notifier);
+
     lookups = new Lookups(device, inodes, listings, home, writes, hidden, opens, retries, locks);
     mutations = new Mutations(device, inodes, home, handles, chunks, retries);
     lifecycle =
@@ -94,7 +98,10 @@ final class RequestDispatcher {
 
   /** Returns whether {@link #tick} has work to do soon. */
   boolean hasTimedWork() {
-    return writes.hasBuffered() || home.hasDeferred() || locks.hasWaiters();
+    return writes.hasBuffered()
+        || home.hasDeferred()
+        || locks.hasWaiters()
+        || directoryLocks.hasTimedWork();
   }
 
   /** Runs deferred work: buffered writes, lock retries and cache eviction. */
@@ -103,11 +110,15 @@ final class RequestDispatcher {
     home.sendDeferred();
 
     locks.retry();
+    directoryLocks.tick();
     inodes.prune();
   }
 
   void tickEverySecond() {
     retries.expire();
+    if (attempts.all().isEmpty()) {
+      originals.clear();
+    }
   }
 
   void dispatch(FuseRequest request) {
@@ -126,7 +137,11 @@ final class RequestDispatcher {
         }
       }
       case FuseRequest.INIT -> device.replyInit(request);
-      default -> handle(request, in);
+      default -> {
+        request.attempt = request.usesPath() ? attempts.of(request.pid) : null;
+        retries.classify(request);
+        handle(request, in);
+      }
     }
   }
 
@@ -135,14 +150,22 @@ final class RequestDispatcher {
       Inode inode = inodes.get(request.node);
       if (inode == root) {
         handleRootRequest(request);
+      } else if (request.attempt != null && !directoryLocks.areGranted(request)) {
+        Runnable restoreArguments = device.saveArguments();
+        directoryLocks.await(
+            () -> {
+              if (!request.isAnswered) {
+                restoreArguments.run();
+                handle(request, in);
+              }
+            });
       } else {
-        retries.classify(request);
         route(request, inode, in);
       }
     } catch (Errno e) {
       device.reply(request, e.number());
     }
-    if (!request.isAnswered) {
+    if (!request.isAnswered && request.blockedSinceMillis == 0) {
       request.blockedSinceMillis = Mount.now();
       device.blockedRequests().put(request.unique, request);
       if (request.attempt == null) {
@@ -162,15 +185,12 @@ final class RequestDispatcher {
 
   private void route(FuseRequest request, Inode inode, ByteBuffer in) {
     switch (request.opcode) {
-      case FuseRequest.LOOKUP -> {
-        request.attempt = attempts.of(request.pid);
-        lookups.lookup(request, inode, readName());
+      case FuseRequest.LOOKUP -> lookups.lookup(request, inode, readName());
+      case FuseRequest.OPENDIR -> opens.openDirectory(request, inode);
+      case FuseRequest.RELEASEDIR -> {
+        directoryLocks.onRelease(in.getLong());
+        device.reply(request, 0);
       }
-      case FuseRequest.OPENDIR -> {
-        request.attempt = attempts.of(request.pid);
-        opens.openDirectory(request, inode);
-      }
-      case FuseRequest.RELEASEDIR -> device.reply(request, 0);
       case FuseRequest.GETATTR -> lookups.getAttributes(request, inode);
       case FuseRequest.ACCESS -> lookups.access(request, inode, in.getInt());
       case FuseRequest.STATFS -> lookups.statfs(request, inode);
@@ -186,9 +206,12 @@ final class RequestDispatcher {
           opens.open(request, inode, flags);
         }
       }
-      case FuseRequest.READ ->
-          reads.read(request, handles.get(in.getLong()), in.getLong(), in.getInt());
-      case FuseRequest.WRITE -> writes.write(request, handles.get(in.getLong()), in);
+      case FuseRequest.READ -> reads.read(request, handles.get(in.getLong()), in);
+      case FuseRequest.WRITE -> {
+        Handle handle = handles.get(in.getLong());
+        directoryLocks.onWrite(request, handle);
+        writes.write(request, handle, in);
+      }
       case FuseRequest.FLUSH -> flush(request, handles.get(in.getLong()), skip(in, 8).getLong());
       case FuseRequest.RELEASE -> {
         Handle handle = handles.get(in.getLong());

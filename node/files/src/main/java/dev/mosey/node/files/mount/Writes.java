@@ -16,6 +16,11 @@ import java.util.Deque;
  */
 final class Writes {
   private static final int WINDOW_BYTES = 8 << 20;
+
+  /** Each attempt may send this much even if one on a stalled disk has filled the window. */
+  private static final int RESERVED_BYTES = 128 << 10;
+
+  private static final ByteBuffer ZEROS = ByteBuffer.allocate(CachePolicy.CHUNK_BYTES);
   private static final int FRAME_OVERHEAD_BYTES = 64;
 
   /** Counts toward the window, so that tiny writes cannot fill the heap during an outage. */
@@ -47,15 +52,24 @@ final class Writes {
     }
   }
 
+  private record PendingWrite(FuseRequest request, int length) {}
+
   private final FuseDevice device;
   private final InodeTable inodes;
   private final HomeLink home;
   private final ChunkCache chunks;
-  private final Deque<Runnable> waitingForWindow = new ArrayDeque<>();
+  private final OriginalPages originals;
+  private final Deque<PendingWrite> waitingForWindow = new ArrayDeque<>();
   private Batch bufferedBatch;
   private long bytesInFlight;
 
-  Writes(FuseDevice device, InodeTable inodes, HomeLink home, ChunkCache chunks) {
+  Writes(
+      FuseDevice device,
+      InodeTable inodes,
+      HomeLink home,
+      ChunkCache chunks,
+      OriginalPages originals) {
+    this.originals = originals;
     this.device = device;
     this.inodes = inodes;
     this.home = home;
@@ -79,24 +93,91 @@ final class Writes {
     if (handle.attempt.isLost()) {
       return;
     }
-    Batch batch = batchFor(handle, appends ? Op.APPEND : offset, length);
-    batch.call.frame.putRest(in, in.position(), length);
-    batch.nextOffset = appends ? Op.APPEND : offset + length;
-    batch.bytes += length;
-    batch.hasMappedPages |= isWriteback;
-    bytesInFlight += length;
     handle.attempt.transferredBytes += length;
     handle.inode.isCacheCurrent = false;
     chunks.drop(handle.inode);
+    ByteBuffer data = in.slice(in.position(), length);
+    if (isWriteback && handle.attempt.canMerge) {
+      writeBack(request, handle, offset, data);
+      return;
+    }
+    if (!appends && handle.inode.mayHaveWritableMapping()) {
+      originals.update(handle.inode, offset, data);
+    }
+    Batch batch = batchFor(handle, appends ? Op.APPEND : offset, length);
+    batch.call.frame.putRest(data, 0, length);
+    batch.nextOffset = appends ? Op.APPEND : offset + length;
+    batch.bytes += length;
+    batch.hasMappedPages |= isWriteback;
+    addInFlight(handle, length);
     if (batch.bytes >= CachePolicy.CHUNK_BYTES) {
       sendBuffered();
     }
-    waitingForWindow.add(
-        () -> {
-          device.begin().putInt(length).putInt(0);
-          device.send(request);
-        });
+    waitingForWindow.add(new PendingWrite(request, length));
     acknowledge();
+  }
+
+  /** Writes pages of a mapping, after fetching their originals if those were evicted. */
+  private void writeBack(FuseRequest request, Handle handle, long offset, ByteBuffer data) {
+    int length = data.limit();
+    ByteBuffer original =
+        originals.get(handle.inode, offset, length, /* current= */ null, /* isOnlyWriter= */ false);
+    if (original != null) {
+      merge(request, handle, offset, original, data);
+      return;
+    }
+    ByteBuffer copy = ByteBuffer.allocate(length).put(0, data, 0, length);
+    HomeLink.Call call = home.begin(Op.READ);
+    call.frame
+        .put(handle.number)
+        .put(offset)
+        .put(Math.ceilDiv(length, OriginalPages.PAGE_BYTES) * (long) OriginalPages.PAGE_BYTES);
+    home.send(
+        call,
+        (errno, reply) -> {
+          ByteBuffer fetched =
+              errno != 0
+                  ? null
+                  : originals.get(
+                      handle.inode,
+                      offset,
+                      length,
+                      reply.remainingBytes(),
+                      !handle.hasSeenOtherWriter);
+          if (fetched != null) {
+            merge(request, handle, offset, fetched, copy);
+          } else {
+            reject(handle, errno == 0 ? Op.CONFLICT : errno, /* hasMappedPages= */ true);
+            device.reply(request, Errno.EIO);
+          }
+        });
+  }
+
+  private void merge(
+      FuseRequest request, Handle handle, long offset, ByteBuffer original, ByteBuffer data) {
+    sendBuffered();
+    originals.put(handle.inode, offset, data.limit(), data);
+    for (int start = 0; start < data.limit(); start += ZEROS.limit()) {
+      int length = Math.min(ZEROS.limit(), data.limit() - start);
+      int originalBytes = original.slice(start, length).equals(ZEROS.slice(0, length)) ? 0 : length;
+      HomeLink.Call call =
+          home.begin(Op.MERGE, handle.attempt, originalBytes + length + FRAME_OVERHEAD_BYTES);
+      call.frame.put(handle.number).put(offset + start).put(originalBytes);
+      call.frame.putRest(original, start, originalBytes).putRest(data, start, length);
+      bufferedBatch = new Batch(handle, call);
+      bufferedBatch.bytes = length;
+      bufferedBatch.hasMappedPages = true;
+      handle.inode.lastWrite = call;
+      addInFlight(handle, length + BATCH_OVERHEAD_BYTES);
+      sendBuffered();
+    }
+    waitingForWindow.add(new PendingWrite(request, data.limit()));
+    acknowledge();
+  }
+
+  private void addInFlight(Handle handle, int bytes) {
+    bytesInFlight += bytes;
+    handle.attempt.bytesInFlight += bytes;
   }
 
   private Batch batchFor(Handle handle, long offset, int length) {
@@ -116,16 +197,21 @@ final class Writes {
             new HomeLink.Check(
                 Op.CHECK_NOT_APPENDED, handle.inode::path, bufferedBatch::writeCheck);
       }
-      bytesInFlight += BATCH_OVERHEAD_BYTES;
+      addInFlight(handle, BATCH_OVERHEAD_BYTES);
       handle.inode.lastWrite = bufferedBatch.call;
     }
     return bufferedBatch;
   }
 
   private void acknowledge() {
-    while (bytesInFlight <= WINDOW_BYTES && !waitingForWindow.isEmpty()) {
-      waitingForWindow.poll().run();
+    for (PendingWrite write : waitingForWindow) {
+      if (bytesInFlight <= WINDOW_BYTES
+          || write.request().attempt.bytesInFlight <= RESERVED_BYTES) {
+        device.begin().putInt(write.length()).putInt(0);
+        device.send(write.request());
+      }
     }
+    waitingForWindow.removeIf(write -> write.request().isAnswered);
   }
 
   boolean hasBuffered() {
@@ -142,7 +228,7 @@ final class Writes {
 
   private void onWriteReply(Batch batch, int errno, Frame reply) {
     Inode inode = batch.handle.inode;
-    bytesInFlight -= batch.bytes + BATCH_OVERHEAD_BYTES;
+    addInFlight(batch.handle, -batch.bytes - BATCH_OVERHEAD_BYTES);
     if (inode.lastWrite == batch.call) {
       inode.lastWrite = null;
     }
@@ -153,6 +239,16 @@ final class Writes {
       inodes.store(inode, after);
       if (after.links() > 0) {
         keepUntilCommitted(batch, reply.readLong(), before, after);
+        if (reply.hasMore() && !reply.readBoolean()) {
+          // Restoring the whole pages would undo another machine's changes.
+          batch.handle.attempt.uncommitted.addUnrecoverable(batch.call.sequence);
+        }
+      }
+      if (batch.handle.predatesDirectoryLock && batch.handle.hasSeenOtherWriter) {
+        batch.handle.attempt.markConflict(
+            inode,
+            "another machine changed the file, and a directory lock protects only files that are"
+                + " opened under it; lock the file itself");
       }
     } else {
       reject(batch.handle, errno, batch.hasMappedPages);
@@ -187,7 +283,15 @@ final class Writes {
     Inode inode = handle.inode;
     handle.loseIfStale(handle.attempt);
     boolean isFirst = handle.error == 0;
-    handle.error = errno;
+    handle.error = errno == Op.CONFLICT ? Errno.EIO : errno;
+    for (Handle other : inode.openHandles()) {
+      if (errno == Op.CONFLICT && other.canWriteThroughMapping()) {
+        other.attempt.markConflict(
+            inode,
+            "another machine changed the same part of this mapped file; lock the file, or keep its"
+                + " writers on one node with --on");
+      }
+    }
     handle.attempt.failWrite(inode.path(), errno);
     for (Handle other : inode.openHandles()) {
       if (hasMappedPages && other.isWritable()) {

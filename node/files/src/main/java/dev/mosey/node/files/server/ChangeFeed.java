@@ -5,6 +5,7 @@ import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.EntryChange;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Notice;
@@ -52,7 +53,7 @@ final class ChangeFeed implements Watches.Listener {
   /**
    * Guarded by this object's lock. Maps a watch to its changed names and whether each was written.
    */
-  private Map<Integer, Map<String, Boolean>> pendingNames = new LinkedHashMap<>();
+  private Map<Integer, Map<String, EntryChange>> pendingNames = new LinkedHashMap<>();
 
   private Set<Integer> pendingDirectories = new LinkedHashSet<>();
   private int pendingCount;
@@ -95,16 +96,15 @@ final class ChangeFeed implements Watches.Listener {
   }
 
   @Override
-  public synchronized void onEntryChanged(int watch, String name, boolean wasWritten) {
+  public synchronized void onEntryChanged(int watch, String name, EntryChange change) {
     if (pendingCount >= PENDING_NAMES_MAX) {
       onDirectoryChanged(watch);
       return;
     }
     wakeIfFirst();
-    Map<String, Boolean> names = pendingNames.computeIfAbsent(watch, unused -> new HashMap<>());
-    Boolean previousFlag = names.get(name);
-    names.put(name, wasWritten || Boolean.TRUE.equals(previousFlag));
-    pendingCount += previousFlag == null ? 1 : 0;
+    Map<String, EntryChange> names = pendingNames.computeIfAbsent(watch, unused -> new HashMap<>());
+    pendingCount += names.containsKey(name) ? 0 : 1;
+    names.merge(name, change, (earlier, later) -> earlier.compareTo(later) > 0 ? earlier : later);
   }
 
   @Override
@@ -131,7 +131,7 @@ final class ChangeFeed implements Watches.Listener {
 
   /** Reports the events that have been read so far. */
   void report() {
-    Map<Integer, Map<String, Boolean>> names;
+    Map<Integer, Map<String, EntryChange>> names;
     Set<Integer> staleDirectories;
     synchronized (this) {
       names = pendingNames;
@@ -140,7 +140,7 @@ final class ChangeFeed implements Watches.Listener {
       pendingDirectories = new LinkedHashSet<>();
       pendingCount = 0;
     }
-    for (Map.Entry<Integer, Map<String, Boolean>> entry : names.entrySet()) {
+    for (Map.Entry<Integer, Map<String, EntryChange>> entry : names.entrySet()) {
       Target directory = directories.get(entry.getKey());
       if (directory != null && !report(directory, entry.getValue())) {
         staleDirectories.add(entry.getKey());
@@ -155,13 +155,13 @@ final class ChangeFeed implements Watches.Listener {
   }
 
   /** Reports entries of a directory. Returns false if its path has become invalid. */
-  boolean report(Target target, Map<String, Boolean> names) {
+  boolean report(Target target, Map<String, EntryChange> names) {
     try (Descriptor directory = tree.open(target, Flags.O_PATH | Flags.O_DIRECTORY)) {
-      Iterator<Map.Entry<String, Boolean>> iterator = names.entrySet().iterator();
+      Iterator<Map.Entry<String, EntryChange>> iterator = names.entrySet().iterator();
       while (iterator.hasNext()) {
         Frame notice = Attributes.write(Frame.of(Notice.ENTRIES_CHANGED), tree.describe(directory));
         for (int count = 0; count < NAMES_PER_NOTICE && iterator.hasNext(); count++) {
-          Map.Entry<String, Boolean> name = iterator.next();
+          Map.Entry<String, EntryChange> name = iterator.next();
           if (tree.allows(target, name.getKey())) {
             notice.put(name.getKey()).put(name.getValue());
             Attributes.write(notice, tree.find(directory.number(), name.getKey()));

@@ -8,6 +8,7 @@ import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.undo.UndoRecorder;
 import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.EntryChange;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
@@ -108,7 +109,7 @@ final class DirectoryOperations {
       reportChanged(attempt, file, target.path() + "/" + name, reply);
     } catch (Errno e) {
       // The request may have been based on a stale cache.
-      feed.report(target, Map.of(name, false));
+      feed.report(target, Map.of(name, EntryChange.METADATA));
       throw e;
     }
   }
@@ -225,8 +226,8 @@ final class DirectoryOperations {
       reportChanged(
           attempt, replaced == null ? null : tree.find(replaced.number(), ""), newPath, reply);
     } catch (Errno e) {
-      feed.report(from, Map.of(name, false));
-      feed.report(to, Map.of(newName, false));
+      feed.report(from, Map.of(name, EntryChange.METADATA));
+      feed.report(to, Map.of(newName, EntryChange.METADATA));
       throw e;
     }
   }

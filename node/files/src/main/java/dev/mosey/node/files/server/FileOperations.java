@@ -11,6 +11,7 @@ import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
+import dev.mosey.policy.files.PageMerge;
 import java.nio.ByteBuffer;
 
 /** Executes the requests of one session that concern a file's data or attributes. */
@@ -28,6 +29,7 @@ final class FileOperations {
   private final DirtyFiles dirtyFiles;
   private final NativeBuffer data = new NativeBuffer(BUFFER_BYTES);
   private final NativeBuffer arguments = new NativeBuffer(32);
+  private final RunWriter runWriter = new RunWriter(data);
 
   FileOperations(
       ExportTree tree,
@@ -113,6 +115,33 @@ final class FileOperations {
   }
 
   void write(long attempt, Frame request, Frame reply) {
+    Descriptor file = beginWrite(attempt, request, reply);
+    long offset = write(file, request.readLong(), request.remainingBytes());
+    Attributes.write(reply, tree.describe(file)).put(offset);
+  }
+
+  void merge(long attempt, Frame request, Frame reply) {
+    Descriptor file = beginWrite(attempt, request, reply);
+    long offset = request.readLong();
+    Frame sentOriginal = request.readFrame();
+    ByteBuffer changed = request.remainingBytes();
+    ByteBuffer original =
+        sentOriginal.hasMore()
+            ? sentOriginal.remainingBytes()
+            : ByteBuffer.allocate(changed.limit());
+    int[] runs = PageMerge.changedRuns(original, changed);
+    ByteBuffer current = read(file, offset, changed.limit());
+    boolean isOnlyWriter = current.equals(original);
+    if (!isOnlyWriter && PageMerge.hasConflict(runs, original, changed, current)) {
+      throw new Errno(Op.CONFLICT);
+    }
+    undo.beforeChange(file, offset, offset + changed.limit());
+    runWriter.write(file, offset, changed, runs);
+    Attributes.write(reply, tree.describe(file)).put(offset).put(isOnlyWriter);
+  }
+
+  /** Reads the handle of a request, and appends the file's attributes to the reply. */
+  private Descriptor beginWrite(long attempt, Frame request, Frame reply) {
     OpenFiles.Handle handle = files.get(request.readLong());
     if (handle.attempt() != attempt) {
       throw new Errno(Errno.EBADF);
@@ -121,8 +150,8 @@ final class FileOperations {
     Attributes before = tree.describe(file);
     initialVersions.of(before);
     dirtyFiles.add(attempt, before, handle.path());
-    long offset = write(file, request.readLong(), request.remainingBytes());
-    Attributes.write(Attributes.write(reply, before), tree.describe(file)).put(offset);
+    Attributes.write(reply, before);
+    return file;
   }
 
   /** Writes at an offset or at {@link Op#APPEND}, and returns the actual offset. */

@@ -9,6 +9,7 @@ import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.LockKind;
+import dev.mosey.policy.files.SharedMemoryFiles;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -20,9 +21,8 @@ import java.util.function.Predicate;
  * The locks of one session. Each owner gets its own open file description, so the home's kernel
  * arbitrates between the owners on all hosts and the programs on the home.
  *
- * <p>SQLite's WAL mode relies on a shared mapping of a {@code -shm} file, which is not coherent
- * between machines. A session therefore locks the whole of such a file exclusively, and its owners
- * take their locks on a private stand-in.
+ * <p>{@link SharedMemoryFiles} are not coherent between machines. A session therefore locks the
+ * whole of such a file exclusively, and its owners take their locks on a private stand-in.
  */
 final class LockTable {
   private static final int F_OFD_GETLK = 36;
@@ -67,7 +67,7 @@ final class LockTable {
       release(owner);
       return;
     }
-    Descriptor descriptor = holder == null ? open(handle, request.kind()) : holder.descriptor();
+    Descriptor descriptor = holder == null ? open(handle, request) : holder.descriptor();
     holders.put(owner, new Holder(descriptor, handle.number(), attempt));
     try {
       if (request.kind() == LockKind.RANGE) {
@@ -142,11 +142,15 @@ final class LockTable {
     }
   }
 
-  private Descriptor open(OpenFiles.Handle handle, LockKind kind) {
-    if (kind == LockKind.WHOLE_FILE) {
+  private Descriptor open(OpenFiles.Handle handle, Request request) {
+    // NFS emulates flock with fcntl, so an exclusive lock needs write access there.
+    if (request.kind() == LockKind.WHOLE_FILE && !ChangeFeed.isRemote(tree, handle.descriptor())) {
       return reopen(handle.descriptor(), Flags.O_RDONLY, Flags.O_WRONLY);
     }
-    if (handle.path().endsWith("-shm")) {
+    if (request.kind() == LockKind.RANGE
+        && (standIns.containsKey(handle.id())
+            || SharedMemoryFiles.isSqlite(handle.path())
+            || SharedMemoryFiles.isLmdb(handle.path(), request.start(), request.length()))) {
       StandIn standIn = standIns.computeIfAbsent(handle.id(), unused -> lockForSession(handle));
       return tree.reopen(standIn.memoryFile(), Flags.O_RDWR);
     }

@@ -190,6 +190,7 @@ final class RequestHandler {
       case OPEN -> fileOperations.open(attempt, request, reply);
       case READ -> fileOperations.read(request, reply);
       case WRITE -> fileOperations.write(attempt, request, reply);
+      case MERGE -> fileOperations.merge(attempt, request, reply);
       case SETATTR -> fileOperations.setAttributes(attempt, request, reply);
       case FALLOCATE -> fileOperations.fallocate(attempt, request, reply);
       case TEST_LOCK ->
@@ -225,6 +226,7 @@ final class RequestHandler {
     for (String directory : tree.scope().directories()) {
       Attributes.write(reply, tree.find(Flags.AT_FDCWD, directory));
     }
+    reply.put(true);
   }
 
   private void detach(long attempt) {

@@ -4,6 +4,7 @@ import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.wire.EntryChange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -33,7 +34,7 @@ final class Watches {
   /** Called while the lock of {@link Watches} is held. */
   interface Listener {
     /** An empty name stands for the directory itself. */
-    void onEntryChanged(int watch, String name, boolean wasWritten);
+    void onEntryChanged(int watch, String name, EntryChange change);
 
     /** Events were lost, the directory has moved, or the watch has ended. */
     void onDirectoryChanged(int watch);
@@ -117,11 +118,18 @@ final class Watches {
       if ((mask & (IN_IGNORED | IN_MOVE_SELF)) != 0) {
         listener.onDirectoryChanged(watch);
       } else {
-        listener.onEntryChanged(watch, name, (mask & CONTENT_EVENTS) != 0);
+        listener.onEntryChanged(watch, name, changeOf(mask));
       }
     }
     if ((mask & IN_IGNORED) != 0) {
       listeners.remove(watch);
     }
+  }
+
+  private static EntryChange changeOf(int mask) {
+    if ((mask & IN_MODIFY) != 0) {
+      return EntryChange.WRITTEN;
+    }
+    return (mask & CONTENT_EVENTS) != 0 ? EntryChange.MAYBE_WRITTEN : EntryChange.METADATA;
   }
 }

@@ -6,7 +6,7 @@ import java.util.List;
 public enum Notice {
   /** Call number, {@code errno} or 0, and on success the fields of the {@link Op}. */
   REPLY,
-  /** Attributes of a directory, then (name, was written, attributes or none)… */
+  /** Attributes of a directory, then (name, {@link EntryChange}, attributes or none)… */
   ENTRIES_CHANGED,
   /** File id. The details are lost, so the mount must list the directory again. */
   DIRECTORY_CHANGED,

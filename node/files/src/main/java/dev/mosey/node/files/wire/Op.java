@@ -10,7 +10,8 @@ import java.util.List;
 public enum Op {
   /**
    * Attempt key, whether an earlier server left its changes uncommitted → attributes of each
-   * export. Registers the attempt's number, and is a barrier.
+   * export, and true if the server knows {@link #MERGE}. Registers the attempt's number, and is a
+   * barrier.
    */
   ATTACH(false),
   /** Nothing → nothing. Closes the attempt's files and releases its locks. */
@@ -90,7 +91,12 @@ public enum Op {
    */
   RESTORE_END(true),
   /** As for {@code RESTORE_END}. Repeats a write at its offset, after a {@code CHECK_VERSION}. */
-  RESTORE_RANGE(true);
+  RESTORE_RANGE(true),
+  /**
+   * Handle, offset, the data as the host had read it (empty for zeros), the new data → as for
+   * {@code WRITE}, then whether the file now equals the new data. Writes only the changed bytes.
+   */
+  MERGE(true);
 
   /** Nodes whose versions differ do not mount each other's files. */
   public static final int PROTOCOL_VERSION = 2;
@@ -100,6 +106,9 @@ public enum Op {
 
   /** In place of an {@code errno}: the attempt is not, or no longer, placed on this host. */
   public static final int FENCED = 1000;
+
+  /** In place of an {@code errno}: another machine has changed the bytes of a {@link #MERGE}. */
+  public static final int CONFLICT = 1001;
 
   public static final List<Op> ALL = List.of(values());
 

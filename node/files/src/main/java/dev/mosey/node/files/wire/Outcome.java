@@ -9,7 +9,9 @@ public enum Outcome {
   /** The home rejected a write, so the task has failed. */
   WRITE_FAILED,
   /** The attempt may have lost locks or writes, so the host reports the attempt as lost. */
-  LOST;
+  LOST,
+  /** Another machine has interfered with a file, so the task is killed and has failed. */
+  CONFLICT;
 
   public static final List<Outcome> ALL = List.of(values());
 }

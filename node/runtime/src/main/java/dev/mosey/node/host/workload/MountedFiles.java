@@ -76,6 +76,9 @@ public final class MountedFiles {
   /** Returns the task's final exit status, which is a failure if the home rejected a write. */
   public Exit finalExit(Exit exit, TaskMount.Result result) {
     boolean hasSucceeded = ExitClassifier.of(exit) == ExitClassifier.SUCCESS;
+    if (result.outcome() == Outcome.CONFLICT) {
+      return Exit.code(STATUS_TOOL_FAILED).withReason(ExitReasons.fileConflict(result.reason()));
+    }
     if (result.outcome() == Outcome.WRITE_FAILED) {
       return (hasSucceeded ? Exit.code(STATUS_TOOL_FAILED) : exit)
           .withReason(ExitReasons.writeRejected(request.id().home(), result.reason()));

@@ -87,6 +87,10 @@ final class FaultyLink {
     final Map<Long, Long> awaitedCommits = new HashMap<>();
 
     private final Set<Long> changeCalls = new HashSet<>();
+
+    /** These are never lost, so that each task gets past its lookups and sends its change. */
+    private final Set<Long> barrierCalls = new HashSet<>();
+
     private boolean isWelcomed;
 
     private byte[] filterRequest(byte[] packet) {
@@ -95,10 +99,14 @@ final class FaultyLink {
         Op op = request.readEnum(Op.ALL);
         long call = request.readLong();
         long attempt = request.readLong();
+        if (op == Op.BARRIER) {
+          barrierCalls.add(call);
+          return packet;
+        }
         if (op.changesMetadata()) {
           awaitedCommits.put(attempt, 0L);
         }
-        if (op.changesMetadata() || op == Op.WRITE) {
+        if (op.changesMetadata() || op == Op.WRITE || op == Op.MERGE) {
           changeCalls.add(call);
           lostChanges += fault == Fault.REQUESTS ? 1 : 0;
         } else if (op == Op.COMMIT) {
@@ -123,6 +131,9 @@ final class FaultyLink {
       }
       if (reply.hasMore() && reply.readEnum(Notice.ALL) == Notice.REPLY) {
         long call = reply.readLong();
+        if (barrierCalls.remove(call)) {
+          return packet;
+        }
         awaitedCommits.values().remove(call);
         lostChanges += changeCalls.remove(call) && fault == Fault.REPLIES ? 1 : 0;
       }

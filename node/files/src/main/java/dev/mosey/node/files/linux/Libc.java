@@ -18,6 +18,7 @@ import java.util.Locale;
 @SuppressWarnings("restricted") // This class exists to make native calls.
 public enum Libc {
   CHMOD,
+  CHOWN,
   CLOSE,
   CONNECT,
   EVENTFD,
@@ -40,6 +41,7 @@ public enum Libc {
   POLL,
   RENAMEAT2,
   SETSOCKOPT,
+  SETXATTR,
   SOCKET,
   STATX,
   SYMLINKAT,
@@ -48,7 +50,9 @@ public enum Libc {
   TRUNCATE,
   UMASK,
   UNLINKAT,
+  UNSHARE,
   UTIMENSAT,
+  GETXATTR(true),
   LSEEK(true),
   MMAP(true),
   PREAD(true),

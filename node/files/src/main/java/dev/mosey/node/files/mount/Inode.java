@@ -45,6 +45,12 @@ final class Inode {
   /** Whether the kernel has ever been allowed to cache this directory's entries. */
   boolean wasWatched;
 
+  /**
+   * An editor such as {@code sed -i} tries to copy the group of the file that it replaces, but sees
+   * only its own. The home copies the real one at the rename.
+   */
+  boolean wasChowned;
+
   /** Null if the home has answered all writes. */
   HomeLink.Call lastWrite;
 

@@ -14,6 +14,7 @@ import java.util.function.Consumer;
  */
 final class Mutations {
   private static final int FATTR_MODE = 1;
+  private static final int FATTR_GID = 1 << 2;
   private static final int FATTR_SIZE = 1 << 3;
   private static final int FATTR_ATIME = 1 << 4;
   private static final int FATTR_MTIME = 1 << 5;
@@ -140,12 +141,19 @@ final class Mutations {
   }
 
   void rename(FuseRequest request, Inode from, String name, Inode to, String newName, int flags) {
+    Inode moved = inodes.listingOf(from).entries.get(name);
+    boolean inheritsGroup = moved != null && moved.wasChowned;
 
     home.send(
         Op.RENAME,
         request.attempt,
         from,
-        call -> to.target().write(nameEntry(call, from, name).frame).put(newName).put(flags),
+        call ->
+            to.target()
+                .write(nameEntry(call, from, name).frame)
+                .put(newName)
+                .put(flags)
+                .put(inheritsGroup),
         (errno, reply) -> {
           if (errno != 0) {
             fail(request, errno);
@@ -212,6 +220,7 @@ final class Mutations {
   void setAttributes(FuseRequest request, Inode inode, ByteBuffer in) {
     int offset = in.position();
     int valid = in.getInt(offset);
+    inode.wasChowned |= (valid & FATTR_GID) != 0;
     long size = (valid & FATTR_SIZE) == 0 ? -1 : in.getLong(offset + 16);
     Frame fields = new Frame().put(size);
     fields.put((valid & FATTR_MODE) == 0 ? -1 : in.getInt(offset + 68) & 07777);

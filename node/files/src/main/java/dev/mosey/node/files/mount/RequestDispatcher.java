@@ -36,6 +36,7 @@ final class RequestDispatcher {
   private final Opens opens;
   private final Reads reads;
   private final Writes writes;
+  private final HiddenNames hidden;
   private final Lookups lookups;
   private final Mutations mutations;
   private final Locks locks;
@@ -66,9 +67,8 @@ final class RequestDispatcher {
     opens = new Opens(device, inodes, listings, home, handles, chunks, retries, directoryLocks);
     reads = new Reads(device, home, chunks, attempts, originals);
     writes = new Writes(device, inodes, home, chunks, originals);
-    HiddenNames hidden =
-        new HiddenNames(
-            inodes, home, attempts, path -> FileNames.of(layout.hostPath(FileNames.text(path))));
+    hidden =
+        new HiddenNames(inodes, home, path -> FileNames.of(layout.hostPath(FileNames.text(path))));
 
     lookups = new Lookups(device, inodes, listings, home, writes, hidden, opens, retries, locks);
     mutations = new Mutations(device, inodes, home, handles, chunks, retries);
@@ -272,10 +272,18 @@ final class RequestDispatcher {
     int mode = in.getInt() | (isDirectory ? Flags.S_IFDIR : 0);
     int umask = skip(in, request.opcode == FuseRequest.MKNOD ? 4 : 0).getInt();
     skip(in, isDirectory ? 0 : 4);
-    if (request.opcode == FuseRequest.CREATE) {
-      mutations.create(request, directory, readName(), flags, mode, umask);
+    String name = readName();
+    if (request.opcode != FuseRequest.MKNOD && hidden.create(directory, name, isDirectory)) {
+      // The kernel's next lookup finds the link.
+      if (isDirectory) {
+        device.replyEntry(request, inodes.addSynthetic(mode, ""), /* isWatched= */ false);
+      } else {
+        retries.retry(request);
+      }
+    } else if (request.opcode == FuseRequest.CREATE) {
+      mutations.create(request, directory, name, flags, mode, umask);
     } else {
-      mutations.add(request, Op.MKNOD, directory, readName(), frame -> frame.put(mode).put(umask));
+      mutations.add(request, Op.MKNOD, directory, name, frame -> frame.put(mode).put(umask));
     }
   }
 

@@ -4,6 +4,7 @@ import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.tree.NestedMounts;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.EntryChange;
 import dev.mosey.node.files.wire.FileId;
@@ -45,6 +46,7 @@ final class ChangeFeed implements Watches.Listener {
 
   private final ExportTree tree;
   private final Watches watches;
+  private final NestedMounts mounts;
   private final Consumer<Frame> mount;
   private final Runnable wakeSession;
   private final Map<Integer, Target> directories = new HashMap<>();
@@ -58,7 +60,18 @@ final class ChangeFeed implements Watches.Listener {
   private Set<Integer> pendingDirectories = new LinkedHashSet<>();
   private int pendingCount;
 
-  ChangeFeed(ExportTree tree, Watches watches, Consumer<Frame> mount, Runnable wakeSession) {
+  /** Returns a feed that watches nothing, for a file system that other machines can change. */
+  static ChangeFeed withoutWatches(ExportTree tree, Consumer<Frame> mount) {
+    return new ChangeFeed(tree, /* watches= */ null, /* mounts= */ null, mount, () -> {});
+  }
+
+  ChangeFeed(
+      ExportTree tree,
+      Watches watches,
+      NestedMounts mounts,
+      Consumer<Frame> mount,
+      Runnable wakeSession) {
+    this.mounts = mounts;
     this.tree = tree;
     this.watches = watches;
     this.mount = mount;
@@ -71,7 +84,10 @@ final class ChangeFeed implements Watches.Listener {
 
   /** Returns false if changes cannot be reported. Must be called before the directory is read. */
   boolean watch(Descriptor directory, String path, FileId id) {
-    int watch = isRemote(tree, directory) ? Watches.NONE : watches.add(directory.number(), this);
+    int watch =
+        watches == null || isRemote(tree, directory)
+            ? Watches.NONE
+            : watches.add(directory.number(), this);
     if (watch == Watches.NONE) {
       return false;
     }
@@ -125,8 +141,22 @@ final class ChangeFeed implements Watches.Listener {
 
   /** Reports every change that was complete before this call. */
   void flush() {
+    if (watches == null) {
+      return;
+    }
     watches.drain();
-    report();
+    for (String path : mounts.update()) {
+      int slash = path.lastIndexOf('/');
+      directories.forEach(
+          (watch, directory) -> {
+            if (directory.path().equals(path.substring(0, slash))) {
+              onEntryChanged(watch, path.substring(slash + 1), EntryChange.METADATA);
+            }
+          });
+    }
+    if (hasPending()) {
+      report();
+    }
   }
 
   /** Reports the events that have been read so far. */
@@ -164,7 +194,7 @@ final class ChangeFeed implements Watches.Listener {
           Map.Entry<String, EntryChange> name = iterator.next();
           if (tree.allows(target, name.getKey())) {
             notice.put(name.getKey()).put(name.getValue());
-            Attributes.write(notice, tree.find(directory.number(), name.getKey()));
+            Attributes.write(notice, tree.entry(directory, target, name.getKey()));
           }
         }
         mount.accept(notice);

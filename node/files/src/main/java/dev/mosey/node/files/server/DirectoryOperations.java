@@ -22,18 +22,32 @@ final class DirectoryOperations {
   private static final int RENAME_NOREPLACE = 1;
   private static final int DIRECTORY = Flags.O_PATH | Flags.O_DIRECTORY;
 
-  /** The umask belongs to the process, and only the kernel knows when a default ACL replaces it. */
-  private static final Object UMASK_LOCK = new Object();
+  private static final int CLONE_FS = 0x200;
+
+  /**
+   * Only the kernel knows when a default ACL replaces the umask. Each thread gets its own umask, so
+   * that a stalled disk blocks no other. Where containers forbid that, all share one lock.
+   */
+  private static final ThreadLocal<Object> UMASK_LOCK =
+      ThreadLocal.withInitial(
+          () -> Libc.UNSHARE.tryCall(CLONE_FS) == 0 ? new Object() : DirectoryOperations.class);
 
   private final ExportTree tree;
   private final OpenFiles files;
   private final ChangeFeed feed;
   private final UndoRecorder undo;
   private final DirtyFiles dirtyFiles;
+  private final DirectoryScans scans;
   private final NativeBuffer entries = new NativeBuffer(32 << 10);
 
   DirectoryOperations(
-      ExportTree tree, OpenFiles files, ChangeFeed feed, UndoRecorder undo, DirtyFiles dirtyFiles) {
+      ExportTree tree,
+      OpenFiles files,
+      ChangeFeed feed,
+      UndoRecorder undo,
+      DirtyFiles dirtyFiles,
+      DirectoryScans scans) {
+    this.scans = scans;
     this.dirtyFiles = dirtyFiles;
     this.undo = undo;
     this.tree = tree;
@@ -44,22 +58,34 @@ final class DirectoryOperations {
   /** Cookies are the file system's own, so a position in a directory is valid on every node. */
   void list(Frame request, Frame reply) {
     Target target = Target.read(request);
-    try (Descriptor directory = tree.open(target, Flags.O_RDONLY | Flags.O_DIRECTORY)) {
+    long cookie = request.readLong();
+    Descriptor kept = cookie == 0 ? null : scans.take(target);
+    try (Descriptor directory =
+        kept != null ? kept : tree.open(target, Flags.O_RDONLY | Flags.O_DIRECTORY)) {
       boolean isWatched = feed.watch(directory, target.path(), tree.describe(directory).id());
       Attributes.write(reply, tree.describe(directory)).put(isWatched);
-      Libc.LSEEK.call(directory.number(), request.readLong(), 0);
+      if (cookie != 0 && kept == null) {
+        readEntries(directory); // sshfs crashes if a scan does not begin at the start.
+      }
+      Libc.LSEEK.call(directory.number(), cookie, 0);
       boolean isLast = appendEntries(directory, target, reply);
       reply.put("").put(isLast);
+      if (!isLast && ChangeFeed.isRemote(tree, directory)) {
+        scans.keep(target, directory);
+      }
     }
+  }
+
+  private long readEntries(Descriptor directory) {
+    return Libc.SYSCALL.call(
+        Flags.SYS_GETDENTS64, directory.number(), entries.address(), entries.bytes().capacity());
   }
 
   private boolean appendEntries(Descriptor directory, Target target, Frame reply) {
     ByteBuffer bytes = entries.bytes();
     int count = 0;
     while (true) {
-      long size =
-          Libc.SYSCALL.call(
-              Flags.SYS_GETDENTS64, directory.number(), entries.address(), bytes.capacity());
+      long size = readEntries(directory);
       if (size == 0) {
         return true;
       }
@@ -138,7 +164,7 @@ final class DirectoryOperations {
       }
     }
     Descriptor file;
-    synchronized (UMASK_LOCK) {
+    synchronized (UMASK_LOCK.get()) {
       Libc.UMASK.call(umask);
       file = tree.open(directory.number(), name, flags | Flags.O_CREAT, mode);
     }
@@ -180,7 +206,7 @@ final class DirectoryOperations {
   }
 
   private void makeNode(int directory, String name, int mode, int umask) {
-    synchronized (UMASK_LOCK) {
+    synchronized (UMASK_LOCK.get()) {
       Libc.UMASK.call(umask);
       if ((mode & Flags.S_IFMT) == Flags.S_IFDIR) {
         Libc.MKDIRAT.call(directory, tree.name(name), mode & 07777);
@@ -213,6 +239,11 @@ final class DirectoryOperations {
       long flags = request.readLong();
       if (replaced != null && flags == 0) {
         undo.beforeRemoval(replaced, to.path() + "/" + newName);
+      }
+      if (replaced != null && flags == 0 && request.hasMore() && request.readBoolean()) {
+        try (Descriptor file = tree.open(source.number(), name, Flags.O_PATH, 0)) {
+          tree.copyGroupAndAcl(replaced, file);
+        }
       }
       undo.beforeRename(
           from.path() + "/" + name, to.path() + "/" + newName, flags > RENAME_NOREPLACE);

@@ -3,6 +3,7 @@ package dev.mosey.node.files.server;
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Poller;
 import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.tree.NestedMounts;
 import dev.mosey.node.files.undo.UndoLogs;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.FrameSocket;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** Serves one mount on a thread of its own, over any number of successive connections. */
@@ -35,6 +37,7 @@ final class MountSession {
   private volatile boolean hasEnded;
   private ExportTree tree;
   private ChangeFeed feed;
+  private RequestRouter router;
   private FrameSocket socket;
   private boolean isHandshakeDone;
   private long connectedMillis = FileServer.now();
@@ -64,10 +67,7 @@ final class MountSession {
     Thread.ofPlatform()
         .daemon()
         .name("session-" + client.host())
-        .start(
-            () ->
-                session.run(
-                    client, grants, undoLogs, watches, new ExportTree(directories, hiddenPaths)));
+        .start(() -> session.run(client, grants, undoLogs, watches, directories, hiddenPaths));
     return session;
   }
 
@@ -82,7 +82,7 @@ final class MountSession {
 
   /** Thread-safe. */
   void scheduleFence() {
-    poller.post(() -> handler.fence());
+    poller.post(() -> router.fence());
   }
 
   /** Disconnects and saves the session, because the machine may shut down. Thread-safe. */
@@ -107,7 +107,7 @@ final class MountSession {
     hasUnsavedRequests = false;
     savedNonce = nonce;
     try {
-      tree.sync();
+      router.sync();
       savedSessions.save(nonce, stream.unacknowledged());
     } catch (IOException | Errno e) {
       System.err.println(
@@ -132,12 +132,27 @@ final class MountSession {
   }
 
   private void run(
-      Grants.Client client, Grants grants, UndoLogs undoLogs, Watches watches, ExportTree exports) {
-    tree = exports;
-    feed = new ChangeFeed(tree, watches, stream::send, () -> poller.post(() -> {}));
+      Grants.Client client,
+      Grants grants,
+      UndoLogs undoLogs,
+      Watches watches,
+      List<String> directories,
+      List<String> hiddenPaths) {
+    NestedMounts mounts = new NestedMounts(directories);
+    tree = new ExportTree(directories, hiddenPaths, mounts::remotePathsById);
+    feed = new ChangeFeed(tree, watches, mounts, stream::send, () -> poller.post(() -> {}));
     handler =
         new RequestHandler(
-            client, grants, undoLogs, initialVersions, tree, feed, stream::send, poller::post);
+            client,
+            grants,
+            undoLogs,
+            initialVersions,
+            tree,
+            feed,
+            stream::send,
+            poller::post,
+            new ConcurrentHashMap<>());
+    router = new RequestRouter(handler, mounts, feed, stream::send, poller::post);
     while (hasAttempts() || FileServer.now() - connectedMillis < DISCONNECTED_MILLIS) {
       FrameSocket.register(socket, poller, 0);
       poller.await(HEARTBEAT_MILLIS);
@@ -151,7 +166,7 @@ final class MountSession {
       }
     }
     poller.close();
-    handler.close();
+    router.close();
     if (savedNonce == nonce) {
       deleteSaved();
     }
@@ -169,6 +184,7 @@ final class MountSession {
     if (now - heartbeatMillis >= HEARTBEAT_MILLIS) {
       heartbeatMillis = now;
       stream.acknowledge();
+      router.closeIdleScans();
     }
     socket.flush();
   }
@@ -179,7 +195,7 @@ final class MountSession {
     } else if (stream.accept(frame, acknowledged)) {
       deleteSaved();
       hasUnsavedRequests = true;
-      handler.handle(frame);
+      router.route(frame);
       socket.flush();
     }
   }

@@ -15,12 +15,13 @@ import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.LockKind;
 import dev.mosey.node.files.wire.Notice;
 import dev.mosey.node.files.wire.Op;
+import dev.mosey.node.files.wire.Target;
 import dev.mosey.policy.files.ExportScope;
 import dev.mosey.policy.files.FileVersions;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
@@ -43,9 +44,12 @@ final class RequestHandler {
   private final LockTable locks;
   private final DirtyFiles dirtyFiles;
   private final CrashRepair repair;
+  private final DirectoryScans scans = new DirectoryScans();
   private final FileOperations fileOperations;
   private final DirectoryOperations directoryOperations;
-  private final Map<Long, AttemptKey> attempts = new ConcurrentHashMap<>();
+  private final Map<Long, AttemptKey> attempts;
+  private final InitialVersions initialVersions;
+  private boolean mayStall;
 
   RequestHandler(
       Grants.Client client,
@@ -55,7 +59,10 @@ final class RequestHandler {
       ExportTree tree,
       ChangeFeed feed,
       Consumer<Frame> mount,
-      Executor sessionThread) {
+      Executor sessionThread,
+      Map<Long, AttemptKey> attempts) {
+    this.attempts = attempts;
+    this.initialVersions = initialVersions;
     this.client = client;
     this.grants = grants;
     this.tree = tree;
@@ -70,8 +77,49 @@ final class RequestHandler {
     this.dirtyFiles = new DirtyFiles(tree);
     this.fileOperations =
         new FileOperations(tree, files, silentChanges, undo, initialVersions, dirtyFiles);
-    this.directoryOperations = new DirectoryOperations(tree, files, feed, undo, dirtyFiles);
+    this.directoryOperations = new DirectoryOperations(tree, files, feed, undo, dirtyFiles, scans);
     this.repair = new CrashRepair(tree, fileOperations, initialVersions, dirtyFiles, undo);
+  }
+
+  /**
+   * Returns a handler of the same attempts for a {@link RemoteDisk}. The consumer is thread-safe.
+   */
+  RequestHandler forRemoteDisk(Consumer<Frame> replies) {
+    ExportTree copy = tree.copy();
+    RequestHandler handler =
+        new RequestHandler(
+            client,
+            grants,
+            undoLogs,
+            initialVersions,
+            copy,
+            ChangeFeed.withoutWatches(copy, replies),
+            replies,
+            Runnable::run,
+            attempts);
+    handler.mayStall = true;
+    return handler;
+  }
+
+  boolean isAttached(long attempt) {
+    return attempts.containsKey(attempt);
+  }
+
+  boolean isOpen(long handle) {
+    return files.find(new Target(handle, "", FileId.ANY)) != null;
+  }
+
+  /** Syncs an attempt's changes on this thread, and appends any failures to the frame. */
+  void commit(long attempt, Frame failures) {
+    dirtyFiles.prepareCommit(attempt, failures).forEach(Runnable::run);
+  }
+
+  void sync() {
+    tree.sync();
+  }
+
+  void closeIdleScans() {
+    scans.closeIdle();
   }
 
   /** Thread-safe. */
@@ -93,6 +141,7 @@ final class RequestHandler {
     locks.releaseAll(attempt -> true);
     files.releaseAll(attempt -> true);
     feed.close();
+    scans.close();
   }
 
   void handle(Frame request) {
@@ -139,6 +188,15 @@ final class RequestHandler {
     return Frame.of(Notice.REPLY).put(call).put(errno);
   }
 
+  /** Another disk's thread may have detached the attempt since it was authorized. */
+  private AttemptKey keyOf(long attempt) {
+    AttemptKey key = attempts.get(attempt);
+    if (key == null) {
+      throw new Errno(Op.FENCED);
+    }
+    return key;
+  }
+
   private void authorize(Op op, long attempt) {
     if (op == Op.ATTACH) {
       return;
@@ -153,7 +211,12 @@ final class RequestHandler {
 
   /** A rollback takes the same lock, so no change of a superseded attempt can follow it. */
   private void change(Op op, long attempt, Frame request, Frame reply) {
-    UndoLog log = undoLogs.of(attempts.get(attempt).task());
+    UndoLog log = undoLogs.of(keyOf(attempt).task());
+    if (mayStall && !log.isRecording()) {
+      // A stall under the lock would also block the session's thread.
+      undo.record(log, () -> execute(op, attempt, request, reply));
+      return;
+    }
     synchronized (log) {
       authorize(op, attempt);
       if (op == Op.MARK) {
@@ -203,7 +266,7 @@ final class RequestHandler {
       case CHECK_NOT_APPENDED -> repair.checkNotAppended(request);
       case RESTORE_END, RESTORE_RANGE -> repair.restore(op, attempt, request);
       case PARK_LOCK, ADOPT_LOCK -> handOver(op, attempt, request, reply);
-      case UNPARK_LOCKS -> reply.put(grants.parkedLocks().release(attempts.get(attempt).task()));
+      case UNPARK_LOCKS -> reply.put(grants.parkedLocks().release(keyOf(attempt).task()));
       case CREATE, MKNOD, SYMLINK, LINK, REMOVE ->
           directoryOperations.change(op, attempt, request, reply);
       case RENAME -> directoryOperations.rename(attempt, request, reply);
@@ -229,7 +292,7 @@ final class RequestHandler {
     reply.put(true);
   }
 
-  private void detach(long attempt) {
+  void detach(long attempt) {
     attempts.remove(attempt);
     dirtyFiles.forget(attempt);
     locks.releaseAll(number -> number == attempt);
@@ -256,7 +319,7 @@ final class RequestHandler {
     OpenFiles.Handle handle = files.get(request.readLong());
     long owner = request.readLong();
     LockKind kind = request.readEnum(LockKind.ALL);
-    AttemptKey key = attempts.get(attempt);
+    AttemptKey key = keyOf(attempt);
     if (op == Op.PARK_LOCK) {
       grants
           .parkedLocks()
@@ -277,7 +340,9 @@ final class RequestHandler {
     if (request.readBoolean()) {
       dirtyFiles.addUnknown(attempt);
     }
-    UndoLog log = undoLogs.of(attempts.get(attempt).task());
+    UndoLog log = undoLogs.of(keyOf(attempt).task());
+    ByteBuffer remoteFailures = request.remainingBytes();
+    reply.putRest(remoteFailures, 0, remoteFailures.limit());
     List<Runnable> steps = dirtyFiles.prepareCommit(attempt, reply);
     SYNC_THREADS.execute(
         () -> {

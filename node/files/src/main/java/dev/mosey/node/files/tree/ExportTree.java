@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * Opens and describes the files of one session. No call follows a symbolic link: the host's kernel
@@ -26,7 +27,11 @@ public final class ExportTree {
   private static final long RESOLVE_NO_SYMLINKS = 4;
   private static final int OPEN_HOW_BYTES = 24;
   private static final int STATX_BTIME = 0x800;
-  private static final int STATX_MASK = 0x7ff | STATX_BTIME;
+  private static final int STATX_MNT_ID = 0x1000;
+  private static final int STATX_MASK = 0x7ff | STATX_BTIME | STATX_MNT_ID;
+  private static final int STATX_ATTR_MOUNT_ROOT = 0x2000;
+  private static final int AT_STATX_DONT_SYNC = 0x4000;
+  private static final long ROOT_INODE = (1L << 48) - 1;
   private static final int STAT_FLAGS =
       Flags.AT_EMPTY_PATH | Flags.AT_SYMLINK_NOFOLLOW | Flags.AT_NO_AUTOMOUNT;
   private static final long HIDDEN_LINKS_LIFETIME_MILLIS = 10_000;
@@ -36,23 +41,37 @@ public final class ExportTree {
   private final NativeBuffer openHow = new NativeBuffer(OPEN_HOW_BYTES);
   private final NativeBuffer result = new NativeBuffer(PATH_BYTES);
   private final int user = (int) Libc.GETUID.call();
-  private final List<String> resolvedHiddenPaths;
-  private final ExportScope scope;
+  private final List<String> directories;
+  private final List<String> hiddenPaths;
+  private final Supplier<Map<Long, String>> remoteMounts;
   private final long mainDevice;
 
   /** The topmost directory that has been opened on each device. */
   private final Map<Long, String> deviceDirectories = new HashMap<>();
 
+  private ExportScope scope;
   private Set<FileId> hiddenLinks = Set.of();
   private long hiddenLinksExpiry = Long.MIN_VALUE;
 
   public ExportTree(List<String> directories, List<String> hiddenPaths) {
-    resolvedHiddenPaths = HiddenFiles.withRealPaths(hiddenPaths);
-    scope =
-        new ExportScope(
-            directories.stream().map(FileNames::of).toList(),
-            resolvedHiddenPaths.stream().map(FileNames::of).toList());
-    mainDevice = statx(Flags.AT_FDCWD, scope.directories().getFirst()) == 0 ? device() : 0;
+    this(directories, hiddenPaths, Map::of);
+  }
+
+  /** The supplier returns {@link NestedMounts#remotePathsById}. */
+  public ExportTree(
+      List<String> directories,
+      List<String> hiddenPaths,
+      Supplier<Map<Long, String>> remoteMounts) {
+    this.directories = directories;
+    this.hiddenPaths = hiddenPaths;
+    this.remoteMounts = remoteMounts;
+    mainDevice = statx(Flags.AT_FDCWD, FileNames.of(directories.getFirst())) == 0 ? device() : 0;
+    refreshHiddenLinks();
+  }
+
+  /** Returns a tree of the same files, for another thread. */
+  public ExportTree copy() {
+    return new ExportTree(directories, hiddenPaths, remoteMounts);
   }
 
   public static String procPath(int descriptor) {
@@ -73,12 +92,17 @@ public final class ExportTree {
     return otherName.putName(text);
   }
 
-  /** Looks again for hidden files that have further hard links, unless that was done recently. */
+  /** Looks again for other names of hidden files, unless that was done recently. */
   public void refreshHiddenLinks() {
     if (System.nanoTime() / 1_000_000 < hiddenLinksExpiry) {
       return;
     }
     hiddenLinks = Set.of();
+    List<String> resolvedHiddenPaths = HiddenFiles.withRealPaths(hiddenPaths, directories);
+    scope =
+        new ExportScope(
+            directories.stream().map(FileNames::of).toList(),
+            resolvedHiddenPaths.stream().map(FileNames::of).toList());
     Set<FileId> fileIds = new HashSet<>();
     for (String path : HiddenFiles.filesIn(resolvedHiddenPaths)) {
       Attributes file = find(Flags.AT_FDCWD, FileNames.of(path));
@@ -156,6 +180,21 @@ public final class ExportTree {
     return new Descriptor((int) Libc.OPEN.call(name(procPath(file.number())), flags));
   }
 
+  /** Gives a regular file the group and ACL of another with the same mode, as far as permitted. */
+  public void copyGroupAndAcl(Descriptor from, Descriptor to) {
+    Attributes file = describe(to);
+    if (file.type() != Flags.S_IFREG || file.mode() != describe(from).mode()) {
+      return;
+    }
+    Libc.CHOWN.tryCall(name(procPath(to.number())), -1, result.bytes().getInt(24));
+    long acl = otherName("system.posix_acl_access");
+    long size =
+        Libc.GETXATTR.tryCall(name(procPath(from.number())), acl, result.address(), PATH_BYTES);
+    if (size > 0) {
+      Libc.SETXATTR.tryCall(name(procPath(to.number())), acl, result.address(), size, 0);
+    }
+  }
+
   /** Returns the current path of an open file. */
   public String pathOf(Descriptor file) {
     return readLink(Flags.AT_FDCWD, procPath(file.number()));
@@ -168,7 +207,12 @@ public final class ExportTree {
 
   /** Returns the attributes of an entry, or null if it is missing or hidden. */
   public Attributes entry(Descriptor directory, Target target, String entry) {
-    return allows(target, entry) ? find(directory.number(), entry) : null;
+    if (!allows(target, entry)) {
+      return null;
+    }
+    // A stalled file system must not block the listing of its parent.
+    boolean mayStall = remoteMounts.get().containsValue(target.path() + "/" + entry);
+    return find(directory.number(), entry, mayStall ? AT_STATX_DONT_SYNC : 0);
   }
 
   public Attributes describe(Descriptor file) {
@@ -181,13 +225,25 @@ public final class ExportTree {
 
   /** Returns the attributes of a file, or null if it is missing, unreachable or hidden. */
   public Attributes find(int directory, String entry) {
-    if (statx(directory, entry) < 0) {
+    return find(directory, entry, 0);
+  }
+
+  private Attributes find(int directory, String entry, int flags) {
+    if (statx(directory, entry, flags) < 0) {
       return null;
     }
     ByteBuffer stat = result.bytes();
     long salt = device() == mainDevice ? 0 : (device() * 0x9e3779b97f4a7c15L) & (0x7fffL << 48);
+    String mountPoint =
+        (stat.getLong(8) & STATX_ATTR_MOUNT_ROOT) == 0
+            ? null
+            : remoteMounts.get().get(stat.getLong(144));
+    // The cached attributes of such a root may be placeholders, so they cannot identify it.
     FileId id =
-        new FileId(stat.getLong(32) ^ salt, (stat.getInt(0) & STATX_BTIME) == 0 ? 0 : nanos(80));
+        mountPoint != null
+            ? new FileId(salt | ROOT_INODE, mountPoint.hashCode())
+            : new FileId(
+                stat.getLong(32) ^ salt, (stat.getInt(0) & STATX_BTIME) == 0 ? 0 : nanos(80));
     if (hiddenLinks.contains(id)) {
       return null;
     }
@@ -197,7 +253,7 @@ public final class ExportTree {
     return new Attributes(
         id,
         mode,
-        isOwner || isLink ? (mode >> 6) & 7 : access(directory, entry),
+        mountPoint != null ? 7 : isOwner || isLink ? (mode >> 6) & 7 : access(directory, entry),
         /* links= */ stat.getInt(16),
         /* size= */ stat.getLong(40),
         /* blocks= */ stat.getLong(48),
@@ -209,7 +265,12 @@ public final class ExportTree {
 
   /** Returns 0 or the negated error number. */
   public long statx(int directory, String entry) {
-    return Libc.STATX.tryCall(directory, name(entry), STAT_FLAGS, STATX_MASK, result.address());
+    return statx(directory, entry, 0);
+  }
+
+  private long statx(int directory, String entry, int flags) {
+    return Libc.STATX.tryCall(
+        directory, name(entry), STAT_FLAGS | flags, STATX_MASK, result.address());
   }
 
   /** Returns {@code struct statfs}, which is valid until the next call of this object. */

@@ -18,17 +18,34 @@ final class HiddenFiles {
 
   private HiddenFiles() {}
 
-  /** Adds the real paths of hidden paths that lead through symbolic links. */
-  static List<String> withRealPaths(List<String> hiddenPaths) {
+  /**
+   * Adds the real paths of hidden paths that lead through symbolic links, and the targets of links
+   * among keys, as dotfile managers create them.
+   */
+  static List<String> withRealPaths(List<String> hiddenPaths, List<String> exports) {
     Set<String> paths = new LinkedHashSet<>(hiddenPaths);
     for (String path : hiddenPaths) {
-      try {
-        paths.add(Path.of(path).toRealPath().toString());
-      } catch (IOException | InvalidPathException missing) {
-        // A path that does not exist has no other name.
+      String realPath = realPath(path);
+      paths.add(realPath);
+      if (path.endsWith("/.ssh") || path.endsWith("/.gnupg")) {
+        for (String file : filesIn(List.of(realPath))) {
+          String target = realPath(file);
+          if (!target.equals(file)
+              && exports.stream().noneMatch(export -> Path.of(export).startsWith(target))) {
+            paths.add(target);
+          }
+        }
       }
     }
     return List.copyOf(paths);
+  }
+
+  private static String realPath(String path) {
+    try {
+      return Path.of(path).toRealPath().toString();
+    } catch (IOException | InvalidPathException missing) {
+      return path;
+    }
   }
 
   /** Returns the paths of the files near the top of the hidden paths. */

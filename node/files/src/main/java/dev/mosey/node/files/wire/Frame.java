@@ -151,6 +151,20 @@ public final class Frame {
     return new Frame(nested);
   }
 
+  /** Returns a second reader of a received frame, positioned at its start. */
+  public Frame reread() {
+    return new Frame(bytes.array());
+  }
+
+  /** Returns a received frame with further fields at its end, positioned at its start. */
+  public Frame followedBy(Frame fields) {
+    return new Frame(
+        ByteBuffer.allocate(bytes.limit() + fields.size())
+            .put(bytes.array())
+            .put(fields.writtenBytes())
+            .array());
+  }
+
   /** Returns whether unread fields remain. */
   public boolean hasMore() {
     return bytes.hasRemaining();

@@ -68,8 +68,8 @@ public enum Op {
   /** Target, name, is directory → attributes of the directory and of the removed file. */
   REMOVE(true),
   /**
-   * Target, name, new directory, new name, flags → attributes of both directories, of both entries
-   * and of the replaced file.
+   * Target, name, new directory, new name, flags, whether to inherit the group and ACL → attributes
+   * of both directories, of both entries and of the replaced file.
    */
   RENAME(true),
   /**

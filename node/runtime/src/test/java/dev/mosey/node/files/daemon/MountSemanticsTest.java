@@ -203,4 +203,37 @@ class MountSemanticsTest {
       }
     }
   }
+
+  @Test
+  void targetsOfLinksInHiddenDirectoryAreHidden(@TempDir Path otherRoot) throws IOException {
+    try (TestMount separateMount = new TestMount(otherRoot, 1000)) {
+      separateMount.runAtHome(
+          "mkdir -p .ssh dotfiles/keys; cd dotfiles; touch key keys/other vimrc; ln -s"
+              + " ../dotfiles/key* ../.ssh; ln -s .. ../.ssh/home");
+      assertThat(separateMount.run("beta", "find dotfiles -type f")).isEqualTo("dotfiles/vimrc");
+    }
+  }
+
+  @Test
+  void taskCreatesHiddenPathThatTheHostLacks() throws IOException {
+    assertThat(
+            mount.run(
+                "beta",
+                "set -e; mkdir .ssh; mkdir -p .ssh/a .config; echo 1 >.ssh/a/f;"
+                    + " echo 2 >.config/secret; cat .ssh/a/f .config/secret"))
+        .isEqualTo("1\n2");
+    assertThat(mount.file(".ssh")).doesNotExist();
+  }
+
+  @Test
+  @Tag("extended")
+  void editingInPlaceKeepsGroupAndAcl() throws IOException {
+    Prerequisites.assumeInstalled("setfacl");
+    String acl =
+        mount.runAtHome(
+            "echo old >edited; chgrp 100 edited; setfacl -m u:1:r edited; getfacl edited");
+    mount.run("beta", "sed -i s/old/new/ edited");
+    assertThat(mount.file("edited")).hasContent("new");
+    assertThat(mount.runAtHome("getfacl edited")).isEqualTo(acl);
+  }
 }

@@ -334,7 +334,8 @@ class HomeFilesIT {
     String script =
         "touch /tmp/at-$MOSEY_ID-started; until [ -e /tmp/$MOSEY_ID ]; do sleep 0.1; done;"
             + " cat ~/machine >copy";
-    String id = runInProject("mosq submit --on beta -- sh -c '" + script + "'").ok().line();
+    String id =
+        runInProject("mosq submit --exclusive --on beta -- sh -c '" + script + "'").ok().line();
     awaitGate(id, "started");
 
     mosey.powerOff("alpha");
@@ -344,6 +345,13 @@ class HomeFilesIT {
           "the reason",
           () -> mosey.runOn("gamma", "mosq why " + id).out().replaceAll("\\s+", " "),
           explanation -> explanation.contains("blocked on files from alpha"));
+      assertThat(
+              mosey
+                  .runOn("gamma", "timeout 60 mosq submit --follow --on beta -- hostname")
+                  .ok()
+                  .line())
+          .isEqualTo("pc-beta");
+      assertThat(mosey.runOn("gamma", "mosq list").out()).containsPattern(id + " .*blocked");
     } finally {
       mosey.powerOn("alpha");
     }

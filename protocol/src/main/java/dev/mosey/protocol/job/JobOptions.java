@@ -16,6 +16,9 @@ import java.util.function.Consumer;
  * @param values the options that are set, by name
  */
 public record JobOptions(@JsonValue Map<String, String> values) {
+  /** The key of {@link #blockedTasks}. */
+  public static final String BLOCKED_TASKS = "blocked_tasks";
+
   /** A job without such options. */
   public static final JobOptions NONE = new JobOptions(Map.of());
 
@@ -26,6 +29,7 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   private static final Map<String, Consumer<String>> CHECKS = Map.of();
 
   private static final String CHECKPOINT_LEASE = "checkpoint_lease_ms";
+  private static final String UNEXPORTED = "unexported";
   private static final String LIVE = "live";
   private static final String LIVE_IF_POSSIBLE = "if possible";
   private static final String NOT_LIVE = "not_live";
@@ -84,6 +88,26 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** Returns a copy with this {@link #liveObstacle}, which only nodes set. */
   public JobOptions withLiveObstacle(String reason) {
     return with(NOT_LIVE, reason);
+  }
+
+  /** Returns the advice about paths that other nodes do not see, or null. */
+  public String unexportedHint() {
+    return values.get(UNEXPORTED);
+  }
+
+  /** Returns a copy with this {@link #unexportedHint}, which only nodes set. */
+  public JobOptions withUnexportedHint(String hint) {
+    return with(UNEXPORTED, hint);
+  }
+
+  /** Returns how many running tasks are blocked on an absent home. Only views have this value. */
+  public long blockedTasks() {
+    return Long.parseLong(values.getOrDefault(BLOCKED_TASKS, "0"));
+  }
+
+  /** Returns a copy with this number of {@link #blockedTasks}. */
+  public JobOptions withBlockedTasks(long count) {
+    return with(BLOCKED_TASKS, Long.toString(count));
   }
 
   private JobOptions with(String name, String value) {

@@ -2,6 +2,7 @@ package dev.mosey.tools.job;
 
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.tools.json.ExitKey;
 import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
@@ -34,6 +35,10 @@ public record JobText(JsonValue json) {
    * running:4,failed:6}.
    */
   public String stateSummary() {
+    long blocked = Long.parseLong(json.get(JobKey.OPTIONS).text(JobOptions.BLOCKED_TASKS, "0"));
+    if (blocked > 0 && blocked == taskCount()) {
+      return "blocked";
+    }
     if (!isArray()) {
       return state();
     }
@@ -41,13 +46,16 @@ public record JobText(JsonValue json) {
     int activeStateCount = 0;
     for (Map.Entry<String, JsonValue> entry : json.get(JobKey.TASKS).members().entrySet()) {
       boolean isFailure = isFailureState(entry.getKey()) && !isFinished();
-      if (isFailure || !isTerminalState(entry.getKey())) {
-        states.add(
-            isFailure ? states.size() : activeStateCount++,
-            entry.getKey() + ":" + (long) entry.getValue().asNumber());
+      long count =
+          (long) entry.getValue().asNumber() - (entry.getKey().equals("running") ? blocked : 0);
+      if (count > 0 && (isFailure || !isTerminalState(entry.getKey()))) {
+        states.add(isFailure ? states.size() : activeStateCount++, entry.getKey() + ":" + count);
       }
     }
-    return states.size() < 2 ? state() : String.join(",", states);
+    if (blocked > 0) {
+      states.add(activeStateCount, "blocked:" + blocked);
+    }
+    return states.size() < 2 && blocked == 0 ? state() : String.join(",", states);
   }
 
   public boolean isFinished() {

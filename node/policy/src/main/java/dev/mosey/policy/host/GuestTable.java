@@ -49,6 +49,8 @@ final class GuestTable {
   /** The nodes that have become unreachable, and have sent no orders since. */
   final Set<NodeName> unreachableHomes = new HashSet<>();
 
+  final BlockedGuests blocked = new BlockedGuests();
+
   /** Guests that were accepted before a slot was free. */
   final PrefetchQueue prefetchQueue;
 
@@ -110,6 +112,7 @@ final class GuestTable {
     GuestTable copy = new GuestTable(self, settings, rules, prefetchQueue.copy());
     copy.capacity = capacity;
     copy.mode = mode;
+    copy.blocked.copyFrom(blocked);
     copy.unreachableHomes.addAll(unreachableHomes);
     copy.extensionLog = extensionLog == null ? null : extensionLog.copy();
     copy.isOwnerActive = isOwnerActive;
@@ -213,6 +216,7 @@ final class GuestTable {
     boolean usedCapacity = previous != null && previous.phase().usesCapacity();
     if (usedCapacity != guest.phase().usesCapacity()) {
       updateAllocation(true, guest.spec(), usedCapacity ? -1 : 1);
+      blocked.onCapacityReleased(guest.id());
     }
   }
 
@@ -223,6 +227,9 @@ final class GuestTable {
       guests.remove(guest.id());
     }
     updateAllocation(previous.phase().usesCapacity(), previous.spec(), -1);
+    if (previous.phase().usesCapacity()) {
+      blocked.onCapacityReleased(guest.id());
+    }
   }
 
   IncomingMigration incomingMigration(ProcessId id) {
@@ -255,20 +262,23 @@ final class GuestTable {
   }
 
   Resources freeResources() {
-    Resources free = capacity.resources().minus(allocatedResources);
+    Resources free = capacity.resources().minus(blocked.subtractFrom(allocatedResources));
     return capacity.devices().isEmpty()
         ? free
         : free.minus(DeviceAllocator.unrequestedTypes(capacity.devices(), allGuests()));
   }
 
   int freeSlots() {
-    return Math.max(0, capacity.slots() - usedSlots);
+    return Math.max(0, capacity.slots() - usedSlots + blocked.count());
   }
 
   boolean hasCapacity(JobSpec spec) {
     Resources request = spec.resources().sizedFor(capacity.resources());
-    int slots = request.exclusive() || allocatedResources.exclusive() ? 1 : capacity.slots();
-    return usedSlots < slots
+    int slots =
+        request.exclusive() || blocked.subtractFrom(allocatedResources).exclusive()
+            ? 1
+            : capacity.slots();
+    return usedSlots - blocked.count() < slots
         && request.consumable().fits(freeResources())
         && request.lackedBy(capacity.resources()) == null;
   }
@@ -276,7 +286,7 @@ final class GuestTable {
   /** True if a task that needs neither a free slot nor free cores can join the guests. */
   boolean canOverload(JobSpec spec) {
     return !spec.resources().exclusive()
-        && !allocatedResources.exclusive()
+        && !blocked.subtractFrom(allocatedResources).exclusive()
         && spec.resources()
             .consumable()
             .with(Resources.CORES, 0)
@@ -290,7 +300,7 @@ final class GuestTable {
     }
     List<RunningTask> running = new ArrayList<>();
     for (Guest guest : allGuests()) {
-      if (guest.phase().usesCapacity()) {
+      if (guest.phase().usesCapacity() && !blocked.contains(guest)) {
         running.add(RunningTask.of(guest.spec(), guest.arrivedAtMillis(), epochMillis));
       }
     }

@@ -37,14 +37,14 @@ public record Guests(
 
   /** Returns the number of occupied slots. */
   public int usedSlots() {
-    return (int) guests.stream().filter(guest -> guest.phase() != GuestActivity.LEFT).count();
+    return (int) guests.stream().filter(guest -> guest.phase().usesSlot()).count();
   }
 
   /** Returns the free resources for a load report, with {@link Loads#UNDECLARED}. */
   public Resources reportedFree() {
     double cores =
         guests.stream()
-            .filter(guest -> guest.phase() != GuestActivity.LEFT)
+            .filter(guest -> guest.phase().usesSlot())
             .mapToDouble(guest -> guest.demand() - Loads.demand(guest.spec().resources()))
             .sum();
     return cores == 0 ? free : free.with(Loads.UNDECLARED, cores);

@@ -152,7 +152,8 @@ public sealed interface HostInput {
       long rssBytes,
       String progress,
       long lastOutputMillis,
-      CpuUsage cpuUsage)
+      CpuUsage cpuUsage,
+      boolean isWaitingForHome)
       implements HostInput {}
 
   /**

@@ -271,6 +271,11 @@ public final class HostMachine {
     return table.isSuspendedForOwner(guest);
   }
 
+  /** True if the guest has lent its cores, because it waits for an absent home. */
+  public boolean isBlocked(Guest guest) {
+    return table.blocked.contains(guest);
+  }
+
   /** Returns the sequence number of the latest orders accepted from this home, or 0. */
   public long ordersSeq(NodeName home) {
     return table.connection(home).ordersSeq();

@@ -63,6 +63,7 @@ final class HostTimeouts {
   }
 
   private void checkGuest(Guest guest) {
+    table.blocked.update(guest, transition);
     boolean isLeaseValid = guest.lease().isValidAt(transition.now.bootMillis());
     switch (guest.phase()) {
       case QUEUED -> {

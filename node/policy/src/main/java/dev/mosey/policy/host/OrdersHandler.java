@@ -47,6 +47,7 @@ final class OrdersHandler {
       transition.addEffect(new HostEffect.RememberBooks(orders.books()));
     }
     table.unreachableHomes.remove(orders.books().home());
+    table.blocked.onOrders(orders.books().home(), transition);
     long sentAt = connection.sentAt(orders.answers());
     for (Order order : orders.orders()) {
       applyOrder(order, sentAt, orders.specs());

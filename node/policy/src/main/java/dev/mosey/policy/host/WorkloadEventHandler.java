@@ -253,6 +253,9 @@ final class WorkloadEventHandler {
               .wroteAtMillis(event.lastOutputMillis())
               .cpuUsage(event.cpuUsage().orExpected(guest.cpuUsage()))
               .build());
+      if (!event.isWaitingForHome() && guest.phase().usesCapacity()) {
+        table.blocked.onActive(guest.id(), transition.now.bootMillis());
+      }
       transition.markChanged();
     }
   }

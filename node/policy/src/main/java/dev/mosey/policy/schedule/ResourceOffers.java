@@ -121,7 +121,7 @@ final class ResourceOffers {
 
   private List<BackfillReservation.RunningTask> runningTasks(ClockReading now) {
     return guests.guests().stream()
-        .filter(guest -> guest.phase() != GuestActivity.LEFT)
+        .filter(guest -> guest.phase().usesSlot())
         .map(
             guest ->
                 BackfillReservation.RunningTask.of(

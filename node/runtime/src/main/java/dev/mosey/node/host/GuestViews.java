@@ -41,7 +41,12 @@ final class GuestViews {
           guest.phase() == Guest.Phase.RUNNING && machine.isSuspendedForOwner(guest);
       GuestActivity phase = isSuspended ? GuestActivity.SUSPENDED : phase(guest.phase());
       if (guest.spec() != null && phase != null) {
-        views.add(view(guest, phase, changeRate, fileUse.apply(guest)));
+        views.add(
+            view(
+                guest,
+                machine.isBlocked(guest) ? GuestActivity.BLOCKED : phase,
+                changeRate,
+                fileUse.apply(guest)));
       }
     }
     machine.incomingMigrations().forEach(arrival -> views.add(view(arrival)));
@@ -127,7 +132,8 @@ final class GuestViews {
                 new ProcessHost.GuestStatus(
                     guest,
                     guest.bodyThere() && machine.isSuspendedForOwner(guest),
-                    guest.isSuspendedForHome(bootMillis)))
+                    guest.isSuspendedForHome(bootMillis),
+                    machine.isBlocked(guest)))
         .toList();
   }
 

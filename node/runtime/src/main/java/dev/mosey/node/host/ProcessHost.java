@@ -97,7 +97,8 @@ public final class ProcessHost {
       implements Command {}
 
   /** A guest, whose spec is null if it was refused or was spooled by an older version. */
-  public record GuestStatus(Guest guest, boolean isSuspendedForOwner, boolean isSuspendedForHome) {}
+  public record GuestStatus(
+      Guest guest, boolean isSuspendedForOwner, boolean isSuspendedForHome, boolean isBlocked) {}
 
   /**
    * Reads the output that this host retains of a task's latest attempt.

@@ -36,10 +36,12 @@ final class LocalLoad {
           GuestActivity.MOVING,
           GuestActivity.LEFT,
           GuestActivity.FROZEN,
+          GuestActivity.BLOCKED,
           GuestActivity.SUSPENDED);
 
   private static final Set<GuestActivity> STOPPED_PHASES =
-      EnumSet.of(GuestActivity.LEFT, GuestActivity.FROZEN, GuestActivity.SUSPENDED);
+      EnumSet.of(
+          GuestActivity.LEFT, GuestActivity.FROZEN, GuestActivity.BLOCKED, GuestActivity.SUSPENDED);
 
   private final HostId self;
   private final int configuredCores;

@@ -109,7 +109,7 @@ final class PowerEvacuation {
     boolean needsFreeze = guest.spec().movesBy().saves() && !attempts.containsKey(guest.id());
     return switch (guest.phase()) {
       case PREPARING, ARRIVING -> Stage.STARTING;
-      case RUNNING, SUSPENDED, FROZEN, OFFERED ->
+      case RUNNING, SUSPENDED, FROZEN, BLOCKED, OFFERED ->
           isMigrating && !needsFreeze ? Stage.SAVING : Stage.RUNNING;
       case MOVING -> needsFreeze && !isMigrating ? Stage.RUNNING : Stage.SAVING;
       case LEFT -> Stage.SENDING;

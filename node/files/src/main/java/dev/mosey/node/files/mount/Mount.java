@@ -15,8 +15,10 @@ import java.io.File;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The main loop of a mount. It serves the kernel, the home and its own daemon. */
 public final class Mount {
@@ -168,8 +170,18 @@ public final class Mount {
     if (!FrameSocket.isOpen(control)) {
       return;
     }
+    Set<Attempt> reported = new HashSet<>();
     Map<Attempt, Long> blockedMillis = new HashMap<>();
     for (FuseRequest request : device.blockedRequests().values()) {
+      if (request.attempt != null
+          && now - request.blockedSinceMillis >= SECOND_MILLIS
+          && reported.add(request.attempt)) {
+        control.send(
+            Frame.of(Control.WAITING)
+                .put(request.attempt.key.toString())
+                .put(dispatcher.pathOf(request))
+                .put(request.isWaitingForLock));
+      }
       if (!request.isWaitingForLock) {
         blockedMillis.putIfAbsent(request.attempt, now - request.blockedSinceMillis);
       }

@@ -90,6 +90,14 @@ final class RequestDispatcher {
     return listings.isSaturated();
   }
 
+  String pathOf(FuseRequest request) {
+    try {
+      return FileNames.displayName(inodes.get(request.node).path());
+    } catch (Errno forgotten) {
+      return "";
+    }
+  }
+
   private void unwatch(FileId directory) {
     HomeLink.Call call = home.begin(Op.UNWATCH);
     directory.write(call.frame);

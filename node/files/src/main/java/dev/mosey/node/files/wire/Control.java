@@ -39,7 +39,11 @@ public enum Control {
   /** From a server: the ticket of a {@link #RESUME}, and why it has failed or "". */
   RESUMED,
   /** To a mount: exit. To a server: whether to exit even if tasks still use it. */
-  EXIT;
+  EXIT,
+  /**
+   * From a mount, before a {@link #STATUS}: attempt key, the path of a long wait, is for a lock.
+   */
+  WAITING;
 
   /** Helpers run in the directory of this socket, on which their daemon listens. */
   public static final String SOCKET = "files.socket";

@@ -149,11 +149,17 @@ public final class HostMount {
       tasks.values().forEach(TaskMount::sendFinishIfPending);
     }
     ready.complete(this);
+    Map<String, TaskMount.Wait> waits = new HashMap<>();
     try {
       while (!expireIfIdle(idleLifetime.get())) {
         Frame frame = connection.read();
-        if (frame.readEnum(Control.ALL) == Control.STATUS) {
-          readStatus(frame);
+        Control kind = frame.readEnum(Control.ALL);
+        if (kind == Control.WAITING) {
+          waits.put(
+              frame.readString(), new TaskMount.Wait(frame.readString(), frame.readBoolean()));
+        } else if (kind == Control.STATUS) {
+          readStatus(frame, waits);
+          waits.clear();
         } else {
           TaskMount task = task(frame.readString());
           if (task != null) {
@@ -173,13 +179,14 @@ public final class HostMount {
     return tasks.get(key);
   }
 
-  private synchronized void readStatus(Frame status) {
+  private synchronized void readStatus(Frame status, Map<String, TaskMount.Wait> waits) {
     isSaturated = status.readBoolean();
     while (status.hasMore()) {
       String key = status.readString();
       boolean isLost = status.readBoolean();
       TaskMount.Usage usage =
-          new TaskMount.Usage(status.readLong(), status.readLong(), status.readLong());
+          new TaskMount.Usage(
+              status.readLong(), status.readLong(), status.readLong(), waits.get(key));
       TaskMount task = tasks.get(key);
       if (task != null) {
         task.onStatus(usage, isLost);

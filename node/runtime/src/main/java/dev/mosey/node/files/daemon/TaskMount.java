@@ -24,8 +24,12 @@ public final class TaskMount {
    * @param bytes read from and written to the home
    * @param waitedMillis the time of all requests that had to wait for the home
    * @param blockedMillis the age of its oldest unanswered request, or 0
+   * @param longWait null unless a request has waited for a second
    */
-  public record Usage(long bytes, long waitedMillis, long blockedMillis) {}
+  public record Usage(long bytes, long waitedMillis, long blockedMillis, Wait longWait) {}
+
+  /** The file or directory for which an attempt waits. */
+  public record Wait(String path, boolean forLock) {}
 
   private final HostMount mount;
   private final AttemptKey key;
@@ -35,7 +39,7 @@ public final class TaskMount {
   private final WaitShare waits = new WaitShare();
   private volatile boolean isMostlyWaiting;
   private volatile Result loss;
-  private volatile Usage usage = new Usage(0, 0, 0);
+  private volatile Usage usage = new Usage(0, 0, 0, /* longWait= */ null);
 
   TaskMount(HostMount mount, AttemptKey key, Runnable onLost) {
     this.mount = mount;

@@ -8,6 +8,7 @@ import dev.mosey.policy.right.PublicReasons;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.json.Json;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -47,7 +48,11 @@ public final class PublicViews {
   static ObjectNode redactJob(ObjectNode job) {
     String program = job.path("command").path(0).asText();
     boolean hasProgram = !job.path("kind").asText().equals("java") && !job.has("class_name");
+    JsonNode blockedTasks = job.path("options").get(JobOptions.BLOCKED_TASKS);
     job.retain(JOB_FIELDS);
+    if (blockedTasks != null) {
+      job.putObject("options").set(JobOptions.BLOCKED_TASKS, blockedTasks);
+    }
     if (hasProgram && !program.isEmpty()) {
       job.putArray("command").add(program.substring(program.lastIndexOf('/') + 1));
     }

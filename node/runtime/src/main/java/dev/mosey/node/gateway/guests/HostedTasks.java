@@ -121,6 +121,10 @@ record HostedTasks(List<HostedTask> tasks, List<String> notes) {
     }
     ObjectNode taskCounts = array.putObject("tasks");
     counts.forEach((taskState, count) -> taskCounts.put(taskState.word(), count));
+    long blocked = views.stream().mapToLong(task -> task.options().blockedTasks()).sum();
+    if (blocked > 0) {
+      array.set("options", Json.MAPPER.valueToTree(first.options().withBlockedTasks(blocked)));
+    }
     long completing = views.stream().filter(task -> task.completing() != null).count();
     return Json.MAPPER.convertValue(
         completing == 0 ? array : array.put("completing", completing), JobView.class);

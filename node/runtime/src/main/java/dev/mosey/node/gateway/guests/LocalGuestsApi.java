@@ -113,7 +113,12 @@ public final class LocalGuestsApi {
     boolean knowsSize =
         !guest.id().isElement() || (guest.spec().array() != null && guest.spec().slurm() == null);
     return new HostedTask(
-        new HostedTaskView(self, guest, status.isSuspendedForOwner(), status.isSuspendedForHome())
+        new HostedTaskView(
+                self,
+                guest,
+                status.isSuspendedForOwner(),
+                status.isSuspendedForHome(),
+                status.isBlocked())
             .build(clock.millis()),
         knowsSize ? guest.spec().tasks() : 0,
         hasMore);

@@ -70,8 +70,17 @@ public final class FileAccessExplainer {
   }
 
   private static String describeUsage(TaskMount.Usage usage, NodeName home) {
+    TaskMount.Wait wait = usage.longWait();
+    if (wait != null && wait.forLock()) {
+      return "waits for a lock on " + wait.path() + ", which another process holds";
+    }
     if (usage.blockedMillis() >= BLOCKED_MILLIS) {
-      return "blocked on files from " + home + " for " + usage.blockedMillis() / 1000 + " s";
+      return "blocked on files from "
+          + home
+          + " for "
+          + usage.blockedMillis() / 1000
+          + " s"
+          + (wait == null ? "" : ": " + wait.path());
     }
     return String.format(
         Locale.ROOT,

@@ -15,7 +15,11 @@ import dev.mosey.protocol.job.Reason;
  * results that are not delivered yet.
  */
 public record HostedTaskView(
-    NodeName host, Guest guest, boolean isSuspendedForOwner, boolean isSuspendedForHome) {
+    NodeName host,
+    Guest guest,
+    boolean isSuspendedForOwner,
+    boolean isSuspendedForHome,
+    boolean isBlocked) {
   public JobView build(long nowMillis) {
     JobViewAssembler builder =
         JobViewAssembler.ofGuest(guest, host)
@@ -53,6 +57,9 @@ public record HostedTaskView(
     if (isSuspendedForHome) {
       return builder.state(State.FROZEN, InterruptionReasons.homeUnreachable(home()));
     }
+    if (isBlocked && !isSuspendedForOwner && guest.phase() == Guest.Phase.RUNNING) {
+      builder.options(guest.spec().options().withBlockedTasks(1));
+    }
     return switch (guest.phase()) {
       case QUEUED, PREPARING, STARTING -> builder.state(State.STARTING, awaitingHome("assigned"));
       case RUNNING, OFFERING, PAUSING, STOPPING ->
@@ -88,6 +95,9 @@ public record HostedTaskView(
   }
 
   private String outlook() {
+    if (isBlocked) {
+      return "is blocked until it returns; other jobs may use its cores";
+    }
     if (guest.lease().witnesses() != null) {
       return "keeps running";
     }

@@ -17,6 +17,7 @@ import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
@@ -334,5 +335,10 @@ final class JobViewAssembler {
         /* realisedGainSeconds= */ null,
         /* outcome= */ "moved",
         /* figures= */ null);
+  }
+
+  JobViewAssembler options(JobOptions options) {
+    fields.options(options);
+    return this;
   }
 }

@@ -123,6 +123,7 @@ public final class GuestProcess {
 
   private final SuspensionClock suspension = new SuspensionClock();
   private boolean isWarningSent;
+  private boolean isWaitingForHome;
 
   /** The workload's start time on the monotonic clock, or 0 before the start. */
   private long startMonotonicMillis;
@@ -457,10 +458,10 @@ public final class GuestProcess {
   }
 
   private Behavior<ProcessCommand> onUsage(WorkloadEvent.Usage usage) {
-    setObstacle(
-        Obstacle.BLOCKED_ON_HOME,
+    isWaitingForHome =
         usage.cpuMillis() - cpuMillis < BLOCKED_CPU_MILLIS
-            && (workload.isBlockedOnFiles() || outputSender.isBlocked()));
+            && (workload.isBlockedOnFiles() || outputSender.isBlocked());
+    setObstacle(Obstacle.BLOCKED_ON_HOME, isWaitingForHome);
     cpuMillis = usage.cpuMillis();
     rssBytes = usage.rssBytes();
     peakRssBytes = Math.max(peakRssBytes, rssBytes);
@@ -593,7 +594,14 @@ public final class GuestProcess {
         .hostInputs()
         .accept(
             new HostInput.UsageSampled(
-                id, incarnation, cpuMillis, rssBytes, progress, lastOutputAtMillis, cpuUsage));
+                id,
+                incarnation,
+                cpuMillis,
+                rssBytes,
+                progress,
+                lastOutputAtMillis,
+                cpuUsage,
+                isWaitingForHome));
   }
 
   private Behavior<ProcessCommand> pause(boolean forMigration, NodeName target) {

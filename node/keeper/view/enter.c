@@ -54,13 +54,12 @@ static int check_program(const char *path) {
 }
 
 /* Searches like execvp(3). Returns 0 or the most informative errno. */
-static int find_program(const char *name) {
+static int find_program(const char *name, char path[PATH_MAX]) {
   if (strchr(name, '/') || !*name) return check_program(name);
   int error = ENOENT;
   for (const char *path_entry = getenv("PATH"); path_entry; path_entry = strchr(path_entry, ':') ? strchr(path_entry, ':') + 1 : NULL) {
-    char path[PATH_MAX];
     int size = (int)strcspn(path_entry, ":");
-    snprintf(path, sizeof path, "%.*s%s%s", size, path_entry, size ? "/" : "", name);
+    snprintf(path, PATH_MAX, "%.*s%s/%s", size, path_entry, size ? "" : ".", name);
     int result = check_program(path);
     if (result == 0) return 0;
     if (result == EACCES) error = EACCES;
@@ -68,24 +67,40 @@ static int find_program(const char *name) {
   return error;
 }
 
+/* The submitter's runtime directory belongs to a login session on the home. */
+static void replace_runtime_directory(void) {
+  const char *inherited = getenv("XDG_RUNTIME_DIR");
+  char path[48];
+  struct stat directory;
+  if (!inherited || access(inherited, W_OK) == 0) return;
+  snprintf(path, sizeof path, "/tmp/mosey-runtime-%u", getuid());
+  mkdir(path, 0700);
+  bool is_private = lstat(path, &directory) == 0 && directory.st_uid == getuid() && directory.st_mode == (S_IFDIR | 0700);
+  if (is_private) setenv("XDG_RUNTIME_DIR", path, 1);
+  else unsetenv("XDG_RUNTIME_DIR");
+}
+
 _Noreturn void enter(char **arguments) {
   const char *attempt = arguments[1], *export = arguments[2], *directory = arguments[3], *input = arguments[4];
-  char **program = arguments + 6, command[COMMAND_BYTES] = "";
+  char **program = arguments + 6, command[COMMAND_BYTES] = "", found[PATH_MAX] = "";
   if (!join(arguments[0])) refuse("files", strerror(errno));
   snprintf(command, sizeof command, "enter %s", attempt);
   int root = open(export, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (root < 0 || ioctl(root, MOUNT_COMMAND, command) < 0) refuse("files", strerror(errno));
   if (*command) refuse("files", command);
   if (chdir(directory) < 0) refuse("directory", strerror(errno));
+  replace_runtime_directory();
   if (*input && dup2(open(input, O_RDONLY | O_CLOEXEC), STDIN_FILENO) < 0) refuse("files", "cannot reopen stdin");
   if (strcmp(arguments[5], "live") != 0) {
-    int error = find_program(program[0]);
+    int error = find_program(program[0], found);
     snprintf(command, sizeof command, "%d", error);
     if (error) refuse("refused", command);
     dprintf(REPLY_FD, "up\n");
     close(COMMAND_FD);
     close(REPLY_FD);
   }
+  /* A second search would ask the home again about each directory that lacks the program. */
+  if (*found) execv(found, program);
   execvp(program[0], program);
   dprintf(STDERR_FILENO, "%s: %s\n", program[0], strerror(errno));
   _exit(errno == ENOENT ? 127 : 126);

@@ -1,9 +1,10 @@
 /*
- * mosd-view: gives tasks a view of their home's files, without root. The daemon starts it in four ways.
+ * mosd-view: gives tasks a view of their home's files, without root. The daemon starts it in five ways.
  *
  *   mosd-view create ...      makes the namespaces and the FUSE mount, and starts the process that serves it (create.c)
  *   mosd-view enter ...       runs a task inside those namespaces (enter.c)
  *   mosd-view probe           succeeds if this user can mount here; otherwise prints the reason and the fix
+ *   mosd-view probe-export    the same for serving files
  *   mosd-view detach COMMAND  starts a command that is not the daemon's child, so that no later daemon must reap it
  */
 #define _GNU_SOURCE
@@ -12,6 +13,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 static _Noreturn void detach(char **command) {
@@ -23,9 +25,16 @@ static _Noreturn void detach(char **command) {
   _exit(127);
 }
 
+/* A kernel that has openat2 rejects the empty arguments. */
+static _Noreturn void try_exporting(void) {
+  if (syscall(SYS_openat2, -1, "", NULL, 0) < 0 && errno != EINVAL) fail("cannot call openat2", "use Linux 5.6 or later, and allow the call in containers");
+  _exit(0);
+}
+
 int main(int count, char **arguments) {
   const char *mode = count > 1 ? arguments[1] : "";
   if (strcmp(mode, "probe") == 0) try_mounting();
+  if (strcmp(mode, "probe-export") == 0) try_exporting();
   if (strcmp(mode, "create") == 0 && count > 8) create(arguments + 2);
   if (strcmp(mode, "enter") == 0 && count > 8) enter(arguments + 2);
   if (strcmp(mode, "detach") == 0 && count > 2) detach(arguments + 2);

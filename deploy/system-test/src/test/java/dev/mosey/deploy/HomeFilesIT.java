@@ -367,4 +367,57 @@ class HomeFilesIT {
         () -> mosey.runOn("beta", "test -e /tmp/at-" + id + "-" + name).status(),
         status -> status == 0);
   }
+
+  @Test
+  @Tag("core")
+  void warnsAboutPathsThatOtherNodesDoNotSee() {
+    String data = "/var/tmp/outside";
+    runInProject(
+            "mkdir -p %s/bin linked; cp /bin/true %1$s/bin/tool; ln -s %1$s linked/data; echo 1 >%1$s/in"
+                .formatted(data))
+        .ok();
+    for (String command :
+        List.of(
+            "mosq submit -- cat %s/in",
+            "mosq submit -- true --out=%s/new/result",
+            "mosq submit -- sh -c 'cat %s/*.csv'",
+            "PATH=%s/bin:$PATH mosq submit -- tool",
+            "mosq submit --cwd %s -- true")) {
+      assertThat(runInProject(command.formatted(data)).ok().err())
+          .as(command)
+          .contains("add --files " + data + "\n")
+          .hasLineCount(1);
+    }
+    assertThat(runInProject("cd linked; mosq submit -- true").err())
+        .contains("add --files '/home/user/" + project + "/linked/data'");
+    assertThat(runInProject("sbatch --wrap 'cat " + data + "/in'").err())
+        .contains("MOSEY_FILES=" + data);
+    for (String command : List.of("cat %s/in", "%s/bin/tool")) {
+      assertThat(
+              runInProject(
+                      "mosq submit --on beta -- "
+                          + command.formatted(data)
+                          + " 2>/dev/null; mosq wait last 2>&1")
+                  .out())
+          .contains("add --files " + data);
+    }
+    for (String options : List.of("--files local", "--files " + data, "--on alpha")) {
+      assertThat(runInProject("mosq submit " + options + " -- true " + data).ok().err()).isEmpty();
+    }
+    assertThat(
+            runInProject(
+                    "mosq submit -- true /etc/passwd /usr/share /tmp/new s/a/b/ http://var/tmp ~ "
+                        + mosey.folder())
+                .ok()
+                .err())
+        .isEmpty();
+  }
+
+  @Test
+  void taskHasWritableRuntimeDirectory() {
+    runInProject(
+            "mkdir -p -m 700 /tmp/session; XDG_RUNTIME_DIR=/tmp/session mosrun -r beta sh -c 'touch"
+                + " $XDG_RUNTIME_DIR/f'")
+        .ok();
+  }
 }

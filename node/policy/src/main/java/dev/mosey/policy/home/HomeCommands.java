@@ -434,6 +434,7 @@ final class HomeCommands {
         isMissingEverywhere
             ? Exit.code(127).withReason(ExitReasons.commandNotFound(command, searchedHosts))
             : Exit.code(126).withReason(ExitReasons.notExecutable(command, execErrors(refusals)));
+    exit = ExitReasons.withUnexportedHint(exit, job.spec());
     return Decision.withoutReply(finishPendingTasks(job, job.waiting(), Outcome.FAILED, exit, now));
   }
 

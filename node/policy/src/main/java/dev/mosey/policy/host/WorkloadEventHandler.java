@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
@@ -134,7 +135,12 @@ final class WorkloadEventHandler {
     }
     switch (guest.phase()) {
       case STARTING, RUNNING, OFFERING, PAUSING, FROZEN, STOPPING ->
-          recordExit(guest, event, event.exit());
+          recordExit(
+              guest,
+              event,
+              guest.id().home().equals(table.self.node())
+                  ? event.exit()
+                  : ExitReasons.withUnexportedHint(event.exit(), guest.spec()));
       case PACKED, PARKED -> {
         if (exitedBeforePause(guest, event.exit())) {
           recordExit(guest, event, event.exit());

@@ -116,6 +116,20 @@ public final class ExitReasons {
         "the task looked for " + path + ", which is exported only if --files names it");
   }
 
+  /** Adds the advice from the submission to a failure that a missing file may explain. */
+  public static Exit withUnexportedHint(Exit exit, JobSpec spec) {
+    String hint = spec.options().unexportedHint();
+    if (hint == null || exit.code() == null || exit.code() == 0) {
+      return exit;
+    }
+    if (exit.cause() == null) {
+      return exit.withReason(new Reason(Cause.NOT_EXPORTED, hint));
+    }
+    return exit.cause() == Cause.NOT_EXPORTED || exit.code() == 126 || exit.code() == 127
+        ? exit.withReason(new Reason(exit.cause(), exit.why() + "; " + hint))
+        : exit;
+  }
+
   /** The home cannot read one of the blobs that were submitted with the job. */
   public static Reason inputLost(JobSpec spec, Blob lostBlob, NodeName home) {
     return new Reason(

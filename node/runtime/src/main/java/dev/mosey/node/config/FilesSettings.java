@@ -11,7 +11,8 @@ public record FilesSettings(
     boolean exportToPartners,
     Duration keepMounted,
     int watchesMax,
-    long rollbackBytes) {
+    long rollbackBytes,
+    boolean checkGlibc) {
 
   static FilesSettings read(ConfigSection section) {
     return new FilesSettings(
@@ -20,7 +21,8 @@ public record FilesSettings(
         section.flag("export-to-partners"),
         section.duration("keep-mounted"),
         section.integer("watches-max"),
-        section.bytes("rollback-bytes"));
+        section.bytes("rollback-bytes"),
+        section.flag("check-glibc"));
   }
 
   private static String normalized(String path) {

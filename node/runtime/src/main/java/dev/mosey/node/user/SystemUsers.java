@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +35,7 @@ public final class SystemUsers implements Users {
   /** Older cache entries are not used; the caller waits for a new lookup. */
   private static final long EXPIRE_AFTER_NANOS = Duration.ofMinutes(5).toNanos();
 
+  private static final long REFRESH_TIMEOUT_MILLIS = 200;
   private static final long LOOKUP_TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();
   private static final long SHORT_TIMEOUT_NANOS = Duration.ofMillis(500).toNanos();
   private static final Set<PosixFilePermission> OWNER_ONLY =
@@ -45,7 +47,8 @@ public final class SystemUsers implements Users {
    *
    * @param account the account, or null if there is no such user
    */
-  private record CacheEntry(Account account, long loadedAtNanos) {
+  private record CacheEntry(
+      Account account, long loadedAtNanos, AtomicReference<CompletableFuture<Account>> refresh) {
     long ageNanos() {
       return System.nanoTime() - loadedAtNanos;
     }
@@ -103,8 +106,8 @@ public final class SystemUsers implements Users {
   }
 
   /**
-   * Returns the account, or null if there is none. A stale cached account is returned while it is
-   * being refreshed.
+   * Returns the account, or null if there is none. A stale cached account is returned if its
+   * refresh is slow.
    */
   private Account find(String user, long timeoutNanos) throws IOException {
     CacheEntry entry = cache.get(user);
@@ -113,7 +116,18 @@ public final class SystemUsers implements Users {
     }
     CompletableFuture<Account> lookup = pendingLookups.computeIfAbsent(user, this::startLookup);
     if (entry != null && entry.account != null && entry.ageNanos() < EXPIRE_AFTER_NANOS) {
-      return entry.account;
+      // A prompt answer has the current groups. A slow name service delays only the first callers.
+      return entry
+          .refresh
+          .updateAndGet(
+              refresh ->
+                  refresh != null
+                      ? refresh
+                      : lookup
+                          .exceptionally(failure -> entry.account)
+                          .completeOnTimeout(
+                              entry.account, REFRESH_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
+          .join();
     }
     try {
       return lookup.get(timeoutNanos, TimeUnit.NANOSECONDS);
@@ -140,7 +154,8 @@ public final class SystemUsers implements Users {
                 if (cache.size() >= CACHE_SIZE_MAX) {
                   cache.clear();
                 }
-                cache.put(user, new CacheEntry(account, System.nanoTime()));
+                cache.put(
+                    user, new CacheEntry(account, System.nanoTime(), new AtomicReference<>()));
                 future.complete(account);
               } catch (IOException | RuntimeException e) {
                 LOG.warn("event=user-not-found user={} why=\"{}\"", user, e.getMessage());

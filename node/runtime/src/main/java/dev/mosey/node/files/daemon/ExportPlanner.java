@@ -44,18 +44,22 @@ public final class ExportPlanner {
    */
   public Exports plan(String user, Path home, Path cwd, List<String> namedPaths)
       throws IOException {
-    if (!HelperPrograms.areInstalled()) {
+    String obstacle = obstacle();
+    if (obstacle != null) {
       if (namedPaths.isEmpty()) {
         return null;
       }
-      throw new IllegalArgumentException("this installation was built without mosd-view");
+      throw new IllegalArgumentException(obstacle);
     }
     if (namedPaths.size() > ExportRules.NAMED_DIRECTORIES_MAX) {
       throw new IllegalArgumentException(
           "a job can export at most " + ExportRules.NAMED_DIRECTORIES_MAX + " paths");
     }
     Account account = users.account(user);
-    Exports.Platform platform = probe.platform();
+    Exports.Platform platform =
+        settings.checkGlibc()
+            ? probe.platform()
+            : new Exports.Platform(probe.platform().architecture(), /* glibc= */ null);
     List<String> homes = homes(user, home == null ? null : home.toString());
     return users.callAs(user, () -> plan(account, platform, homes, home, cwd, namedPaths));
   }
@@ -114,6 +118,14 @@ public final class ExportPlanner {
         ExportKeys.machineAndGroups(machineId, account == null ? List.of() : account.groups()),
         platform,
         settings.exportToPartners());
+  }
+
+  /** Returns why this node can export nothing, or null. */
+  public String obstacle() {
+    if (!HelperPrograms.areInstalled()) {
+      return "this installation was built without mosd-view";
+    }
+    return probe.exportObstacle();
   }
 
   private static String resolveExportPath(String path) {

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Checks whether this node can mount the files of other nodes. */
+/** Checks whether this node can mount the files of other nodes, and export its own. */
 final class MountProbe {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -29,6 +29,7 @@ final class MountProbe {
   private Exports.Platform platform;
   private ExportRules.MountCapability cachedCapability;
   private long probedNanos;
+  private boolean canExport;
 
   MountProbe(boolean isEnabled, boolean runsAsUsers) {
     this.isEnabled = isEnabled;
@@ -60,8 +61,22 @@ final class MountProbe {
     if (!HelperPrograms.areInstalled()) {
       return "the node's installation was built without mosd-view";
     }
+    return runProbe("probe");
+  }
+
+  /** Returns why the kernel does not support a file server, or null. */
+  synchronized String exportObstacle() {
+    if (!canExport) {
+      String obstacle = runProbe("probe-export");
+      canExport = obstacle == null;
+      return obstacle;
+    }
+    return null;
+  }
+
+  private String runProbe(String mode) {
     try {
-      List<String> probe = HelperPrograms.viewCommand("probe", List.of());
+      List<String> probe = HelperPrograms.viewCommand(mode, List.of());
       return HelperPrograms.awaitFailureReason(
           HelperPrograms.start(runsAsUsers ? NOBODY : null, Path.of("/"), probe), TIMEOUT);
     } catch (IOException e) {

@@ -91,6 +91,7 @@ public final class SubmitApi {
   private final ClusterQueries clusterQueries;
   private final SubmitDirectoryCheck directoryCheck;
   private final AccountCheck accountCheck;
+  private final OutsidePathCheck outsidePathCheck;
   private final NestedSubmissions nestedSubmissions;
   private final InstantSource clock;
   private final Executor blockingExecutor;
@@ -119,6 +120,7 @@ public final class SubmitApi {
     this.clusterQueries = clusterQueries;
 
     this.directoryCheck = directoryCheck;
+    this.outsidePathCheck = new OutsidePathCheck(directoryCheck, blobs.store(), blockingExecutor);
     this.accountCheck = new AccountCheck(clusterQueries, directoryCheck.users(), blockingExecutor);
     this.nestedSubmissions = new NestedSubmissions(clusterQueries, blobs, blockingExecutor);
     this.clock = clock;
@@ -181,11 +183,17 @@ public final class SubmitApi {
             currentTunes.partners());
     JobSpec spec = NodeRequirements.withChargedCores(result.spec(), clusterQueries.nodes());
     boolean isLocalJob = isHome && request.text("home").orElse(self.value()).equals(self.value());
+    String outsidePaths =
+        result.warning() == null ? outsidePathCheck.warning(submission, spec) : null;
+    if (outsidePaths != null) {
+      spec = spec.toBuilder().options(spec.options().withUnexportedHint(outsidePaths)).build();
+    }
     String warning =
         Stream.of(
                 NodeRequirements.unknownNodeWarning(spec, clusterQueries.nodeNames()),
                 accountCheck.warning(spec),
                 result.warning(),
+                outsidePaths,
                 isLocalJob
                     ? OutputDirectoryCheck.warning(spec, directoryCheck.users(), self)
                     : null,

@@ -107,7 +107,17 @@ public final class SubmitDirectoryCheck {
       path = exports.named().getFirst();
       findings = survey(spec.user(), path);
     }
-    return restrict(request, spec, path, findings, exports, partners);
+    Result result = restrict(request, spec, path, findings, exports, partners);
+    boolean lacksExports =
+        wantsExports
+            && exports == null
+            && planner != null
+            && findings.values().stream().anyMatch(finding -> finding.verdict() != Verdict.SAME);
+    String obstacle = lacksExports ? planner.obstacle() : null;
+    return obstacle == null
+        ? result
+        : new Result(
+            result.spec(), clusterQueries.self() + " cannot export your files: " + obstacle);
   }
 
   private Result restrict(
@@ -168,6 +178,36 @@ public final class SubmitDirectoryCheck {
         "no node could confirm that it shares your directory " + path,
         "submit from a shared directory, send the files with 'mosq submit --in' and '--out', or set"
             + " MOSEY_FILES=local");
+  }
+
+  /** Returns the job's other possible hosts, unless it cannot or should not export anything. */
+  List<NodeName> hostsThatNeedExports(SubmitRequest request, JobSpec spec) {
+    DirectoryOrigin origin = spec.origin();
+    if (planner == null
+        || spec.kind() != Kind.COMMAND
+        || spec.staging() != null
+        || (spec.attached() != null && spec.attached().beside() != null)
+        || Objects.requireNonNullElse(requestedMode(request, spec.cwd()), defaultMode)
+            == FilesMode.LOCAL
+        || (origin != null && !clusterQueries.isSelf(origin.node()))) {
+      return List.of();
+    }
+    return reachableNodes().stream()
+        .filter(node -> !clusterQueries.isSelf(node) && spec.mayRunOn(node))
+        .filter(node -> origin == null || origin.exclusionOf(node) == null)
+        .toList();
+  }
+
+  /**
+   * Returns false if one of the hosts answers, and cannot confirm that it sees this node's
+   * directory; blocks.
+   */
+  boolean isShared(String user, String path, List<NodeName> hosts) {
+    String id = verifier.idOf(user, path);
+    return id == null
+        || verifier.survey(user, path, id, hosts).join().values().stream()
+            .map(Finding::verdict)
+            .allMatch(verdict -> verdict == Verdict.SAME || verdict == Verdict.UNKNOWN);
   }
 
   private static List<String> requestedExports(SubmitRequest request) {

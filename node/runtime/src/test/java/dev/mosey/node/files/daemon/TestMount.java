@@ -71,7 +71,8 @@ final class TestMount implements AutoCloseable {
             false,
             Duration.ofMinutes(1),
             watchesMax,
-            1_000_000);
+            1_000_000,
+            /* checkGlibc= */ true);
     home = service(HOME);
     home.exports().onAllReported(task -> true);
     assumeTrue(home.mountCapability().obstacle() == null, home.mountCapability().obstacle());

@@ -1,0 +1,112 @@
+package dev.mosey.policy.files;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Decides which paths of a command need {@code --files}, and formats the advice. */
+public final class OutsidePaths {
+  private static final int WORDS_MAX = 200;
+  private static final int PATH_LENGTH_MAX = 4096;
+  private static final int PROGRAMS_MAX = 20;
+  private static final Pattern SEPARATORS = Pattern.compile("[\\s=:,;|&<>()'\"`]+");
+  private static final Pattern EXPANSION = Pattern.compile("[*?{$%\\[].*");
+  private static final Pattern COMMAND =
+      Pattern.compile(
+          "(?m)(?:^|[;&|]|\\b(?:srun|env|exec|time) ) {0,16}(\\w[\\w.+-]{0,40})(?=\\s)");
+  private static final Pattern COMMENT = Pattern.compile("(?m)^[ \\t]*#(?!!).*");
+
+  /** Each node is expected to have its own software and state in these trees. */
+  private static final List<String> SOFTWARE_TREES =
+      List.of("/usr", "/run", "/snap", "/nix", "/var/lib", "/var/log", "/var/cache");
+
+  private static final Set<String> TEMPORARY_DIRECTORIES = Set.of("/tmp", "/var/tmp");
+
+  private OutsidePaths() {}
+
+  /** Returns the possible paths in arguments and shell code, each up to its first wildcard. */
+  public static List<String> candidates(List<String> texts) {
+    return texts.stream()
+        .flatMap(
+            text ->
+                Stream.concat(
+                    Stream.of(text, text.substring(text.indexOf('=') + 1))
+                        .filter(whole -> whole.startsWith("/")),
+                    SEPARATORS.splitAsStream(
+                        COMMENT.matcher(text).replaceAll("").replace("#!", ""))))
+        .map(word -> EXPANSION.matcher(word).replaceFirst(""))
+        .filter(
+            word -> word.contains("/") && word.length() < PATH_LENGTH_MAX && !word.startsWith("//"))
+        .distinct()
+        .limit(WORDS_MAX)
+        .toList();
+  }
+
+  /** Returns the job's program, and the words with which commands in shell code begin. */
+  public static List<String> programs(String program, List<String> texts) {
+    return Stream.concat(
+            Stream.of(program),
+            texts.stream()
+                .flatMap(text -> COMMAND.matcher(text).results())
+                .map(match -> match.group(1)))
+        .distinct()
+        .limit(PROGRAMS_MAX)
+        .toList();
+  }
+
+  /**
+   * Returns the directory that other nodes need for a real path, or null if they have their own. A
+   * program needs its whole installation.
+   */
+  public static String directoryFor(String path, boolean isDirectory, List<String> exports) {
+    if (ExportRules.isSystemDirectory(path)
+        || ExportRules.isWithinAny(path, SOFTWARE_TREES)
+        || ExportRules.isWithinAny(path, exports)) {
+      return null;
+    }
+    String directory = isDirectory ? path : parentOf(path);
+    if (directory.endsWith("/bin") && !ExportRules.isSystemDirectory(parentOf(directory))) {
+      return parentOf(directory);
+    }
+    return directory.equals("/") ? null : directory;
+  }
+
+  private static String parentOf(String path) {
+    return path.substring(0, Math.max(1, path.lastIndexOf('/')));
+  }
+
+  /**
+   * Returns one line that names the paths and the fix.
+   *
+   * @param pathsByDirectory for each result of {@link #directoryFor}, a path that needs it
+   */
+  public static String advice(SequencedMap<String, String> pathsByDirectory, boolean isSlurm) {
+    List<String> exportable =
+        pathsByDirectory.keySet().stream()
+            .filter(directory -> !TEMPORARY_DIRECTORIES.contains(directory))
+            .map(OutsidePaths::quote)
+            .toList();
+    List<String> fixes = new ArrayList<>();
+    if (!exportable.isEmpty()) {
+      fixes.add(
+          isSlurm
+              ? "submit with MOSEY_FILES=" + String.join(":", exportable)
+              : "add --files " + String.join(" --files ", exportable));
+    }
+    if (exportable.size() < pathsByDirectory.size()) {
+      fixes.add("move the temporary file to your home directory");
+    }
+    return ("other nodes do not see your "
+            + String.join(", ", pathsByDirectory.values())
+            + "; "
+            + String.join(", and ", fixes))
+        .replaceAll("\\p{Cntrl}", "?");
+  }
+
+  private static String quote(String path) {
+    return path.matches("[\\w/.+-]+") ? path : "'" + path.replace("'", "'\\''") + "'";
+  }
+}

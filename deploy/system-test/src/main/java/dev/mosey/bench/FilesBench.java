@@ -55,6 +55,14 @@ final class FilesBench implements AutoCloseable {
               1.1),
           new TestCase("warm git status", ":", "git -C tree-$way status", 1.5),
           new TestCase(
+              "warm SQLite, 2,000 lookups",
+              "[ -e db ] || /usr/bin/python3 -c 'import sqlite3;"
+                  + " sqlite3.connect(\"db\").execute(\"create table t(k)\")'",
+              "/usr/bin/python3 -c 'import sqlite3; db = sqlite3.connect(\"db\")\n"
+                  + "for k in range(2000): db.execute(\"select * from t where k = ?\","
+                  + " [k]).fetchall()'",
+              5),
+          new TestCase(
               "cold import numpy",
               "mkdir $new; cp -a numpy $new",
               "cd $new; /usr/bin/python3 -c 'import numpy'",

@@ -66,6 +66,7 @@ final class ThroughputBench {
   }
 
   static void run(Path distribution, boolean quick, BenchReport report) throws Exception {
+    new HomeThroughputBench(report, quick).run(distribution);
     for (int nodeCount : List.of(1, 3)) {
       ThroughputBench bench =
           new ThroughputBench(
@@ -188,7 +189,7 @@ final class ThroughputBench {
     }
   }
 
-  private static void runForEachLine(int count, String... command)
+  static void runForEachLine(int count, String... command)
       throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).start();
     try (OutputStream in = process.getOutputStream()) {

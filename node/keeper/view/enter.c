@@ -85,7 +85,8 @@ _Noreturn void enter(char **arguments) {
   char **program = arguments + 6, command[COMMAND_BYTES] = "", found[PATH_MAX] = "";
   if (!join(arguments[0])) refuse("files", strerror(errno));
   snprintf(command, sizeof command, "enter %s", attempt);
-  int root = open(export, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  /* O_DSYNC tells the mount that this process belongs to no attempt yet. Its warden may have run another task before. */
+  int root = open(export, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_DSYNC);
   if (root < 0 || ioctl(root, MOUNT_COMMAND, command) < 0) refuse("files", strerror(errno));
   if (*command) refuse("files", command);
   if (chdir(directory) < 0) refuse("directory", strerror(errno));

@@ -420,4 +420,11 @@ class HomeFilesIT {
                 + " $XDG_RUNTIME_DIR/f'")
         .ok();
   }
+
+  /** A warden starts its next task before the mount has released the previous one. */
+  @Test
+  void shortTasksInQuickSuccessionEachWriteTheirFile() {
+    runInProject("mosq submit --wait -a 1-600 --not alpha -- sh -c 'echo 1 >$MOSEY_TASK'").ok();
+    assertThat(runInProject("cat *").out()).isEqualTo("1\n".repeat(600));
+  }
 }

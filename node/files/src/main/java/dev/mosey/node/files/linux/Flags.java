@@ -17,6 +17,7 @@ public final class Flags {
   public static final int O_TRUNC = 01000;
   public static final int O_APPEND = 02000;
   public static final int O_NONBLOCK = 04000;
+  public static final int O_DSYNC = 010000;
   public static final int O_DIRECTORY = IS_ARM ? 040000 : 0200000;
   public static final int O_NOFOLLOW = IS_ARM ? 0100000 : 0400000;
   public static final int O_CLOEXEC = 02000000;

@@ -31,6 +31,7 @@ final class Attempts {
       byKey.put(key.toString(), attempt);
     }
     byWarden.put(parentOf(pid), attempt);
+    byThread.put(pid, attempt);
     return attempt;
   }
 

@@ -123,7 +123,7 @@ final class Opens {
   }
 
   void openDirectory(FuseRequest request, Inode directory) {
-    // mosd-view opens an export in order to announce its attempt.
+
     if (request.attempt == null) {
       replyDirectory(request, directory);
       return;

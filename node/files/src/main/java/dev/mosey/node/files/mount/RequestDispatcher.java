@@ -146,7 +146,11 @@ final class RequestDispatcher {
       }
       case FuseRequest.INIT -> device.replyInit(request);
       default -> {
-        request.attempt = request.usesPath() ? attempts.of(request.pid) : null;
+        // mosd-view marks the directory through which it announces a new attempt.
+        boolean isEntering =
+            request.opcode == FuseRequest.OPENDIR
+                && (in.getInt(in.position()) & Flags.O_DSYNC) != 0;
+        request.attempt = request.usesPath() && !isEntering ? attempts.of(request.pid) : null;
         retries.classify(request);
         handle(request, in);
       }

@@ -9,6 +9,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import dev.mosey.protocol.job.JobSpec;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -16,6 +17,10 @@ import java.util.function.Supplier;
 
 /** Uses a job's directory where this node shares it, and otherwise mounts the job's exports. */
 public final class SubmitterFiles implements JobFiles {
+  private record Key(String user, DirectoryOrigin origin) {}
+
+  private final ExpiringCache<Key, Access> recentMounts =
+      new ExpiringCache<>(Duration.ofSeconds(1), () -> System.nanoTime() / 1_000_000);
   private final NodeName self;
   private final DirectoryVerifier verifier;
   private final FileService service;
@@ -42,6 +47,23 @@ public final class SubmitterFiles implements JobFiles {
     if (origin == null || origin.node().equals(self)) {
       return LOCAL.prepare(spec);
     }
+    // The tasks of an array share the check.
+    Key key = new Key(spec.user(), origin);
+    Access recent = recentMounts.get(key);
+    if (recent != null && recent.mount().reserve()) {
+      return CompletableFuture.completedFuture(recent);
+    }
+    return check(spec, origin)
+        .thenApply(
+            access -> {
+              if (access.mount() != null) {
+                recentMounts.put(key, access);
+              }
+              return access;
+            });
+  }
+
+  private CompletableFuture<Access> check(JobSpec spec, DirectoryOrigin origin) {
     return verifier
         .verdict(spec)
         .thenCompose(

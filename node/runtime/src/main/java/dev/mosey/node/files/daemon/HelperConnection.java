@@ -24,6 +24,7 @@ import jdk.net.ExtendedSocketOptions;
 /** The daemon's end of a connection from a helper. In a shared cluster any user can open one. */
 final class HelperConnection implements AutoCloseable {
   private static final int RELAY_BYTES = 256 << 10;
+  private static final int BATCH_BYTES = 4 << 10;
 
   private final SocketChannel channel;
   private final ExecutorService writer =
@@ -121,15 +122,23 @@ final class HelperConnection implements AutoCloseable {
             });
   }
 
-  /** TLS delivers 16 KiB at a time. Whole frames wake the helper less often. */
+  /**
+   * TLS delivers 16 KiB at a time. Whole frames, and all that have arrived together, wake the
+   * helper less often.
+   */
   private void copyFrames(DataInputStream in) throws IOException {
-    byte[] frame = new byte[Frame.HEADER_BYTES];
+    byte[] frames = new byte[BATCH_BYTES + Frame.HEADER_BYTES];
+    int end = 0;
     while (true) {
-      in.readFully(frame, 0, Frame.HEADER_BYTES);
-      int size = Frame.HEADER_BYTES + checkLength(ByteBuffer.wrap(frame).getInt());
-      frame = frame.length < size ? Arrays.copyOf(frame, size) : frame;
-      in.readFully(frame, Frame.HEADER_BYTES, size - Frame.HEADER_BYTES);
-      write(ByteBuffer.wrap(frame, 0, size));
+      in.readFully(frames, end, Frame.HEADER_BYTES);
+      int length = checkLength(ByteBuffer.wrap(frames).getInt(end));
+      end += Frame.HEADER_BYTES + length;
+      frames = frames.length < end ? Arrays.copyOf(frames, end) : frames;
+      in.readFully(frames, end - length, length);
+      if (end > BATCH_BYTES || in.available() == 0) {
+        write(ByteBuffer.wrap(frames, 0, end));
+        end = 0;
+      }
     }
   }
 

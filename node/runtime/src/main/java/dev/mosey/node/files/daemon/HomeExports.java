@@ -72,6 +72,8 @@ public final class HomeExports implements Home.PlacementListener {
   private final Map<String, CompletableFuture<HelperConnection>> servers = new HashMap<>();
   private final Map<String, Ticket> tickets = new ConcurrentHashMap<>();
   private final CompletableFuture<Void> recordsOpen = new CompletableFuture<>();
+  private JobSpec lastSpec;
+  private String lastMountKey;
 
   private record Ticket(
       String serverName,
@@ -198,12 +200,18 @@ public final class HomeExports implements Home.PlacementListener {
     return placements.get(task);
   }
 
-  private static Frame writeGrant(Frame frame, String task, Placement placement) {
+  /** The caller holds this object's lock. */
+  @SuppressWarnings("ReferenceEquality") // The tasks of an array share one specification.
+  private Frame writeGrant(Frame frame, String task, Placement placement) {
+    if (placement.spec() != lastSpec) {
+      lastSpec = placement.spec();
+      lastMountKey = ExportKeys.mountKey(lastSpec);
+    }
     return frame
         .put(task)
         .put(placement.incarnation())
         .put(placement.host())
-        .put(ExportKeys.mountKey(placement.spec()))
+        .put(lastMountKey)
         .put(placement.image());
   }
 

@@ -125,7 +125,7 @@ public final class HostMount {
   }
 
   /** Resets the idle timer. Returns false if the mount has already failed or expired. */
-  synchronized boolean reserve() {
+  public synchronized boolean reserve() {
     lastUsedNanos = System.nanoTime();
     return failure == null;
   }

@@ -38,7 +38,7 @@ final class BlockedGuests {
     activeAtMillis.put(id, bootMillis);
   }
 
-  void onCapacityReleased(ProcessId id) {
+  void onSlotReleased(ProcessId id) {
     activeAtMillis.remove(id);
     lentResources.remove(id);
   }

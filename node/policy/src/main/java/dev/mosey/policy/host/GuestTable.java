@@ -216,7 +216,9 @@ final class GuestTable {
     boolean usedCapacity = previous != null && previous.phase().usesCapacity();
     if (usedCapacity != guest.phase().usesCapacity()) {
       updateAllocation(true, guest.spec(), usedCapacity ? -1 : 1);
-      blocked.onCapacityReleased(guest.id());
+      if (usedCapacity) {
+        onSlotReleased(guest.id());
+      }
     }
   }
 
@@ -228,8 +230,13 @@ final class GuestTable {
     }
     updateAllocation(previous.phase().usesCapacity(), previous.spec(), -1);
     if (previous.phase().usesCapacity()) {
-      blocked.onCapacityReleased(guest.id());
+      onSlotReleased(guest.id());
     }
+  }
+
+  private void onSlotReleased(ProcessId id) {
+    blocked.onSlotReleased(id);
+    prefetchQueue.onSlotReleased(id);
   }
 
   IncomingMigration incomingMigration(ProcessId id) {

@@ -2,6 +2,7 @@ package dev.mosey.policy.host;
 
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.wire.Report.RefusalCode;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -23,6 +24,10 @@ final class PrefetchQueue {
   private static final double UNKNOWN = Double.POSITIVE_INFINITY;
 
   private final Map<ProcessId, Integer> queuedGuests;
+
+  /** When each guest that has left the queue got its slot, in epoch milliseconds. */
+  private final Map<ProcessId, Long> dequeuedAtMillis = new HashMap<>();
+
   private double meanRunTimeMillis;
   private long lastExitEpochMillis;
 
@@ -39,6 +44,7 @@ final class PrefetchQueue {
   PrefetchQueue copy() {
     PrefetchQueue copy = new PrefetchQueue(new LinkedHashMap<>(queuedGuests), meanRunTimeMillis);
     copy.lastExitEpochMillis = lastExitEpochMillis;
+    copy.dequeuedAtMillis.putAll(dequeuedAtMillis);
     return copy;
   }
 
@@ -46,8 +52,12 @@ final class PrefetchQueue {
     return queuedGuests.isEmpty();
   }
 
-  /** Adds the run time of a finished guest to the average. */
-  void recordRunTime(long startEpochMillis, long exitEpochMillis) {
+  /**
+   * Adds the time for which a finished guest held its slot to the average. Entering a mount can
+   * take much longer than the program itself.
+   */
+  void recordRunTime(Guest guest, long exitEpochMillis) {
+    long startEpochMillis = dequeuedAtMillis.getOrDefault(guest.id(), guest.startedAtMillis());
     lastExitEpochMillis = exitEpochMillis;
     double sampleMillis = Math.max(1, exitEpochMillis - startEpochMillis);
     meanRunTimeMillis =
@@ -69,6 +79,10 @@ final class PrefetchQueue {
         Math.abs(nowMillis - lastExitEpochMillis) < settings.prefetchMillis()
             && queuedWorkMillis < settings.prefetchTimeoutMillis();
     return !isAdvancing && nowMillis - guest.arrivedAtMillis() >= settings.prefetchTimeoutMillis();
+  }
+
+  void onSlotReleased(ProcessId id) {
+    dequeuedAtMillis.remove(id);
   }
 
   /** Discards the run time estimate after a prefetched guest has timed out. */
@@ -117,6 +131,7 @@ final class PrefetchQueue {
         return;
       } else {
         iterator.remove();
+        dequeuedAtMillis.put(guest.id(), transition.now.epochMillis());
         transition.tryStart(transition.put(guest.toBuilder().phase(Guest.Phase.PREPARING)));
       }
     }

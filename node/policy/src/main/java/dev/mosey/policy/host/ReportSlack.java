@@ -19,8 +19,9 @@ final class ReportSlack {
         guest.spec() != null
             && guest.spec().attached() == null
             && guest.incarnation() == 1
-            && transition.now.epochMillis() - guest.arrivedAtMillis()
-                < transition.table.settings.reportIntervalMillis();
+            && (!transition.table.prefetchQueue.isEmpty()
+                || transition.now.epochMillis() - guest.arrivedAtMillis()
+                    < transition.table.settings.reportIntervalMillis());
     boolean isStarting =
         guest.phase() == Guest.Phase.QUEUED
             || guest.phase() == Guest.Phase.STARTING

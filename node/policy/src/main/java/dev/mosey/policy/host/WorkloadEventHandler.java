@@ -189,7 +189,7 @@ final class WorkloadEventHandler {
       builder.outputTaken(event.outputAcknowledged());
       builder.endedAtMillis(event.epochMillis());
       if (guest.startedAtMillis() > 0) {
-        table.prefetchQueue.recordRunTime(guest.startedAtMillis(), event.epochMillis());
+        table.prefetchQueue.recordRunTime(guest, event.epochMillis());
       }
       transition.finishAttempt(
           builder,

@@ -270,4 +270,15 @@ class PrefetchQueueTest {
     start(2);
     assertThat(phase(2)).isEqualTo(Phase.REFUSED);
   }
+
+  @Test
+  void countsSlowStartsTowardPrefetchDepth() {
+    start(1);
+    runToCompletion(1, 5);
+    start(2, 3);
+    runToCompletion(2, 5);
+    nowMillis += 40;
+    runToCompletion(3, 5);
+    assertThat(host.freePrefetchSlots()).isEqualTo(250 / 10);
+  }
 }

@@ -373,7 +373,7 @@ class HomeFilesIT {
   void warnsAboutPathsThatOtherNodesDoNotSee() {
     String data = "/var/tmp/outside";
     runInProject(
-            "mkdir -p %s/bin linked; cp /bin/true %1$s/bin/tool; ln -s %1$s linked/data; echo 1 >%1$s/in"
+            "mkdir -p %s/bin linked; cp /bin/true %1$s/bin/tool; ln -s %1$s linked/data; >%1$s/in"
                 .formatted(data))
         .ok();
     for (String command :

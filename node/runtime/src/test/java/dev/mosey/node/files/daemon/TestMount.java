@@ -50,6 +50,8 @@ final class TestMount implements AutoCloseable {
 
   final Path directory;
   private final Path data;
+  private final Users homeUsers;
+  private final String user;
   private final FilesSettings settings;
   private final ExecutorService blockingExecutor = Executors.newVirtualThreadPerTaskExecutor();
   private final Map<String, FileService> hosts = new HashMap<>();
@@ -62,6 +64,12 @@ final class TestMount implements AutoCloseable {
   private volatile boolean isReachable = true;
 
   TestMount(Path root, int watchesMax) throws IOException {
+    this(root, watchesMax, Users.SINGLE_USER, "ann");
+  }
+
+  TestMount(Path root, int watchesMax, Users homeUsers, String user) throws IOException {
+    this.homeUsers = homeUsers;
+    this.user = user;
     directory = Files.createDirectories(root.resolve("home")).toRealPath();
     data = root.resolve("data");
     settings =
@@ -81,9 +89,8 @@ final class TestMount implements AutoCloseable {
 
   /** Sets the working directory and the further exports in the job record of later tasks. */
   void submitFrom(Path workingDirectory, List<String> namedPaths) throws IOException {
-    Exports exports = home.planner().plan("ann", directory, workingDirectory, namedPaths);
-    JobSpec baseSpec =
-        Json.parse("{\"user\":\"ann\"}".getBytes(StandardCharsets.UTF_8), JobSpec.class);
+    Exports exports = home.planner().plan(user, directory, workingDirectory, namedPaths);
+    JobSpec baseSpec = Json.parse(Json.bytes(Map.of("user", user)), JobSpec.class);
     spec =
         baseSpec.withOrigin(
             new DirectoryOrigin(HOME, directory.toString(), "", null, null, exports, 1));
@@ -95,7 +102,7 @@ final class TestMount implements AutoCloseable {
       return new FileService(
           name,
           settings,
-          Users.SINGLE_USER,
+          name.equals(HOME) ? homeUsers : Users.SINGLE_USER,
           nodeDirectory,
           List.of(),
           this::connect,

@@ -41,7 +41,7 @@ final class FuseRequest {
   final long unique;
   final long node;
 
-  /** The calling thread, or 0 for writeback. */
+  /** The calling thread. For writeback, this may be 0 or a kernel thread. */
   final int pid;
 
   /** Known only for requests that change something or have to wait. */
@@ -49,6 +49,9 @@ final class FuseRequest {
 
   long blockedSinceMillis;
   boolean isAnswered;
+
+  /** Whether this writes pages of a mapping, which an error would discard. */
+  boolean isWriteback;
 
   /**
    * Whether the kernel is repeating the system call, and would pass a second ESTALE to the task.

@@ -155,7 +155,7 @@ public final class Mount {
    */
   private void unblockTasks(long now) {
     for (FuseRequest request : List.copyOf(device.blockedRequests().values())) {
-      if (now - request.blockedSinceMillis < BUSY_TICK_MILLIS) {
+      if (request.isWriteback || now - request.blockedSinceMillis < BUSY_TICK_MILLIS) {
         continue;
       }
       if (attempts.isDying(request.pid)) {

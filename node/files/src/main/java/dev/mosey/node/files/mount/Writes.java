@@ -85,6 +85,7 @@ final class Writes {
     boolean appends = (in.getInt() & Flags.O_APPEND) != 0 && !isWriteback;
     in.getInt();
     request.attempt = handle.attempt;
+    request.isWriteback = isWriteback;
     if (handle.error != 0 || (handle.attempt.isLost() && isWriteback)) {
       int errno = handle.error != 0 ? handle.error : Errno.EIO;
       reject(handle, errno, isWriteback);

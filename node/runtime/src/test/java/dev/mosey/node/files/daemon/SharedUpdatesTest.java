@@ -69,7 +69,7 @@ class SharedUpdatesTest {
     String fill =
         "w = "
             + width
-            + "; [m.seek(i) and 0 or m.write(b'%d' * w) for i in range(%d * w, len(m), 3 * w)]";
+            + "; [(m.seek(i), m.write(b'%d' * w)) for i in range(%d * w, len(m), 3 * w)]";
     assertThat(tasks.get(0).ask(fill.formatted(7, 0))).isEqualTo("ok");
     assertThat(tasks.get(1).ask(fill.formatted(8, 1))).isEqualTo("ok");
     mount.runAtHome(MAPPER + name + " <<<\"" + fill.formatted(9, 2) + "\"");
@@ -192,6 +192,25 @@ class SharedUpdatesTest {
       mount.run("beta", ":");
       assertThat(task.ask("running")).isEqualTo("running");
     }
+    assertThat(stop(task).outcome()).isEqualTo(Outcome.DELIVERED);
+  }
+
+  /** A kernel thread writes the pages. Like an exiting process, it has no memory of its own. */
+  @Test
+  void slowBackgroundWritebackIsNotInterrupted() throws IOException {
+    mount.runAtHome("truncate -s 24M slow");
+    TestMount.Task task = mount.start("beta", MAPPER + "slow");
+    task.ask("import ctypes, threading; m[:]");
+    mount.dropConnections(false);
+    try {
+      task.ask(
+          "t = threading.Thread(target=lambda: [ctypes.memset((ctypes.c_char * 1).from_buffer(m),"
+              + " 1, len(m)), ctypes.CDLL(None).syncfs(3)]); t.start()");
+      TestMount.await(() -> task.taskMount.usage().blockedMillis() > 500);
+    } finally {
+      mount.dropConnections(true);
+    }
+    assertThat(task.ask("t.join(); m.flush()")).isEqualTo("ok");
     assertThat(stop(task).outcome()).isEqualTo(Outcome.DELIVERED);
   }
 }

@@ -83,7 +83,8 @@ final class TestMount implements AutoCloseable {
             /* checkGlibc= */ true);
     home = service(HOME);
     home.exports().onAllReported(task -> true);
-    assumeTrue(home.mountCapability().obstacle() == null, home.mountCapability().obstacle());
+    String obstacle = new MountProbe(true, false).capability().obstacle();
+    assumeTrue(obstacle == null, obstacle);
     submitFrom(directory, List.of());
   }
 

@@ -351,7 +351,9 @@ class HomeFilesIT {
                   .ok()
                   .line())
           .isEqualTo("pc-beta");
-      assertThat(mosey.runOn("gamma", "mosq list").out()).containsPattern(id + " .*blocked");
+      for (String listing : List.of("mosq", "mosq ls", "mosps")) {
+        assertThat(mosey.runOn("gamma", listing).out()).containsPattern(id + " .*blocked");
+      }
     } finally {
       mosey.powerOn("alpha");
     }

@@ -35,7 +35,7 @@ public record JobText(JsonValue json) {
    * running:4,failed:6}.
    */
   public String stateSummary() {
-    long blocked = Long.parseLong(json.get(JobKey.OPTIONS).text(JobOptions.BLOCKED_TASKS, "0"));
+    long blocked = blockedCount();
     if (blocked > 0 && blocked == taskCount()) {
       return "blocked";
     }
@@ -118,6 +118,11 @@ public record JobText(JsonValue json) {
   /** Returns how many of the running tasks have exited and no longer use a slot. */
   public long completingCount() {
     return json.has(JobKey.COMPLETING) ? (long) json.number(JobKey.COMPLETING) : 0;
+  }
+
+  /** Returns how many of the running tasks wait for an absent home and use no slot. */
+  public long blockedCount() {
+    return Long.parseLong(json.get(JobKey.OPTIONS).text(JobOptions.BLOCKED_TASKS, "0"));
   }
 
   /** Returns the number of tasks, which is 1 unless the job is an array. */

@@ -117,7 +117,7 @@ public final class Mosps {
       double cpuPercent = 100 * cpuSeconds / job.runSeconds(now);
       List<String> cells = new ArrayList<>(List.of(job.id(), item.text(JobKey.USER, "-")));
       cells.add(item.text(JobKey.HOST));
-      cells.add(job.state());
+      cells.add(job.blockedCount() > 0 ? "blocked" : job.state());
       cells.add(
           Double.isFinite(cpuPercent) && cpuPercent >= 0 ? Math.round(cpuPercent) + "%" : "-");
       cells.add(Units.formatSize(item.number(JobKey.RSS_BYTES) / 1024 / 1024));

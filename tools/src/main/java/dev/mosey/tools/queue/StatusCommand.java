@@ -114,12 +114,24 @@ final class StatusCommand {
     return job.state().equals("frozen");
   }
 
+  private static String displayState(JobText job) {
+    if (job.blockedCount() > 0) {
+      return job.stateSummary();
+    }
+    return job.isOnHost() && !isFrozen(job) && !job.state().equals("starting")
+        ? "running"
+        : job.state();
+  }
+
   private void print(boolean isTruncated) {
     long completingCount = activeJobs.stream().mapToLong(JobText::completingCount).sum();
-    long runningCount = countTasks("running") + countTasks("moving") - completingCount;
+    long blockedCount = activeJobs.stream().mapToLong(JobText::blockedCount).sum();
+    long runningCount =
+        countTasks("running") + countTasks("moving") - completingCount - blockedCount;
     TreeSet<String> hosts = new TreeSet<>();
     activeJobs.stream()
         .filter(job -> job.isOnHost() && !isFrozen(job) && job.json().has(JobKey.HOST))
+        .filter(job -> job.blockedCount() == 0)
         .forEach(job -> hosts.add(job.json().text(JobKey.HOST)));
     StringBuilder line = new StringBuilder().append(runningCount).append(" running");
     if (hosts.size() > HOST_NAMES_MAX) {
@@ -128,6 +140,7 @@ final class StatusCommand {
       line.append(" on ").append(String.join(", ", hosts));
     }
     line.append(", ").append(countTasks("waiting")).append(" waiting");
+    line.append(blockedCount > 0 ? ", " + blockedCount + " blocked" : "");
     if (completingCount > 0) {
       line.append(", ").append(completingCount).append(" completing");
     }
@@ -160,9 +173,7 @@ final class StatusCommand {
         table.row(
             List.of(
                 job.id(),
-                job.isOnHost() && !isFrozen(job) && !job.state().equals("starting")
-                    ? "running"
-                    : job.state(),
+                displayState(job),
                 job.json().text(JobKey.HOST, "-"),
                 Units.formatDuration(job.runSeconds(now)),
                 job.isArray()

@@ -123,6 +123,8 @@ record HostedTasks(List<HostedTask> tasks, List<String> notes) {
     counts.forEach((taskState, count) -> taskCounts.put(taskState.word(), count));
     long blocked = views.stream().mapToLong(task -> task.options().blockedTasks()).sum();
     if (blocked > 0) {
+      array.put(
+          "reason", array.get("reason").asText() + ", which blocks " + blocked + " of its tasks");
       array.set("options", Json.MAPPER.valueToTree(first.options().withBlockedTasks(blocked)));
     }
     long completing = views.stream().filter(task -> task.completing() != null).count();

@@ -343,7 +343,7 @@ public final class TaskExplainer {
                   + " %1$s is down, run 'mosctl forget %1$s', and the task %2$s"
               : "if %1$s fails, the task %2$s when %1$s is back or after 'mosctl forget %1$s' (no"
                   + " other machine can confirm the failure)";
-      return String.format(format, job.host(), outcome);
+      return String.format(format, job.host() == null ? "HOST" : job.host(), outcome);
     }
     String condition = "unknown".equals(job.state()) ? "remains unreachable" : "fails";
     return String.format(

@@ -384,7 +384,9 @@ class HomeFilesIT {
             "mosq submit -- true --out=%s/new/result",
             "mosq submit -- sh -c 'cat %s/*.csv'",
             "PATH=%s/bin:$PATH mosq submit -- tool",
-            "mosq submit --cwd %s -- true")) {
+            "mosq submit --cwd %s -- true",
+            "mosq submit --each -- cat ::: %s/in",
+            "D=%s mosq submit -- sh -c 'cat \"$D/in\"'")) {
       assertThat(runInProject(command.formatted(data)).ok().err())
           .as(command)
           .contains("add --files " + data + "\n")
@@ -403,6 +405,10 @@ class HomeFilesIT {
                   .out())
           .contains("add --files " + data);
     }
+    assertThat(
+            runInProject("ln -s %s %1$s2; mosq submit --files %1$s -- cat %1$s2/in".formatted(data))
+                .err())
+        .contains("add --files " + data + "2");
     for (String options : List.of("--files local", "--files " + data, "--on alpha")) {
       assertThat(runInProject("mosq submit " + options + " -- true " + data).ok().err()).isEmpty();
     }

@@ -2,8 +2,11 @@ package dev.mosey.policy.files;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -17,6 +20,8 @@ public final class OutsidePaths {
   private static final Pattern COMMAND =
       Pattern.compile(
           "(?m)(?:^|[;&|]|\\b(?:srun|env|exec|time) ) {0,16}(\\w[\\w.+-]{0,40})(?=\\s)");
+  private static final Pattern QUOTED_PATH = Pattern.compile("[\"']([/$][^\"'\\n]*)");
+  private static final Pattern VARIABLE_PREFIX = Pattern.compile("(?:~|\\$\\{?(\\w+)}?)(?=/)");
   private static final Pattern COMMENT = Pattern.compile("(?m)^[ \\t]*#(?!!).*");
 
   /** Each node is expected to have its own software and state in these trees. */
@@ -28,21 +33,35 @@ public final class OutsidePaths {
   private OutsidePaths() {}
 
   /** Returns the possible paths in arguments and shell code, each up to its first wildcard. */
-  public static List<String> candidates(List<String> texts) {
+  public static List<String> candidates(List<String> texts, Map<String, String> environment) {
     return texts.stream()
-        .flatMap(
-            text ->
-                Stream.concat(
-                    Stream.of(text, text.substring(text.indexOf('=') + 1))
-                        .filter(whole -> whole.startsWith("/")),
-                    SEPARATORS.splitAsStream(
-                        COMMENT.matcher(text).replaceAll("").replace("#!", ""))))
+        .flatMap(OutsidePaths::words)
+        .map(word -> expandPrefix(word, environment))
         .map(word -> EXPANSION.matcher(word).replaceFirst(""))
         .filter(
             word -> word.contains("/") && word.length() < PATH_LENGTH_MAX && !word.startsWith("//"))
         .distinct()
         .limit(WORDS_MAX)
         .toList();
+  }
+
+  private static Stream<String> words(String text) {
+    String code = COMMENT.matcher(text).replaceAll("").replace("#!", "");
+    return Stream.of(
+            Stream.of(text, text.substring(text.indexOf('=') + 1))
+                .filter(whole -> whole.startsWith("/")),
+            QUOTED_PATH.matcher(code).results().map(match -> match.group(1)),
+            SEPARATORS.splitAsStream(code))
+        .flatMap(words -> words);
+  }
+
+  private static String expandPrefix(String word, Map<String, String> environment) {
+    Matcher prefix = VARIABLE_PREFIX.matcher(word);
+    if (!prefix.lookingAt()) {
+      return word;
+    }
+    return environment.getOrDefault(Objects.requireNonNullElse(prefix.group(1), "HOME"), "$")
+        + word.substring(prefix.end());
   }
 
   /** Returns the job's program, and the words with which commands in shell code begin. */

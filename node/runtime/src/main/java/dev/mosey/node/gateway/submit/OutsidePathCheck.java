@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /** Warns at submission about paths that are neither exported nor shared with the job's hosts. */
 final class OutsidePathCheck {
   private static final int SCRIPT_BYTES_MAX = 64 << 10;
-  private static final int ENTRIES_MAX = 20;
+  private static final int TASK_LIST_BYTES_MAX = 4 << 10;
 
   /** A path on a stalled mount does not delay the submission further. */
   private static final long TIMEOUT_SECONDS = 3;
@@ -56,11 +56,8 @@ final class OutsidePathCheck {
   private String check(SubmitRequest request, JobSpec spec, List<NodeName> hosts) {
     try {
       List<String> texts = new ArrayList<>(spec.command());
-      texts.add(readScript(spec.script()));
-      Stream.ofNullable(request.entries())
-          .flatMap(List::stream)
-          .limit(ENTRIES_MAX)
-          .forEach(texts::add);
+      texts.add(readStart(spec.script(), SCRIPT_BYTES_MAX));
+      texts.add(readStart(spec.entries(), TASK_LIST_BYTES_MAX));
       Map<String, String> environment = Objects.requireNonNullElse(request.env(), Map.of());
       SequencedMap<String, String> paths =
           directories.users().callAs(spec.user(), () -> find(spec, texts, environment));
@@ -75,6 +72,10 @@ final class OutsidePathCheck {
       JobSpec spec, List<String> texts, Map<String, String> environment) {
     List<String> provided =
         new ArrayList<>(ExportRules.toMount(spec.exports(), /* sharesDirectory= */ false));
+    if (spec.exports() != null) {
+      provided.addAll(spec.exports().aliases().keySet());
+      Stream.ofNullable(spec.exports().homeAlias()).forEach(provided::add);
+    }
     // Every node has Mosey's own commands.
     provided.add(Keepers.nativeDirectory().resolve("../../..").normalize().toString());
     if (spec.origin() != null) {
@@ -85,27 +86,18 @@ final class OutsidePathCheck {
     for (String program : OutsidePaths.programs(spec.command().getFirst(), texts)) {
       used.addProgram(program, environment.getOrDefault("PATH", ""));
     }
-    OutsidePaths.candidates(texts)
-        .forEach(
-            word ->
-                used.add(
-                    Path.of(
-                        word.startsWith("~/")
-                            ? environment.getOrDefault("HOME", "~") + word.substring(1)
-                            : word)));
+    OutsidePaths.candidates(texts, environment).forEach(word -> used.add(Path.of(word)));
     if (!ExportRules.isSystemDirectory(spec.cwd())) {
       used.addLinksOfWorkingDirectory();
     }
     return used.pathsByDirectory();
   }
 
-  private String readScript(Blob script) throws IOException {
-    try (FileChannel file = script == null ? null : blobs.read(script.sha256())) {
+  private String readStart(Blob blob, int bytesMax) throws IOException {
+    try (FileChannel file = blob == null ? null : blobs.read(blob.sha256())) {
       return file == null
           ? ""
-          : new String(
-                  Channels.newInputStream(file).readNBytes(SCRIPT_BYTES_MAX),
-                  StandardCharsets.UTF_8)
+          : new String(Channels.newInputStream(file).readNBytes(bytesMax), StandardCharsets.UTF_8)
               .replace('\0', ' ');
     }
   }

@@ -69,16 +69,33 @@ final class UsedPaths {
     }
     try {
       Path real = existing.toRealPath();
-      String directory =
-          OutsidePaths.directoryFor(real.toString(), Files.isDirectory(real), exports);
+      String directory = neededDirectory(existing.normalize(), real);
+      if (directory != null && isExported(real) && asNamed(existing, directory).equals(directory)) {
+        return; // No --files option provides a link into the middle of an export.
+      }
       if (directory != null
           && pathsByDirectory.size() < DIRECTORIES_MAX
           && pathsByDirectory.keySet().stream().noneMatch(known -> covers(known, directory))) {
-        pathsByDirectory.putIfAbsent(asNamed(existing, directory), real.toString());
+        pathsByDirectory.putIfAbsent(
+            asNamed(existing, directory), (isExported(real) ? existing : real).toString());
       }
     } catch (IOException removedMeanwhile) {
       // The job will not find it on any node.
     }
+  }
+
+  /** A link outside the exports is missing on a host even if its target is exported. */
+  private String neededDirectory(Path named, Path real) {
+    if (isExported(real)
+        && !named.startsWith(cwd.toString())
+        && OutsidePaths.directoryFor(named.toString(), /* isDirectory= */ true, exports) != null) {
+      return exports.stream().filter(real::startsWith).findFirst().orElseThrow();
+    }
+    return OutsidePaths.directoryFor(real.toString(), Files.isDirectory(real), exports);
+  }
+
+  private boolean isExported(Path path) {
+    return ExportRules.isWithinAny(path.toString(), exports);
   }
 
   private static boolean covers(String known, String directory) {

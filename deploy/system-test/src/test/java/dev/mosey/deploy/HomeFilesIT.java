@@ -394,7 +394,13 @@ class HomeFilesIT {
     }
     assertThat(runInProject("cd linked; mosq submit -- true").err())
         .contains("add --files '/home/user/" + project + "/linked/data'");
-    assertThat(runInProject("sbatch --wrap 'cat " + data + "/in'").err())
+    assertThat(
+            runInProject(
+                    SeparateMachines.DISTRIBUTION
+                        + "/share/slurm/bin/sbatch --wrap 'cat "
+                        + data
+                        + "/in'")
+                .err())
         .contains("MOSEY_FILES=" + data);
     for (String command : List.of("cat %s/in", "%s/bin/tool")) {
       assertThat(

@@ -1,7 +1,7 @@
 package dev.mosey.node.gateway.submit;
 
+import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.keeper.Keepers;
-import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.protocol.api.SubmitRequest;
@@ -33,10 +33,10 @@ final class OutsidePathCheck {
   private static final long TIMEOUT_SECONDS = 3;
 
   private final SubmitDirectoryCheck directories;
-  private final BlobStore blobs;
+  private final NodeBlobs blobs;
   private final Executor blockingExecutor;
 
-  OutsidePathCheck(SubmitDirectoryCheck directories, BlobStore blobs, Executor blockingExecutor) {
+  OutsidePathCheck(SubmitDirectoryCheck directories, NodeBlobs blobs, Executor blockingExecutor) {
     this.directories = directories;
     this.blobs = blobs;
     this.blockingExecutor = blockingExecutor;
@@ -94,7 +94,7 @@ final class OutsidePathCheck {
   }
 
   private String readStart(Blob blob, int bytesMax) throws IOException {
-    try (FileChannel file = blob == null ? null : blobs.read(blob.sha256())) {
+    try (FileChannel file = blob == null ? null : blobs.store().read(blob.sha256())) {
       return file == null
           ? ""
           : new String(Channels.newInputStream(file).readNBytes(bytesMax), StandardCharsets.UTF_8)

@@ -120,7 +120,7 @@ public final class SubmitApi {
     this.clusterQueries = clusterQueries;
 
     this.directoryCheck = directoryCheck;
-    this.outsidePathCheck = new OutsidePathCheck(directoryCheck, blobs.store(), blockingExecutor);
+    this.outsidePathCheck = new OutsidePathCheck(directoryCheck, blobs, blockingExecutor);
     this.accountCheck = new AccountCheck(clusterQueries, directoryCheck.users(), blockingExecutor);
     this.nestedSubmissions = new NestedSubmissions(clusterQueries, blobs, blockingExecutor);
     this.clock = clock;

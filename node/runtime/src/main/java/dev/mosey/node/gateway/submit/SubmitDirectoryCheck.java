@@ -10,6 +10,7 @@ import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.user.Account;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.FilesMode;
@@ -193,8 +194,8 @@ public final class SubmitDirectoryCheck {
       return List.of();
     }
     return reachableNodes().stream()
-        .filter(node -> !clusterQueries.isSelf(node) && spec.mayRunOn(node))
-        .filter(node -> origin == null || origin.exclusionOf(node) == null)
+        .filter(node -> !clusterQueries.isSelf(node))
+        .filter(Eligibility.of(spec)::allowsName)
         .toList();
   }
 

@@ -87,6 +87,7 @@ class SharedUpdatesTest {
     TestMount.Task task = mount.start("beta", MAPPER + "same");
     task.ask("m[0] += 1");
     mount.runAtHome(MAPPER + "same <<<'m[0] += 2'");
+    task.lost.thenRun(task::kill);
     task.ask("m.flush()");
     assertFailsFor(task, "same");
   }
@@ -102,6 +103,7 @@ class SharedUpdatesTest {
         .isEqualTo("abcd");
     task.ask("m[65536] = 97");
     mount.runAtHome("printf z | dd of=large bs=1 seek=65537 conv=notrunc");
+    task.lost.thenRun(task::kill);
     task.ask("m.flush()");
     assertFailsFor(task, "large");
     assertThat(Files.readString(mount.file("large")).charAt(65537)).isEqualTo('z');

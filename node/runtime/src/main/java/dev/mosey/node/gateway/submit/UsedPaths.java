@@ -63,7 +63,7 @@ final class UsedPaths {
 
   /** A path that the job has yet to create counts as its nearest existing ancestor. */
   void add(Path path) {
-    Path existing = UserPath.of(cwd.resolve(path));
+    Path existing = UserPath.of(cwd.resolve(path.toString()));
     while (existing.getParent() != null && !Files.exists(existing)) {
       existing = existing.getParent();
     }
@@ -101,7 +101,7 @@ final class UsedPaths {
   private static boolean covers(String known, String directory) {
     try {
       return !ExportRules.isSystemDirectory(known)
-          && Path.of(directory).startsWith(UserPath.of(known).toRealPath());
+          && Path.of(directory).startsWith(UserPath.of(known).toRealPath().toString());
     } catch (IOException removedMeanwhile) {
       return false;
     }

@@ -15,13 +15,15 @@ public final class OutsidePaths {
   private static final int WORDS_MAX = 200;
   private static final int PATH_LENGTH_MAX = 4096;
   private static final int PROGRAMS_MAX = 20;
-  private static final Pattern SEPARATORS = Pattern.compile("[\\s=:,;|&<>()'\"`]+");
+  private static final Pattern SEPARATORS = Pattern.compile("(?<!\\\\)[\\s=:,;|&<>()'\"`]+");
   private static final Pattern EXPANSION = Pattern.compile("[*?{$%\\[].*");
   private static final Pattern COMMAND =
       Pattern.compile(
           "(?m)(?:^|[;&|]|\\b(?:srun|env|exec|time) ) {0,16}(\\w[\\w.+-]{0,40})(?=\\s)");
   private static final Pattern QUOTED_PATH = Pattern.compile("[\"']([/$][^\"'\\n]*)");
-  private static final Pattern VARIABLE_PREFIX = Pattern.compile("(?:~|\\$\\{?(\\w+)}?)(?=/)");
+  private static final Pattern VARIABLE_PREFIX =
+      Pattern.compile("(?:~|\\$\\{?(?!TMPDIR)(\\w+)}?)(?=/|$)");
+  private static final Pattern QUOTED_VARIABLE = Pattern.compile("\"(\\$\\{?\\w+}?)\"");
   private static final Pattern COMMENT = Pattern.compile("(?m)^[ \\t]*#(?!!).*");
 
   /** Each node is expected to have its own software and state in these trees. */
@@ -51,7 +53,9 @@ public final class OutsidePaths {
             Stream.of(text, text.substring(text.indexOf('=') + 1))
                 .filter(whole -> whole.startsWith("/")),
             QUOTED_PATH.matcher(code).results().map(match -> match.group(1)),
-            SEPARATORS.splitAsStream(code))
+            SEPARATORS
+                .splitAsStream(QUOTED_VARIABLE.matcher(code).replaceAll("$1"))
+                .map(word -> word.replace("\\ ", " ")))
         .flatMap(words -> words);
   }
 

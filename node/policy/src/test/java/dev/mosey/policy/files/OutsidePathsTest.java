@@ -1,0 +1,42 @@
+package dev.mosey.policy.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class OutsidePathsTest {
+  private static List<String> candidates(String code) {
+    return OutsidePaths.candidates(
+        List.of(code), Map.of("D", "/my data", "HOME", "/my data", "TMPDIR", "/scratch"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "cat \"$D\"/in*",
+        "cat \"${D}\"/in",
+        "cat <\"$D/in\"",
+        "cat ~/in",
+        "cat /my\\ data/in",
+        "cat '/my data/in'",
+        "--input=/my data/in"
+      })
+  void findsPathUnderShellQuoting(String code) {
+    assertThat(candidates(code)).contains("/my data/in");
+  }
+
+  @Test
+  void expandsWholeVariable() {
+    assertThat(candidates("cd \"$D\"; ls")).containsExactly("/my data");
+  }
+
+  @Test
+  void ignoresCommentsUrlsScratchSpaceAndUnknownVariables() {
+    assertThat(candidates("# see /data\ncurl http://host/data >$TMPDIR/out; ls $UNSET/data"))
+        .isEmpty();
+  }
+}

@@ -49,10 +49,12 @@ class OwnerSuspensionTest {
     return new String[] {"perl", "-e", program, directory.resolve("go").toString()};
   }
 
-  private static char processState() {
+  /** Other test classes run Perl at the same time, so the directory identifies the process. */
+  private char processState() {
     return ProcessHandle.current()
         .descendants()
         .filter(process -> process.info().command().orElse("").contains("perl"))
+        .filter(process -> process.info().commandLine().orElse("").contains(directory.toString()))
         .findFirst()
         .map(process -> processState(process.pid()))
         .orElse(' ');
@@ -135,7 +137,9 @@ class OwnerSuspensionTest {
   void checkpointsSuspendedTask() {
     String program = "$SIG{TERM} = sub { exit 85 }; while (1) { select undef, undef, undef, 0.02 }";
     ActorRef<ProcessCommand> process =
-        fixture.start(HostSpecs.command(MoveMode.CHECKPOINT, "perl", "-e", program), null);
+        fixture.start(
+            HostSpecs.command(MoveMode.CHECKPOINT, "perl", "-e", program, directory.toString()),
+            null);
     fixture.await(WorkloadStarted.class);
     awaitSuspended(false);
     process.tell(new ProcessCommand.SetSuspended(true));

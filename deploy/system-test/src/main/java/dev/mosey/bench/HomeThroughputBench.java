@@ -63,7 +63,7 @@ final class HomeThroughputBench {
         shell.run(
             "sh",
             "-c",
-            "cd $(mktemp -d ~/XXXXXX) && mosq submit --wait -a 1-" + taskCount + " " + arguments);
+            "cd $(mktemp -d -p ~) && mosq submit --wait -a 1-" + taskCount + " " + arguments);
   }
 
   private void measurePeer(String name, String module) throws IOException, InterruptedException {

@@ -238,7 +238,7 @@ public final class ExportTree {
         (stat.getLong(8) & STATX_ATTR_MOUNT_ROOT) == 0
             ? null
             : remoteMounts.get().get(stat.getLong(144));
-    // The cached attributes of such a root may be placeholders, so they cannot identify it.
+    // The kernel may not have fetched this root's inode number yet, so its path identifies it.
     FileId id =
         mountPoint != null
             ? new FileId(salt | ROOT_INODE, mountPoint.hashCode())

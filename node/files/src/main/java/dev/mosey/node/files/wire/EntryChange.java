@@ -2,7 +2,7 @@ package dev.mosey.node.files.wire;
 
 import java.util.List;
 
-/** What inotify has reported about a name. A mount of version 0.2.0 reads this as a flag. */
+/** The kind of inotify event for a name. A mount of version 0.2.0 reads this as a flag. */
 public enum EntryChange {
   /** The name or the attributes have changed. */
   METADATA,

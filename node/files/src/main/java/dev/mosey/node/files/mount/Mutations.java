@@ -107,6 +107,9 @@ final class Mutations {
       String name,
       Consumer<HomeLink.Call> prepare,
       Consumer<Attributes> onSuccess) {
+    if (retries.retryIfOutdatedChange(request, name, directory, directory)) {
+      return;
+    }
     home.send(
         op,
         request.attempt,
@@ -117,7 +120,7 @@ final class Mutations {
             onDirectoryChanged(request, directory, Attributes.read(reply));
             onSuccess.accept(Attributes.read(reply));
           } else {
-            fail(request, errno);
+            fail(request, name, errno);
           }
         });
   }
@@ -141,6 +144,9 @@ final class Mutations {
   }
 
   void rename(FuseRequest request, Inode from, String name, Inode to, String newName, int flags) {
+    if (retries.retryIfOutdatedChange(request, name, from, to)) {
+      return;
+    }
     Inode moved = inodes.listingOf(from).entries.get(name);
     boolean inheritsGroup = moved != null && moved.wasChowned;
 
@@ -156,7 +162,7 @@ final class Mutations {
                 .put(inheritsGroup),
         (errno, reply) -> {
           if (errno != 0) {
-            fail(request, errno);
+            fail(request, name, errno);
             return;
           }
           onDirectoryChanged(request, from, Attributes.read(reply));
@@ -205,9 +211,9 @@ final class Mutations {
    * If another machine has removed the name first, the kernel repeats the lookup, so that the
    * task's next {@code stat} agrees with the error.
    */
-  private void fail(FuseRequest request, int errno) {
+  private void fail(FuseRequest request, String name, int errno) {
     if ((errno == Errno.ENOENT || errno == Errno.ESTALE) && !request.isRetry) {
-      retries.retry(request);
+      retries.retryChange(request, name);
     } else {
       device.reply(request, errno == Errno.ESTALE ? Errno.ENOENT : errno);
     }

@@ -42,6 +42,9 @@ final class PathRetries {
 
     /** The missing entry that ended the last retry. The kernel may ask for it a second time. */
     String missingEntry;
+
+    /** The name whose change the kernel is repeating, or null. */
+    String repeatedChange;
   }
 
   private final FuseDevice device;
@@ -76,6 +79,11 @@ final class PathRetries {
     }
   }
 
+  void retryChange(FuseRequest request, String name) {
+    stateOf(request).repeatedChange = name;
+    retry(request);
+  }
+
   void retry(FuseRequest request) {
     ThreadState thread = stateOf(request);
     thread.isRetrying = true;
@@ -105,10 +113,31 @@ final class PathRetries {
     boolean mayRetry = !request.isRetry && !entry.equals(thread.missingEntry);
     thread.missingEntry = request.isRetry ? entry : null;
     thread.isRetrying = false;
-    if ((isOutdated(request, directory) || errno == Errno.ESTALE)
+    if ((inodes.isPathOutdated(directory, thread.generation) || errno == Errno.ESTALE)
         && mayRetry
         && RETRIED_CALLS.contains(procfs.systemCall(request.pid))) {
       retry(request);
+    }
+    // Any other miss may precede a change, whose check needs the old generation.
+    if (request.isAnswered || request.isRetry) {
+      thread.generation = inodes.settledGeneration();
+    }
+    return request.isAnswered;
+  }
+
+  /** Starts a retry, and returns true, if a name might change in the wrong directory. */
+  boolean retryIfOutdatedChange(FuseRequest request, String name, Inode from, Inode to) {
+    ThreadState thread = stateOf(request);
+    // A lookup of the new name, which is missing, has made the retry look finished.
+    request.isRetry |= name.equals(thread.repeatedChange);
+    thread.repeatedChange = null;
+    // The lookup before a CREATE has been checked, and bind(2) does not retry its MKNOD.
+    if (request.opcode == FuseRequest.CREATE || request.opcode == FuseRequest.MKNOD) {
+      return false;
+    }
+    boolean isTargetOutdated = !request.isRetry && inodes.isPathOutdated(to, thread.generation);
+    if (isOutdated(request, from) || isTargetOutdated) {
+      retryChange(request, name);
     }
     return request.isAnswered;
   }
@@ -135,6 +164,7 @@ final class PathRetries {
       } else if (now - thread.activeMillis > RETRY_MILLIS) {
         thread.isRetrying = false;
         unpin(thread);
+        thread.repeatedChange = null;
       }
     }
     threads.values().removeIf(thread -> now - thread.activeMillis > THREAD_LIFETIME_MILLIS);

@@ -8,7 +8,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Reads the state of the tasks' threads from {@code /proc}. */
 final class Procfs {
-  private static final long FALLING_ASLEEP_MILLIS = 100;
+  private static final long FALLING_ASLEEP_MILLIS = 1_000;
   private static final long PAUSE_NANOS = 200_000;
 
   private final NativeBuffer text = new NativeBuffer(16 << 10);

@@ -76,6 +76,7 @@
     <pekko-http.version>1.3.0</pekko-http.version>
     <pekko-management.version>1.1.1</pekko-management.version>
     <jackson.version>2.21.6</jackson.version>
+    <lz4.version>1.11.2</lz4.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <postgresql.version>42.7.13</postgresql.version>
     <hikari.version>5.1.0</hikari.version>
@@ -139,6 +140,7 @@
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-management_${scala.binary}</artifactId><version>${pekko-management.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-management-cluster-http_${scala.binary}</artifactId><version>${pekko-management.version}</version></dependency>
       <dependency><groupId>software.amazon.cryptools</groupId><artifactId>AmazonCorrettoCryptoProvider</artifactId><version>${accp.version}</version><classifier>${accp.platform}</classifier></dependency>
+      <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
       <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
       <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>${postgresql.version}</version>
         <exclusions><exclusion><groupId>org.checkerframework</groupId><artifactId>checker-qual</artifactId></exclusion></exclusions>

@@ -1,9 +1,10 @@
 /*
- * mosd-view enter ENTRY ATTEMPT EXPORT DIRECTORY INPUT live|plain PROGRAM ARGUMENT...
+ * mosd-view [OPTION]... enter ENTRY ATTEMPT EXPORT DIRECTORY INPUT live|plain PROGRAM ARGUMENT...
  *
  * Joins the namespaces of a mount, waits until the mount shows everything that was written on the home before, and
  * execs the program. ENTRY is PID:USER:MOUNT, the mount's process and its two namespace descriptors. EXPORT is any
- * exported directory. INPUT, unless it is empty, is reopened as standard input.
+ * exported directory. INPUT, unless it is empty, is reopened as standard input. ENTRY is empty for a task without a
+ * mount. snapshot.c describes the options.
  *
  * Descriptor 4 takes one line, like those of mosd-live. In the mode "live" the program is mosd-live, which reports the
  * start itself.
@@ -12,6 +13,7 @@
  *   refused N       the program cannot be started; N is the errno
  *   directory WHY   the working directory cannot be entered
  *   files WHY       the mount cannot be used
+ *   snapshot WHY    the snapshot cannot be used
  */
 #define _GNU_SOURCE
 #include "view.h"
@@ -80,22 +82,33 @@ static void replace_runtime_directory(void) {
   else unsetenv("XDG_RUNTIME_DIR");
 }
 
-_Noreturn void enter(char **arguments) {
-  const char *attempt = arguments[1], *export = arguments[2], *directory = arguments[3], *input = arguments[4];
-  char **program = arguments + 6, command[COMMAND_BYTES] = "", found[PATH_MAX] = "";
-  if (!join(arguments[0])) refuse("files", strerror(errno));
+static void enter_mount(const char *entry, const char *attempt, const char *export) {
+  char command[COMMAND_BYTES] = "";
+  if (!join(entry)) refuse("files", strerror(errno));
   snprintf(command, sizeof command, "enter %s", attempt);
   /* O_DSYNC tells the mount that this process belongs to no attempt yet. Its warden may have run another task before. */
   int root = open(export, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_DSYNC);
   if (root < 0 || ioctl(root, MOUNT_COMMAND, command) < 0) refuse("files", strerror(errno));
   if (*command) refuse("files", command);
+}
+
+_Noreturn void enter(char **options, int option_count, char **arguments) {
+  const char *entry = arguments[0], *directory = arguments[3], *input = arguments[4];
+  char **program = arguments + 6, number[16], found[PATH_MAX] = "";
+  redirect_failures(REPLY_FD, "snapshot ");
+  if (*entry) enter_mount(entry, arguments[1], arguments[2]);
+  else unshare_as(getuid(), getgid());
+  if (option_count > 0) {
+    if (*entry && unshare(CLONE_NEWNS) < 0) fail("cannot create a namespace", NULL);
+    enter_snapshot(options, option_count);
+  }
   if (chdir(directory) < 0) refuse("directory", strerror(errno));
   replace_runtime_directory();
   if (*input && dup2(open(input, O_RDONLY | O_CLOEXEC), STDIN_FILENO) < 0) refuse("files", "cannot reopen stdin");
   if (strcmp(arguments[5], "live") != 0) {
     int error = find_program(program[0], found);
-    snprintf(command, sizeof command, "%d", error);
-    if (error) refuse("refused", command);
+    snprintf(number, sizeof number, "%d", error);
+    if (error) refuse("refused", number);
     dprintf(REPLY_FD, "up\n");
     close(COMMAND_FD);
     close(REPLY_FD);

@@ -1,4 +1,4 @@
-/* Reports a failure to the daemon, which reads stdout. */
+/* Reports a failure to the daemon. */
 #define _GNU_SOURCE
 #include "view.h"
 
@@ -7,7 +7,15 @@
 #include <string.h>
 #include <unistd.h>
 
+static int output = STDOUT_FILENO;
+static const char *line_prefix = "";
+
+void redirect_failures(int descriptor, const char *prefix) {
+  output = descriptor;
+  line_prefix = prefix;
+}
+
 _Noreturn void fail(const char *context, const char *fix) {
-  dprintf(STDOUT_FILENO, "%s: %s\t%s\n", context, strerror(errno), fix ? fix : "");
+  dprintf(output, "%s%s: %s\t%s\n", line_prefix, context, strerror(errno), fix ? fix : "");
   _exit(1);
 }

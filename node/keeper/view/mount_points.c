@@ -22,7 +22,8 @@
 #define SYS_fsmount 432
 #endif
 
-enum { CLONE_TREE = 1, WITH_SUBMOUNTS = 0x8000, NO_FOLLOW = 0x100, NO_AUTOMOUNT = 0x800, FROM_DESCRIPTOR = 4, SET_STRING = 1, CREATE = 6 };
+enum { CLONE_TREE = 1, WITH_SUBMOUNTS = 0x8000, NO_FOLLOW = 0x100, NO_AUTOMOUNT = 0x800, FROM_DESCRIPTOR = 4, FOLLOW_TARGET = 0x10 };
+enum { SET_STRING = 1, CREATE = 6 };
 
 static void copy_entry(int from, int to, const char *name) {
   char target[PATH_MAX] = "";
@@ -33,13 +34,16 @@ static void copy_entry(int from, int to, const char *name) {
     return;
   }
   if ((S_ISDIR(file.st_mode) ? mkdirat(to, name, 0755) : mknodat(to, name, S_IFREG | 0644, 0)) < 0) fail(name, NULL);
-  int tree = (int)syscall(SYS_open_tree, from, name, CLONE_TREE | WITH_SUBMOUNTS | NO_AUTOMOUNT);
+  int tree = clone_tree(from, name);
   if (tree < 0 || syscall(SYS_move_mount, tree, "", to, name, FROM_DESCRIPTOR) < 0) fail(name, NULL);
   close(tree);
 }
 
-/* Covers a directory with a tmpfs that has the same entries, so that more can be added without write permission. */
-static void cover_with_copy(const char *directory) {
+int clone_tree(int directory, const char *path) { return (int)syscall(SYS_open_tree, directory, path, CLONE_TREE | WITH_SUBMOUNTS | NO_AUTOMOUNT); }
+
+int attach_tree(int tree, const char *path) { return (int)syscall(SYS_move_mount, tree, "", AT_FDCWD, path, FROM_DESCRIPTOR | FOLLOW_TARGET); }
+
+void cover_with_copy(const char *directory) {
   int context = (int)syscall(SYS_fsopen, "tmpfs", 0);
   if (context < 0 || syscall(SYS_fsconfig, context, SET_STRING, "mode", "755", 0) < 0 || syscall(SYS_fsconfig, context, CREATE, NULL, NULL, 0) < 0)
     fail("cannot create a tmpfs", NULL);

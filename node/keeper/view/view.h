@@ -18,6 +18,8 @@ enum { COMMAND_BYTES = 4096 };
 
 /* Prints "CONTEXT: the error's text", a tab and the fix if one is known, and exits with status 1. */
 _Noreturn void fail(const char *context, const char *fix);
+/* Makes fail write to another descriptor than stdout, after a prefix. */
+void redirect_failures(int descriptor, const char *prefix);
 
 /* create.c */
 
@@ -26,11 +28,26 @@ _Noreturn void try_mounting(void);
 
 /* enter.c */
 
-_Noreturn void enter(char **arguments);
+_Noreturn void enter(char **options, int option_count, char **arguments);
 
-/* mount_points.c: both run inside the new namespace */
+/* namespace.c */
+
+void unshare_as(uid_t user, gid_t group);
+
+/* snapshot.c */
+
+_Noreturn void try_snapshots(const char *store);
+/* The caller has a mount namespace of its own. */
+void enter_snapshot(char **options, int count);
+
+/* mount_points.c: all run inside the new namespace */
 
 void make_mount_point(const char *path);
+/* The two halves of a recursive bind mount. */
+int clone_tree(int directory, const char *path);
+int attach_tree(int tree, const char *path);
+/* Covers a directory with a tmpfs that has the same entries, so that more can be added without write permission. */
+void cover_with_copy(const char *directory);
 /* Covers /etc/passwd or /etc/group with a copy that begins with the line. */
 void prepend_line(const char *file, const char *copy, const char *line);
 

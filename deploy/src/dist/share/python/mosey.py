@@ -1027,6 +1027,7 @@ class Executor(concurrent.futures.Executor):
     cwd: where functions run; without files, the current directory if that is in your home directory
     python: the interpreter there; the one that runs here
     node: whom to ask, like http://127.0.0.1:7626; found as the tools find it
+    system: "home" to use this machine's installed software on every node, or "host"
     submit: any other field of a submit, as share/schema/submit.json has it
     """
 
@@ -1044,6 +1045,7 @@ class Executor(concurrent.futures.Executor):
         cwd: str | None = None,
         python: str = sys.executable,
         node: str | None = None,
+        system: str | None = None,
         **submit: Any,
     ) -> None:
         if max_workers is not None and max_workers <= 0:
@@ -1061,6 +1063,11 @@ class Executor(concurrent.futures.Executor):
         if memory is not None:
             needs["memory_mb"] = _megabytes(memory)
         self._fields = {"resources": needs, **submit}
+        system = system or os.environ.get("MOSEY_SYSTEM")
+        if system:
+            if system not in ("home", "host"):
+                raise ValueError(f"system must be 'home' or 'host', not {system!r}")
+            self._fields["options"] = {"system": system, **submit.get("options", {})}
         files = [files] if isinstance(files, (str, os.PathLike)) else list(files)
         if cwd is None and not files and node is None and _exports_directory():
             cwd = "."

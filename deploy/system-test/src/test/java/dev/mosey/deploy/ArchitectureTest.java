@@ -50,6 +50,7 @@ class ArchitectureTest {
           "stream",
           "home",
           "files",
+          "software",
           "host",
           "load",
           "power",

@@ -228,6 +228,7 @@ class JsonIT {
     check("moskey show --token");
     checkFailure("moskey token");
     check("mosctl audit");
+    check("mosctl systems");
     checkFailure("moskey invite --seed 10.0.0.5:port");
     JsonNode invitation = check("moskey invite --seed 10.0.0.5:17355");
     check(

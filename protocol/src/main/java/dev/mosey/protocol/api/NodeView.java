@@ -50,6 +50,7 @@ import java.util.Map;
  * @param caution the factor by which a migration from this node must exceed the usual gain; above 1
  *     after migrations that did not pay off. Only for the responding node
  * @param allocated the cores, memory and named resources that tasks hold
+ * @param copying the progress in percent of the snapshots that the node is copying, by home
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record NodeView(
@@ -84,7 +85,77 @@ public record NodeView(
     Map<String, Double> resources,
     String closed,
     Double caution,
-    Map<String, Double> allocated) {
+    Map<String, Double> allocated,
+    Map<String, Integer> copying) {
+  /** Creates the view as an older node sends it, without {@code copying}. */
+  public NodeView(
+      String name,
+      String state,
+      String mode,
+      Boolean stay,
+      Boolean ownStay,
+      Double load,
+      Double speed,
+      Integer cores,
+      Integer slots,
+      Integer running,
+      Long memoryTotalMb,
+      Long memoryFreeMb,
+      Long swapTotalMb,
+      Long swapFreeMb,
+      Map<String, Double> pressure,
+      Long waiting,
+      Double ageSeconds,
+      String http,
+      String address,
+      String supervision,
+      List<String> unread,
+      Books books,
+      String version,
+      String away,
+      String movesPay,
+      Map<String, Double> ages,
+      String leftOut,
+      List<String> labels,
+      Map<String, Double> resources,
+      String closed,
+      Double caution,
+      Map<String, Double> allocated) {
+    this(
+        name,
+        state,
+        mode,
+        stay,
+        ownStay,
+        load,
+        speed,
+        cores,
+        slots,
+        running,
+        memoryTotalMb,
+        memoryFreeMb,
+        swapTotalMb,
+        swapFreeMb,
+        pressure,
+        waiting,
+        ageSeconds,
+        http,
+        address,
+        supervision,
+        unread,
+        books,
+        version,
+        away,
+        movesPay,
+        ages,
+        leftOut,
+        labels,
+        resources,
+        closed,
+        caution,
+        allocated,
+        /* copying= */ null);
+  }
 
   /** Creates the view as an older node sends it, without {@code allocated}. */
   public NodeView(

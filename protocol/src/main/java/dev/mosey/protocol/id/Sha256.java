@@ -1,5 +1,10 @@
 package dev.mosey.protocol.id;
 
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -20,5 +25,12 @@ public final class Sha256 {
   /** Returns the hash as 64 hexadecimal digits. */
   public static String hex(byte[] bytes) {
     return HexFormat.of().formatHex(newDigest().digest(bytes));
+  }
+
+  /** Returns the hash of a file's content as 64 hexadecimal digits. */
+  public static String ofFile(Path file) throws IOException {
+    MessageDigest digest = newDigest();
+    Files.copy(file, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
+    return HexFormat.of().formatHex(digest.digest());
   }
 }

@@ -56,6 +56,22 @@ public record Exports(
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Platform(String architecture, String glibc) {}
 
+  /** Returns a copy for a job that brings its own C library. */
+  public Exports forAnyLibrary() {
+    return new Exports(
+        home,
+        homeAlias,
+        workingDirectory,
+        named,
+        aliases,
+        revealed,
+        uid,
+        gid,
+        machine,
+        new Platform(platform.architecture(), /* glibc= */ null),
+        toPartners);
+  }
+
   /** Returns the exported directories, without those that lie inside another. */
   public List<String> directories() {
     return outermost(Stream.concat(Stream.ofNullable(home), named.stream()).toList());

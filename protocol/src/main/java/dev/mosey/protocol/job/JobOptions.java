@@ -2,7 +2,9 @@ package dev.mosey.protocol.job;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
+import dev.mosey.protocol.id.NodeName;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -19,6 +21,12 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** The key of {@link #blockedTasks}. */
   public static final String BLOCKED_TASKS = "blocked_tasks";
 
+  /** The option that selects whose installed software a job sees: {@code home} or {@code host}. */
+  public static final String SYSTEM = "system";
+
+  /** The key of {@link #programs}. */
+  public static final String PROGRAMS = "programs";
+
   /** A job without such options. */
   public static final JobOptions NONE = new JobOptions(Map.of());
 
@@ -26,12 +34,17 @@ public record JobOptions(@JsonValue Map<String, String> values) {
    * The options that clients may set. Each check throws {@link IllegalArgumentException} or
    * returns.
    */
-  private static final Map<String, Consumer<String>> CHECKS = Map.of();
+  private static final Map<String, Consumer<String>> CHECKS =
+      Map.of(SYSTEM, JobOptions::checkSystem);
 
   private static final String CHECKPOINT_LEASE = "checkpoint_lease_ms";
   private static final String UNEXPORTED = "unexported";
   private static final String LIVE = "live";
   private static final String LIVE_IF_POSSIBLE = "if possible";
+  private static final String TIME_ZONE = "time_zone";
+  private static final String SYSTEM_OF = "system_of";
+  private static final String SNAPSHOT = "snapshot";
+  private static final String KEPT_HOME = "kept_home";
   private static final String NOT_LIVE = "not_live";
 
   /** Copies the values, and sorts them by name. */
@@ -110,9 +123,84 @@ public record JobOptions(@JsonValue Map<String, String> values) {
     return with(BLOCKED_TASKS, Long.toString(count));
   }
 
+  private static void checkSystem(String value) {
+    if (!value.equals("home") && !value.equals("host")) {
+      throw new IllegalArgumentException("invalid system '" + value + "': expected home or host");
+    }
+  }
+
+  /** True if the job sees its home's installed software on every host. */
+  public boolean usesHomeSystem() {
+    return "home".equals(values.get(SYSTEM));
+  }
+
+  /** Returns a copy with {@link #usesHomeSystem}. */
+  public JobOptions withHomeSystem() {
+    return with(SYSTEM, "home");
+  }
+
+  /** Returns the node whose software the job sees, or null if that is each host. */
+  public String systemOf() {
+    return values.get(SYSTEM_OF);
+  }
+
+  /** Returns the id of the snapshot of {@link #systemOf} that the job uses, or null. */
+  public String snapshot() {
+    return values.get(SNAPSHOT);
+  }
+
+  /** Returns a copy with this {@link #snapshot}, which only nodes set. */
+  public JobOptions withSnapshot(NodeName home, String id) {
+    return with(SYSTEM_OF, home.value()).with(SNAPSHOT, id);
+  }
+
+  /** Returns why the job cannot use a snapshot, and so stays on {@link #systemOf}; or null. */
+  public String keptHomeReason() {
+    return values.get(KEPT_HOME);
+  }
+
+  /** Returns a copy with this {@link #keptHomeReason}, which only nodes set. */
+  public JobOptions keptHome(NodeName home, String reason) {
+    return with(SYSTEM_OF, home.value()).with(KEPT_HOME, reason);
+  }
+
+  /** True if a client has set one of the options. */
+  public boolean hasClientOptions() {
+    return !Collections.disjoint(values.keySet(), CHECKS.keySet());
+  }
+
+  /** Returns the time zone of the node that accepted the job, or null. */
+  public String timeZone() {
+    return values.get(TIME_ZONE);
+  }
+
+  /** Returns the checksums and paths of the installed programs that the job names, or null. */
+  public String programs() {
+    return values.get(PROGRAMS);
+  }
+
+  /**
+   * Returns a copy with this {@link #timeZone} and these {@link #programs}, which only nodes set.
+   */
+  public JobOptions withSubmitterSoftware(String timeZone, String programs) {
+    return with(TIME_ZONE, timeZone).with(PROGRAMS, programs);
+  }
+
+  /**
+   * Returns a copy with the other's facts about the home's machine, which can change between two
+   * equal submissions.
+   */
+  JobOptions withFindingsOf(JobOptions other) {
+    JobOptions result = this;
+    for (String name : List.of(TIME_ZONE, PROGRAMS, SNAPSHOT, KEPT_HOME, UNEXPORTED)) {
+      result = result.with(name, other.values.get(name));
+    }
+    return result;
+  }
+
   private JobOptions with(String name, String value) {
     Map<String, String> changed = new TreeMap<>(values);
-    changed.put(name, value);
+    changed.compute(name, (_, _) -> value);
     return new JobOptions(changed);
   }
 }

@@ -438,6 +438,7 @@ public record JobSpec(
             .origin(origin)
             .number(number)
             .onExpiry(onExpiry)
+            .options(other.options.withFindingsOf(options))
             .resources(
                 other.resources.with(Resources.NODE_CORES, resources.get(Resources.NODE_CORES)))
             .build());

@@ -97,6 +97,7 @@ final class DetailRenderer {
     if (node.has(NodeKey.CLOSED)) {
       lines.add(fieldLine("refuses guests", node.text(NodeKey.CLOSED)));
     }
+    NodeText.copies(node).forEach(copy -> lines.add(fieldLine("copying", copy)));
     if (node.has(NodeKey.LEFT_OUT)) {
       lines.add(fieldLine("excluded", node.text(NodeKey.LEFT_OUT)));
     }

@@ -101,7 +101,7 @@ final class NodeRows {
     line.putCell(
         node.text(NodeKey.NAME), nameWidth, Align.LEFT, isSelected ? Style.BOLD : Style.PLAIN);
     String mode = node.has(NodeKey.MODE) ? NodeText.mode(node) : "up";
-    String state = !isUp ? node.text(NodeKey.STATE) : mode.equals("open") ? "up" : mode;
+    String state = !isUp ? node.text(NodeKey.STATE) : mode.equals("open") ? openState(node) : mode;
     line.putCell(
         state,
         STATE_WIDTH,
@@ -137,5 +137,12 @@ final class NodeRows {
             Align.RIGHT,
             ageSeconds > 10 ? Style.WARN : Style.PLAIN)
         .build();
+  }
+
+  private static String openState(JsonValue node) {
+    return node.get(NodeKey.COPYING).members().values().stream()
+        .map(percent -> "copy " + percent.asText() + "%")
+        .findFirst()
+        .orElse("up");
   }
 }

@@ -232,6 +232,7 @@ public final class Mosctl {
                 Operand.any("WHO", Values.NODE, "Node names or addresses (default: all nodes)."))
             .examples("mosctl whois", "mosctl whois 10.0.0.5")
             .does(NodeSubcommands::whoIs),
+        SystemsCommand.command(),
         AuditCommand.command());
   }
 

@@ -188,6 +188,7 @@ final class NodeSubcommands {
     if (node.has(NodeKey.CLOSED)) {
       notes.add("not accepting guests: " + node.text(NodeKey.CLOSED));
     }
+    NodeText.copies(node).forEach(copy -> notes.add("copying the " + copy));
     if (node.has(NodeKey.LEFT_OUT)) {
       notes.add("temporarily excluded: " + node.text(NodeKey.LEFT_OUT));
     }

@@ -1,5 +1,6 @@
 package dev.mosey.tools.queue;
 
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
@@ -130,7 +131,7 @@ final class ShowCommand {
                     "short lease",
                     formatDuration(Long.parseLong(value.asText()) / 1e3)
                         + ", while there is a recent checkpoint");
-              } else {
+              } else if (!name.equals(JobOptions.PROGRAMS)) {
                 printField(context, Table.printable(name.replace('_', ' ')), value.asText());
               }
             });

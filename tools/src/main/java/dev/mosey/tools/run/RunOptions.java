@@ -2,6 +2,7 @@ package dev.mosey.tools.run;
 
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
+import dev.mosey.tools.submit.SystemOption;
 import dev.mosey.tools.submit.WorkingDirectory;
 import java.util.List;
 
@@ -175,6 +176,7 @@ final class RunOptions {
                 ARGUMENT_0,
                 CWD,
                 WorkingDirectory.FILES,
+                SystemOption.SYSTEM,
                 MOVE,
                 NO_STDIN,
                 NO_TERMINAL,

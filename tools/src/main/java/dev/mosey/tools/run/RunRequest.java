@@ -18,6 +18,7 @@ import dev.mosey.tools.output.Units;
 import dev.mosey.tools.submit.ExportedEnvironment;
 import dev.mosey.tools.submit.ShellSyntaxCheck;
 import dev.mosey.tools.submit.SubmitOptions;
+import dev.mosey.tools.submit.SystemOption;
 import dev.mosey.tools.submit.WorkingDirectory;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -75,6 +76,7 @@ final class RunRequest {
     String targetTaskId =
         arguments.has(BESIDE) ? JobIds.resolveOne(context, arguments.text(BESIDE)) : null;
     body.put("env", targetTaskId == null ? environment() : terminalEnvironment());
+    SystemOption.describe(body, context, targetTaskId == null);
     if (targetTaskId == null) {
       WorkingDirectory.describe(
           body,

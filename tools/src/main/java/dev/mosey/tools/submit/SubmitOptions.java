@@ -253,6 +253,7 @@ public final class SubmitOptions {
             EXPORT,
             CWD,
             WorkingDirectory.FILES,
+            SystemOption.SYSTEM,
             STDIN,
             STDOUT,
             STDERR,

@@ -2,6 +2,7 @@ package dev.mosey.policy.balance;
 
 import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.policy.load.Loads;
+import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
@@ -166,6 +167,11 @@ public record NodeState(
       case Resources.MEMORY_MB -> unreserved;
       default -> Math.max(unreserved, totalResources.supplyOf(resource));
     };
+  }
+
+  @Override
+  public List<CopyStatus> copies() {
+    return CopyStatus.listIn(free);
   }
 
   /** Returns the number of additional tasks that the node can accept. */

@@ -2,11 +2,14 @@ package dev.mosey.policy.eligibility;
 
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.reason.NodeReasons;
+import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -35,6 +38,8 @@ public final class Eligibility {
     SIZE,
     /** Neither isolation nor a rule between partner clusters separates the node from the home. */
     PARTNER_RULES,
+    /** The node has the software of the job's home, if the job uses that. */
+    SYSTEM,
     /** The node's CPU and libraries can restore the task's checkpoint. */
     CHECKPOINT,
     /** The node has not recently refused the job, and its circuit breaker is closed. */
@@ -87,7 +92,33 @@ public final class Eligibility {
     rules.put(Check.HOST_ROLE, node -> node.isSubmitOnly() ? NodeReasons.NOT_A_HOST : null);
     rules.put(Check.FEATURES, node -> findShortage(spec, node, resource -> !isSize(resource)));
     rules.put(Check.SIZE, node -> findShortage(spec, node, Eligibility::isSize));
+    if (spec.options().systemOf() != null) {
+      rules.put(Check.SYSTEM, node -> findMissingSystem(spec.options(), node));
+    }
     return new Eligibility(rules);
+  }
+
+  private static @Nullable Reason findMissingSystem(JobOptions options, NodeProfile node) {
+    String home = options.systemOf();
+    if (node.name().value().equals(home)) {
+      return null;
+    }
+    if (options.snapshot() == null) {
+      return NodeReasons.keptHome(home, options.keptHomeReason());
+    }
+    if (node.totalAmount(CopyStatus.SUPPORT) == 0) {
+      return NodeReasons.NO_SNAPSHOTS;
+    }
+    List<CopyStatus> copies = node.copies();
+    if (copies == null) {
+      return null;
+    }
+    for (CopyStatus copy : copies) {
+      if (copy.snapshot().equals(options.snapshot())) {
+        return copy.state() == CopyStatus.State.READY ? null : NodeReasons.copyNotReady(copy);
+      }
+    }
+    return NodeReasons.noCopy(home);
   }
 
   /** Adds the rules between the task's home and each host, which return null to allow a host. */

@@ -1,6 +1,7 @@
 package dev.mosey.policy.eligibility;
 
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -49,6 +50,7 @@ public record MachineCompatibility(
           """
               .split(" "));
 
+  private static final String SNAPSHOT_LIBRARY = "snapshot";
   private static final String FORMAT_PREFIX = "live/2 ";
   private static final String V1_FORMAT_PREFIX = "live/1 ";
   private static final String RESOURCE_PREFIX = "machine:";
@@ -167,6 +169,13 @@ public record MachineCompatibility(
         separator, Long.toHexString(features), library, build, Integer.toString(criuVersion));
   }
 
+  /** Returns the requirements of a job. One that runs in a snapshot brings its own C library. */
+  public MachineCompatibility forJob(JobSpec spec) {
+    return spec.options().snapshot() == null
+        ? this
+        : new MachineCompatibility(features, SNAPSHOT_LIBRARY, ANY_BUILD, criuVersion, xsaveBytes);
+  }
+
   /** Returns the requirements of an image that bundles its libraries. */
   public MachineCompatibility withBundledLibraries() {
     return new MachineCompatibility(features, library, ANY_BUILD, criuVersion, xsaveBytes);
@@ -207,7 +216,9 @@ public record MachineCompatibility(
     if (missingFeatures != 0) {
       return node + "'s CPU lacks " + describeFeatures(missingFeatures);
     }
-    if (!library.isEmpty() && !library.equals(target.library)) {
+    if (!library.isEmpty()
+        && !library.equals(SNAPSHOT_LIBRARY)
+        && !library.equals(target.library)) {
       return node + " has a different C library (" + target.library + ")";
     }
     if (target.criuVersion > 0 && target.criuVersion < criuVersion) {

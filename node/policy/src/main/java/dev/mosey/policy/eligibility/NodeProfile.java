@@ -1,7 +1,10 @@
 package dev.mosey.policy.eligibility;
 
+import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The facts about a node that {@link Eligibility} checks. An unknown fact passes its check. */
 public interface NodeProfile {
@@ -21,6 +24,11 @@ public interface NodeProfile {
   /** Returns an upper bound on the amount of a resource that the node has when it is idle. */
   default double totalAmount(String resource) {
     return Double.POSITIVE_INFINITY;
+  }
+
+  /** Returns the states of the node's copies of snapshots, or null if they are unknown. */
+  default @Nullable List<CopyStatus> copies() {
+    return null;
   }
 
   /** Describes a node of which only the name is known. */

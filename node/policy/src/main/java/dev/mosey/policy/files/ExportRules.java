@@ -91,7 +91,7 @@ public final class ExportRules {
     if (needed.glibc() != null && isOlder(offered.glibc(), needed.glibc())) {
       return "the node's C library is older than glibc "
           + needed.glibc()
-          + "; upgrade its distribution, or set mosd.files.check-glibc = off on the home";
+          + "; submit with --system home, or set mosd.files.check-glibc = off on the home";
     }
     return null;
   }

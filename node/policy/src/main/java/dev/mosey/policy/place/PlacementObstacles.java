@@ -43,7 +43,7 @@ public final class PlacementObstacles {
                   name,
                   /* could= */ false,
                   obstacle.text(),
-                  permanentReason != null,
+                  isLasting(permanentReason),
                   blockingReservation(permanentReason, job, spec, capacity),
                   obstacle.cause()));
     }
@@ -66,7 +66,7 @@ public final class PlacementObstacles {
     Map<Reason, List<String>> hostsByReason = new LinkedHashMap<>();
     for (OfferedCapacity capacity : capacities) {
       Reason obstacle = permanentObstacle(Eligibility.of(spec), capacity);
-      if (obstacle == null) {
+      if (!isLasting(obstacle)) {
         return Optional.empty();
       }
       hostsByReason
@@ -160,5 +160,10 @@ public final class PlacementObstacles {
         .findObstacle(capacity.state())
         .map(Eligibility.Obstacle::reason)
         .orElse(null);
+  }
+
+  /** A node that is busy copying the job's software becomes eligible by itself. */
+  private static boolean isLasting(Reason ineligibility) {
+    return ineligibility != null && ineligibility.cause() != Cause.NODE_BUSY;
   }
 }

@@ -1,5 +1,6 @@
 package dev.mosey.policy.reason;
 
+import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Cause;
@@ -32,7 +33,27 @@ public final class NodeReasons {
   public static final Reason TASK_FAILED_THERE =
       new Reason(Cause.NODE_FAILING, "the task has already failed on this node");
 
+  public static final Reason NO_SNAPSHOTS =
+      new Reason(Cause.NODE_UNSUITABLE, "needs a newer Mosey for --system home");
+
   private NodeReasons() {}
+
+  /** The job's program works only with its home's real system. */
+  public static Reason keptHome(String home, String why) {
+    return new Reason(Cause.NODE_EXCLUDED, "the job runs only on " + home + ", because " + why);
+  }
+
+  /** The node has not heard of the job's snapshot. */
+  public static Reason noCopy(String home) {
+    return new Reason(Cause.NODE_BUSY, "has no copy of the software of " + home + " yet");
+  }
+
+  /** The node's copy of the job's snapshot is under way, or has failed. */
+  public static Reason copyNotReady(CopyStatus copy) {
+    return new Reason(
+        copy.state() == CopyStatus.State.FAILED ? Cause.NODE_UNSUITABLE : Cause.NODE_BUSY,
+        copy.describe());
+  }
 
   /** A host refused to start a task, and explained why in this text. */
   public static Reason refused(RefusalCode code, String text) {

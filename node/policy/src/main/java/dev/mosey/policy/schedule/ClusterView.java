@@ -10,6 +10,7 @@ import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.partner.Partners;
+import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
@@ -82,9 +83,9 @@ public final class ClusterView {
   /**
    * Returns the requirements for restoring a live checkpoint taken on the node, or null if unknown.
    */
-  public @Nullable MachineCompatibility restoreRequirements(NodeName node) {
+  public @Nullable MachineCompatibility restoreRequirements(NodeName node, JobSpec spec) {
     MachineCompatibility compatibility = MachineCompatibility.fromResources(resourcesOf(node));
-    return compatibility == null ? null : compatibility.withBundledLibraries();
+    return compatibility == null ? null : compatibility.withBundledLibraries().forJob(spec);
   }
 
   /** Sets the source of the load table. The simulator builds a snapshot only when it is read. */
@@ -181,7 +182,10 @@ public final class ClusterView {
     double addedDemand = Math.max(0, running - localReport.running()) * Loads.DEFAULT_DEMAND;
     double load =
         localReport.load() + Loads.load(addedDemand, localReport.cores(), localReport.speed());
-    return localReport.counting(load, running, guests.reportedFree());
+    return localReport.counting(
+        load,
+        running,
+        guests.reportedFree().plus(new Resources(CopyStatus.entriesIn(localReport.free()))));
   }
 
   /** Returns the fair-share usage and each home's next job. */

@@ -133,6 +133,11 @@ public enum Tune {
       List.of("never", "live"),
       "migration mode of new commands without --move; with live, those that cannot be live run"
           + " without migration"),
+  SYSTEM(
+      "system",
+      "name",
+      List.of("host", "home"),
+      "whose installed software new commands see without --system"),
   POLICY(
       "policy",
       "name",

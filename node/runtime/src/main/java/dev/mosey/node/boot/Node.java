@@ -27,6 +27,7 @@ import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.node.login.LocalLogin;
 import dev.mosey.node.schedule.Scheduler;
+import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.store.journal.StoreSetup;
@@ -92,6 +93,7 @@ final class Node {
   private final ActorRef<Scheduler.Command> scheduler;
   private final ActorRef<LoadMonitor.Command> loadMonitor;
   private final FileService files;
+  private final SoftwareService software;
   private final Gateway gateway;
   private final CompletableFuture<Gateway> gatewayFuture = new CompletableFuture<>();
   private final PlacementGate placementGate;
@@ -164,6 +166,8 @@ final class Node {
         .fatalError()
         .thenAccept(error -> dependencies.onFatalError().accept(error.getMessage()));
     this.files = createFileService();
+    this.software =
+        new SoftwareService(dependencies.settings(), helperDirectory(), files, fetcher::open);
     IdleMemoryTrimmer trimmer = new IdleMemoryTrimmer(this::countUnfinishedTasks, this::freeMemory);
     CompletableFuture<NodeActors> started = new CompletableFuture<>();
     this.system = startGuardian(trimmer, started);
@@ -203,6 +207,7 @@ final class Node {
             fetcher,
             homeFetcher,
             files,
+            software,
             blockingExecutor,
             trimmer,
             gatewayFuture,
@@ -279,13 +284,19 @@ final class Node {
     return new Node(dependencies);
   }
 
+  /** Returns a directory that the users of all tasks can enter. */
+  private Path helperDirectory() {
+    Path data = dependencies.store().directory().path();
+    return users == Users.SINGLE_USER ? data : GuestDirectories.root(data, users);
+  }
+
   private FileService createFileService() {
     Path data = dependencies.store().directory().path();
     return new FileService(
         dependencies.self().node(),
         dependencies.settings().files(),
         users,
-        users == Users.SINGLE_USER ? data : GuestDirectories.root(data, users),
+        helperDirectory(),
         List.of(data, dependencies.settings().keyDirectory()),
         fetcher::open,
         blockingExecutor);
@@ -497,6 +508,8 @@ final class Node {
             home, Home.Stop::new, SHUTDOWN_TIMEOUT, system.scheduler()),
         SHUTDOWN_TIMEOUT);
     files.close();
+    software.close();
+    gateway.software().close();
     blobServer.close();
     fetcher.close();
     homeFetcher.close();
@@ -539,7 +552,8 @@ final class Node {
             dependencies.store().directory().path(),
             users,
             dependencies.deputy(),
-            files);
+            files,
+            software);
     return new Gateway(system, gatewayDependencies, blockingExecutor);
   }
 }

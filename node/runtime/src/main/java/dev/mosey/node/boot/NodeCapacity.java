@@ -5,6 +5,7 @@ import dev.mosey.node.config.MachineSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.load.LinuxMachine;
 import dev.mosey.policy.host.Capacity;
+import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.job.Resources;
 import java.util.Map;
 import java.util.Set;
@@ -50,6 +51,8 @@ final class NodeCapacity {
                 Resources.NODE_CORES,
                 cores,
                 Resources.PLACEHOLDER_SUPPORT,
+                Resources.PLENTY,
+                CopyStatus.SUPPORT,
                 Resources.PLENTY));
   }
 

@@ -26,6 +26,8 @@ import dev.mosey.node.schedule.MoveLedger;
 import dev.mosey.node.schedule.NodeModeFile;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.node.schedule.SchedulerDependencies;
+import dev.mosey.node.software.SoftwareService;
+import dev.mosey.node.software.TaskSoftware;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.disk.DataDirectory;
 import dev.mosey.node.stream.BlobFetcher;
@@ -80,6 +82,7 @@ final class NodeGuardian {
       BlobFetcher fetcher,
       BlobFetcher homeFetcher,
       FileService files,
+      SoftwareService software,
       ExecutorService blockingExecutor,
       IdleMemoryTrimmer trimmer,
       CompletableFuture<Gateway> gateway,
@@ -139,6 +142,7 @@ final class NodeGuardian {
         Behaviors.receiveMessage(
             guests -> {
               scheduler.tell(new Scheduler.GuestsChanged(guests));
+              services.software().pins().setGuests(guests.guests());
               loadMonitor.tell(new LoadMonitor.GuestsChanged(guests));
               services.trimmer().onTaskUpdates(guests.guests().size());
               return Behaviors.same();
@@ -154,6 +158,13 @@ final class NodeGuardian {
     if (!dependencies.deputy()) {
       home.tell(new Home.WatchPlacements(services.files().exports()));
       services.blobServer().serveFiles(services.files().exports()::serve);
+      services
+          .blobServer()
+          .serveSnapshots((line, in, out, _) -> services.software().serve(line, in, out));
+      services
+          .software()
+          .queue()
+          .onChange(copies -> loadMonitor.tell(new LoadMonitor.CopiesChanged(copies)));
     }
   }
 
@@ -228,6 +239,11 @@ final class NodeGuardian {
         dependencies.cluster()::peerCompatibilities,
         services.users(),
         spec -> withGateway(gateway -> gateway.jobFiles().prepare(spec)),
+        new TaskSoftware(
+            dependencies.self().node(),
+            services.software(),
+            (node, difference) ->
+                withGateway(gateway -> gateway.software().report(node, difference))),
         services.files().mounts(),
         resumption -> withGateway(gateway -> gateway.rollBack(resumption)));
   }

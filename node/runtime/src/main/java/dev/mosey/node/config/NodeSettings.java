@@ -27,6 +27,7 @@ import java.util.TreeSet;
  * @param schedule placement and migration
  * @param gateway HTTP API limits and submit defaults
  * @param files how the files of jobs are exported and mounted
+ * @param system how installed software is copied between nodes
  * @param sharing where the home's job records are stored
  * @param users multi-user mode and user roles
  * @param unsafe switches that disable guarantees, for fault-injection tests
@@ -48,6 +49,7 @@ public record NodeSettings(
     ScheduleSettings schedule,
     GatewaySettings gateway,
     FilesSettings files,
+    SnapshotSettings system,
     SharedSettings sharing,
     MultiUserSettings users,
     UnsafeSettings unsafe,
@@ -87,6 +89,7 @@ public record NodeSettings(
         schedule,
         gateway,
         files,
+        system,
         sharing,
         users,
         unsafe,
@@ -131,6 +134,7 @@ public record NodeSettings(
         ScheduleSettings.read(mosd.subsection("schedule"), mosd.subsection("guests")),
         GatewaySettings.read(mosd.subsection("gateway")),
         FilesSettings.read(mosd.subsection("files")),
+        SnapshotSettings.read(mosd.subsection("system")),
         SharedSettings.read(mosd.subsection("store")),
         users,
         UnsafeSettings.read(mosd.subsection("unsafe")),

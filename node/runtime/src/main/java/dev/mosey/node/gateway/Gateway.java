@@ -49,6 +49,7 @@ import dev.mosey.node.gateway.query.TaskUsageHistories;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.software.SoftwareApi;
 import dev.mosey.node.gateway.submit.SubmitApi;
 import dev.mosey.node.gateway.submit.SubmitDirectoryCheck;
 import dev.mosey.node.gateway.submit.SubmitRules;
@@ -58,6 +59,7 @@ import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.host.GuestDirectories;
 import dev.mosey.node.host.LinkProbe;
 import dev.mosey.node.schedule.TaskOutcome;
+import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.user.Users;
@@ -117,6 +119,7 @@ public final class Gateway {
    * @param users accesses files with a user's permissions
    * @param isDeputy whether this node stands in for a lost home
    * @param files exports and mounts the files of jobs
+   * @param software holds the snapshots of installed software
    */
   public record Dependencies(
       NodeActors actors,
@@ -141,7 +144,8 @@ public final class Gateway {
       Path dataDirectory,
       Users users,
       boolean isDeputy,
-      FileService files) {}
+      FileService files,
+      SoftwareService software) {}
 
   private static final Duration UPKEEP_INTERVAL = Duration.ofSeconds(5);
 
@@ -158,6 +162,7 @@ public final class Gateway {
   private final LinksApi links;
   private final DirectoriesApi directories;
   private final JobFiles jobFiles;
+  private final SoftwareApi software;
   private final RollbackApi rollback;
   private final ActorSystem<?> system;
   private final Api api = new Api();
@@ -176,8 +181,8 @@ public final class Gateway {
     this.queries = new ActorQueries(system, dependencies.actors(), settings.askTimeout());
     this.clusterQueries = createClusterQueries(self, dependencies);
     this.system = system;
-    this.reader =
-        new HomeReader(queries, dependencies.history(), dependencies.output(), blockingExecutor);
+    this.software = registerSoftware(dependencies);
+    this.reader = createReader(dependencies);
     HistoryTotalsApi historyTotals = new HistoryTotalsApi(reader, clusterQueries, peerGateways);
     this.jobs =
         new JobsApi(
@@ -239,6 +244,28 @@ public final class Gateway {
         () -> refreshActivity().thenApply(current -> current::wasIdle));
   }
 
+  private SoftwareApi registerSoftware(Dependencies dependencies) {
+    SoftwareApi softwareApi =
+        new SoftwareApi(
+            dependencies.software(),
+            queries,
+            clusterQueries,
+            dependencies.dataDirectory(),
+            dependencies.isDeputy(),
+            blockingExecutor);
+    softwareApi.register(api);
+    return softwareApi;
+  }
+
+  private HomeReader createReader(Dependencies dependencies) {
+    return new HomeReader(
+        queries,
+        dependencies.history(),
+        dependencies.output(),
+        software::withNote,
+        blockingExecutor);
+  }
+
   private NumberAllocator createNumberAllocator(Path dataDirectory) {
     return new NumberAllocator(
         clusterQueries,
@@ -269,6 +296,7 @@ public final class Gateway {
   /** Runs periodically, so a failed step is simply repeated. */
   private void upkeep() {
     numberAllocator.announce();
+    software.upkeep();
     refreshActivity().thenAcceptAsync(HomeActivity::save, blockingExecutor);
   }
 
@@ -350,6 +378,7 @@ public final class Gateway {
             dependencies.users(),
             settings.files(),
             dependencies.isDeputy()),
+        software.choice(dependencies.users(), dependencies.blobs()),
         dependencies.clock(),
         blockingExecutor);
   }
@@ -374,6 +403,10 @@ public final class Gateway {
   /** Returns the service that gives this host's tasks access to their files. */
   public JobFiles jobFiles() {
     return jobFiles;
+  }
+
+  public SoftwareApi software() {
+    return software;
   }
 
   List<Route> routes() {

@@ -37,6 +37,7 @@ import java.util.EnumMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -102,6 +103,16 @@ public final class HomeView {
    */
   public Map<NodeName, String> excludedHosts() {
     return view.excludedHosts();
+  }
+
+  /** Returns the snapshots of the unfinished jobs. */
+  public List<String> snapshotsInUse() {
+    return books.jobs().stream()
+        .filter(job -> !job.isEnded())
+        .map(job -> job.spec().options().snapshot())
+        .filter(Objects::nonNull)
+        .distinct()
+        .toList();
   }
 
   /** Returns the number of pending tasks. */

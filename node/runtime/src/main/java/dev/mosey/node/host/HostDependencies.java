@@ -9,6 +9,7 @@ import dev.mosey.node.host.state.HostStateStore;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.keeper.Keeper;
+import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
@@ -50,6 +51,7 @@ import java.util.function.Supplier;
  *     reports none
  * @param users the users that tasks run as
  * @param jobFiles gives tasks the files of their submitters
+ * @param software gives tasks their installed software
  * @param mounts the mounts of running tasks; null for a host without any
  * @param rollback asks a task's home to roll its files back; null for a host without mounts
  */
@@ -73,5 +75,6 @@ public record HostDependencies(
     Supplier<List<MachineCompatibility>> peerCompatibility,
     Users users,
     JobFiles jobFiles,
+    JobSoftware software,
     HostMounts mounts,
     Function<Resumption, CompletableFuture<Resumption.Answer>> rollback) {}

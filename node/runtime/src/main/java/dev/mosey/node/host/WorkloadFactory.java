@@ -19,6 +19,7 @@ import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadRequest;
 import dev.mosey.node.host.workload.WorkloadServices;
 import dev.mosey.node.keeper.WorkloadEnvironment;
+import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.user.UnknownUserException;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.eligibility.MachineCompatibility;
@@ -154,6 +155,11 @@ public final class WorkloadFactory {
       onReady.accept(ProcessCommand.Ready.refused(RefusalCode.NOT_ABLE, obstacle));
       return;
     }
+    String missingSoftware = dependencies.software().prepare(start.id().jobId(), spec);
+    if (missingSoftware != null) {
+      onReady.accept(ProcessCommand.Ready.refused(RefusalCode.NO_SPACE, missingSoftware));
+      return;
+    }
     boolean needsVerification = image != null && !blobs.takeFresh(image);
     boolean isCached =
         dependencies.users().isCached(spec.user())
@@ -196,7 +202,7 @@ public final class WorkloadFactory {
       stepSocket.open();
     }
     try {
-      Map<String, String> environment = environments.load(spec.env());
+      Map<String, String> environment = environmentOf(spec);
       Path cwd = Path.of(spec.cwd());
       MountedFiles.MountRequest mountRequest =
           mount == null ? null : new MountedFiles.MountRequest(mount, /* joinedTask= */ null);
@@ -231,12 +237,17 @@ public final class WorkloadFactory {
               cwd,
               start.devices(),
               files.directoryOf(start.id(), start.incarnation()),
-              mountRequest);
+              mountRequest,
+              dependencies.software().viewOf(environment.get(JobSoftware.SNAPSHOT_VARIABLE), spec));
       return ProcessCommand.Ready.of(constructorFor(request));
     } catch (IOException | RuntimeException e) {
       String reason = "cannot read the job's environment: " + ErrorMessages.of(e);
       return ProcessCommand.Ready.refused(RefusalCode.NO_IMAGE, reason);
     }
+  }
+
+  private Map<String, String> environmentOf(JobSpec spec) throws IOException {
+    return dependencies.software().environmentOf(spec, environments.load(spec.env()));
   }
 
   private Function<Consumer<WorkloadEvent>, Workload> constructorFor(WorkloadRequest request) {
@@ -313,7 +324,7 @@ public final class WorkloadFactory {
       return CompletableFuture.completedFuture(null);
     }
     try {
-      return pool.reserve(id, WorkerWorkload.profileOf(spec, environments.load(spec.env()), files));
+      return pool.reserve(id, WorkerWorkload.profileOf(spec, environmentOf(spec), files));
     } catch (IOException e) {
       LOG.debug("event=no-idle-worker reason=\"{}\"", ErrorMessages.of(e));
       return CompletableFuture.completedFuture(null);

@@ -12,6 +12,7 @@ import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.schedule.LoadSnapshot;
+import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.load.LoadReport;
@@ -85,6 +86,9 @@ public final class LoadMonitor {
   /** Reports each user's fair-share usage and running and pending work at the local home. */
   public record UsageChanged(Map<String, Double> usageByUser, Map<String, UserLoad> loads)
       implements Command {}
+
+  /** Reports the states of this node's copies of snapshots. */
+  public record CopiesChanged(List<CopyStatus> copies) implements Command {}
 
   /** Reports the job that the local home would start next, or null. */
   public record NextJobChanged(NextJob nextJob) implements Command {}
@@ -263,6 +267,10 @@ public final class LoadMonitor {
       case QueueChanged message ->
           localLoad.setQueue(
               message.pendingTasks(), message.headPriority(), message.headSinceMillis());
+      case CopiesChanged message -> {
+        localLoad.setCopies(CopyStatus.toResources(message.copies()));
+        maybeGossipEarly();
+      }
       case UsageChanged message -> {
         if (usageTable.updateLocalUsage(message.usageByUser(), message.loads())) {
           maybeGossipEarly(); // If this node fails now, peers must not take it for idle.

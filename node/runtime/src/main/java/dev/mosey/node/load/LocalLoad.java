@@ -59,6 +59,7 @@ final class LocalLoad {
   private SmoothedLoads guestLoads = SmoothedLoads.NONE;
   private SmoothedLoads externalLoads = SmoothedLoads.NONE;
   private Mode mode = Mode.OPEN;
+  private Resources copies = Resources.NONE;
   private long pendingTasks;
   private int headPriority;
   private long headSinceMillis;
@@ -78,6 +79,10 @@ final class LocalLoad {
 
   void setSpeed(double newSpeed) {
     speed = newSpeed;
+  }
+
+  void setCopies(Resources newCopies) {
+    copies = newCopies;
   }
 
   void setMode(Mode newMode) {
@@ -191,7 +196,7 @@ final class LocalLoad {
         cores(),
         usedSlots + guests.freeSlots(),
         usedSlots,
-        guests.reportedFree(),
+        guests.reportedFree().plus(copies),
         sample.memoryTotalMb(),
         sample.memoryFreeMb(),
         sample.pressureCpu(),

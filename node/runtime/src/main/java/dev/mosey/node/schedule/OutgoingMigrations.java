@@ -426,7 +426,10 @@ final class OutgoingMigrations {
     Eligibility checks =
         cluster
             .eligibility(guest.id().home(), guest.spec())
-            .withCheckpoint(guest.spec().movesAsItIs() ? cluster.restoreRequirements(self) : null);
+            .withCheckpoint(
+                guest.spec().movesAsItIs()
+                    ? cluster.restoreRequirements(self, guest.spec())
+                    : null);
     return guest.forced() ? checks.without(Check.SIZE) : checks;
   }
 

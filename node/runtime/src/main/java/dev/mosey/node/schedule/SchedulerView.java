@@ -119,8 +119,8 @@ public record SchedulerView(
   /**
    * Returns the requirements for restoring a live checkpoint taken on the node, or null if unknown.
    */
-  public MachineCompatibility restoreRequirements(NodeName node) {
-    return cluster.restoreRequirements(node);
+  public MachineCompatibility restoreRequirements(NodeName node, JobSpec spec) {
+    return cluster.restoreRequirements(node, spec);
   }
 
   /** Adds the specific reason why the candidate's node is closed, if the node reports one. */

@@ -215,6 +215,11 @@ final class BatchingSocket extends Socket {
   }
 
   @Override
+  public void setReceiveBufferSize(int bytes) throws SocketException {
+    socket.setReceiveBufferSize(bytes);
+  }
+
+  @Override
   public void setSoTimeout(int millis) throws SocketException {
     socket.setSoTimeout(millis);
   }

@@ -15,6 +15,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -59,7 +60,7 @@ public final class BlobServer implements AutoCloseable {
   private final Set<Socket> openSockets = ConcurrentHashMap.newKeySet();
   private final Attachments attachments;
   private volatile boolean closed;
-  private volatile Service fileService;
+  private final Map<String, Service> services = new ConcurrentHashMap<>();
 
   /** Takes over a connection after its first line, until the connection ends. */
   public interface Service {
@@ -70,6 +71,9 @@ public final class BlobServer implements AutoCloseable {
 
   /** The first word of a request for a job's files. */
   public static final String FILES = "FILES ";
+
+  /** The first word of a request for a snapshot of installed software. */
+  public static final String SNAPSHOT = "SNAPSHOT ";
 
   private BlobServer(
       Supplier<SSLContext> sslContext,
@@ -138,7 +142,12 @@ public final class BlobServer implements AutoCloseable {
 
   /** Passes connections that begin with {@link #FILES} to a service. */
   public void serveFiles(Service service) {
-    fileService = service;
+    services.put(FILES, service);
+  }
+
+  /** Passes connections that begin with {@link #SNAPSHOT} to a service. */
+  public void serveSnapshots(Service service) {
+    services.put(SNAPSHOT, service);
   }
 
   public Attachments attachments() {
@@ -192,9 +201,10 @@ public final class BlobServer implements AutoCloseable {
           AttachedStreams.serve(attachments, line, in, out);
           return;
         }
-        if (line.startsWith(FILES) && fileService != null) {
+        Service service = services.get(line.substring(0, line.indexOf(' ') + 1));
+        if (service != null) {
           socket.setSoTimeout(BlobConnectionPool.DUPLEX_TIMEOUT_MILLIS);
-          fileService.serve(line, in, out, tcpSocket);
+          service.serve(line, in, out, tcpSocket);
           return;
         }
         // A permit covers one request, because hundreds of hosts keep idle connections.

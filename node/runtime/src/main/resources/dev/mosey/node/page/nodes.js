@@ -118,6 +118,7 @@ const Node = pure(({ node, processes = NONE, dense, drag, hint, under }) => {
         && span({ class: "age", title: "Time since the last update from this node" }, age(node.age_seconds))),
     meters(node, processes, dense),
     node.left_out && div({ class: "bad" }, "excluded: " + node.left_out),
+    Object.entries(node.copying || {}).map(([home, percent]) => div({ class: "quiet" }, `copying the software of ${home} (${percent}%)`)),
     hint && div({ class: "hint" }, hint),
     processes.length > 0 && h(dense ? GuestsInView : Guests, { processes, name: node.name, drag, dense }));
 });

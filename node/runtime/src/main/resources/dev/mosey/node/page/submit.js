@@ -19,10 +19,13 @@ const FIELDS = [
   ["priority", "Priority", 50, "--priority", { type: "number", max: 1_000_000 }],
   ["minutes", "Time limit (minutes)", "", "--time-limit", { type: "number", min: 0.1, step: "any" }],
   ["move", "Migration", "auto", "--move"],
+  ["system", "Installed software", "", "--system"],
 ];
 
 const MOVE_MODES = { auto: "default", never: "never", live: "live: keep running", checkpoint: "checkpoint: program saves its state",
   restart: "restart: start over" };
+
+const CHOICES = { move: MOVE_MODES, system: { "": "default", home: "home: this node's", host: "host: each node's own" } };
 
 const limitSeconds = (minutes) => Math.round(60 * minutes);
 
@@ -42,11 +45,11 @@ export const line = (wish) => "cd " + quoted(wish.cwd) + " && mosq submit"
   + " -- sh -c " + quoted(wish.command);
 
 /** The same as the node takes it. */
-function request({ command, name, cwd, cores, memory, need, array, out, priority, minutes, move }) {
+function request({ command, name, cwd, cores, memory, need, array, out, priority, minutes, move, system }) {
   const needs = words(need).map((word) => word.split("=")).map(([what, amount = 1]) => [what, Number(amount)]);
   const resources = { ...(cores && { cores }), ...(memory && { memory_mb: Math.round(1024 * memory) }), ...Object.fromEntries(needs) };
   return { command: ["sh", "-c", command], cwd, resources, ...(priority !== "" && { priority }),
-    ...(minutes && { time_limit_seconds: limitSeconds(minutes) }), ...(move !== "auto" && { move }),
+    ...(minutes && { time_limit_seconds: limitSeconds(minutes) }), ...(move !== "auto" && { move }), ...(system && { options: { system } }),
     ...(name && { name }), ...(array && { array }), ...(out && { out: words(out) }) };
 }
 
@@ -71,8 +74,8 @@ class Wish extends Component {
 
   #control(name, attributes) {
     const value = this.props.wish[name], update = ({ target }) => this.#set(name, target);
-    return name === "move"
-      ? select({ name, value, onChange: update }, Object.entries(MOVE_MODES).map(([mode, text]) => choice({ value: mode }, text)))
+    return CHOICES[name]
+      ? select({ name, value, onChange: update }, Object.entries(CHOICES[name]).map(([mode, text]) => choice({ value: mode }, text)))
       : input({ type: "text", name, defaultValue: this.#initial[name], onInput: update, autocapitalize: "off", ...attributes,
         ...(name === "priority" && { min: priorityMin() }) });
   }

@@ -99,7 +99,8 @@ public final class TestRoutes {
         settings.data(),
         Users.SINGLE_USER,
         /* isDeputy= */ false,
-        files);
+        files,
+        /* software= */ null);
   }
 
   private record DiscardingTransport(HostId self) implements Transport {

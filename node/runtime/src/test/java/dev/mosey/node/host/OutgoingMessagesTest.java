@@ -3,6 +3,7 @@ package dev.mosey.node.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.files.JobFiles;
+import dev.mosey.node.software.JobSoftware;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.Report;
@@ -34,6 +35,7 @@ class OutgoingMessagesTest {
             null,
             null,
             JobFiles.LOCAL,
+            JobSoftware.HOST,
             null,
             null);
     Report report = new Report(new HostId(NodeName.of("beta"), 1), 1, null, List.of());

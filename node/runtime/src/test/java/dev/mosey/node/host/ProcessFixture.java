@@ -13,6 +13,7 @@ import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.Keepers;
+import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.stream.FakeBlobStore;
@@ -116,6 +117,7 @@ public final class ProcessFixture implements AutoCloseable {
             List::of,
             users,
             JobFiles.LOCAL,
+            JobSoftware.HOST,
             null,
             null);
     this.workloads = new WorkloadFactory(dependencies);

@@ -7,6 +7,7 @@ import dev.mosey.node.host.java.WorkerArchive;
 import dev.mosey.node.host.state.HostStateStore;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.keeper.Keeper;
+import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.stream.FakeBlobStore;
@@ -105,6 +106,7 @@ final class TwoHostCluster implements AutoCloseable {
                 List::of,
                 Users.SINGLE_USER,
                 JobFiles.LOCAL,
+                JobSoftware.HOST,
                 null,
                 null)));
   }

@@ -66,6 +66,11 @@ public final class FileService implements AutoCloseable {
     return probe.capability();
   }
 
+  /** Returns why tasks cannot run in the snapshots below a directory, or null; blocks. */
+  public String snapshotObstacle(Path store) {
+    return probe.runProbe("probe-snapshot", store.toString());
+  }
+
   /** Returns the planner of exports for jobs that are submitted here. */
   public ExportPlanner planner() {
     return planner;

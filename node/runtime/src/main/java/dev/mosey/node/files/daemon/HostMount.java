@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -87,6 +88,22 @@ public final class HostMount {
                 input == null ? "" : visiblePath(input).toString()));
     arguments.addAll(0, List.of(entry, attempt.toString()));
     arguments.add(isLive ? "live" : "plain");
+    arguments.addAll(program);
+    return HelperPrograms.viewCommand("enter", arguments);
+  }
+
+  /** Like {@link #command}, for a task that needs only a snapshot. */
+  public static List<String> commandWithoutMount(
+      Path directory, Path input, boolean isLive, List<String> program) {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "",
+                "",
+                "",
+                directory.toString(),
+                Objects.toString(input, ""),
+                isLive ? "live" : "plain"));
     arguments.addAll(program);
     return HelperPrograms.viewCommand("enter", arguments);
   }

@@ -74,9 +74,9 @@ final class MountProbe {
     return null;
   }
 
-  private String runProbe(String mode) {
+  String runProbe(String mode, String... arguments) {
     try {
-      List<String> probe = HelperPrograms.viewCommand(mode, List.of());
+      List<String> probe = HelperPrograms.viewCommand(mode, List.of(arguments));
       return HelperPrograms.awaitFailureReason(
           HelperPrograms.start(runsAsUsers ? NOBODY : null, Path.of("/"), probe), TIMEOUT);
     } catch (IOException e) {

@@ -14,6 +14,7 @@ import dev.mosey.node.home.HomeView;
 import dev.mosey.node.load.LoadView;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.api.FeaturesView;
 import dev.mosey.protocol.api.NodeView;
 import dev.mosey.protocol.id.BooksId;
@@ -230,7 +231,14 @@ public final class NodesApi {
         resources,
         isUp && report != null ? Mode.explain(report.mode()) : null,
         isSelf ? localState.marginFactor() : null,
-        isUp && report != null ? allocated(report, resources) : null);
+        isUp && report != null ? allocated(report, resources) : null,
+        isUp && report != null ? copying(report) : null);
+  }
+
+  private static Map<String, Integer> copying(LoadReport report) {
+    return CopyStatus.listIn(report.free()).stream()
+        .filter(copy -> copy.state() == CopyStatus.State.COPYING)
+        .collect(Collectors.toMap(CopyStatus::home, CopyStatus::percent, Math::max, TreeMap::new));
   }
 
   private static Map<String, Double> allocated(LoadReport report, Map<String, Double> namedTotals) {

@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -47,14 +48,20 @@ public final class HomeReader implements JobReader {
   private final QueueOutlook outlook;
   private final JobHistory history;
   private final OutputStore output;
+  private final UnaryOperator<JobView> addNote;
   private final Executor blockingExecutor;
 
   public HomeReader(
-      ActorQueries queries, JobHistory history, OutputStore output, Executor blockingExecutor) {
+      ActorQueries queries,
+      JobHistory history,
+      OutputStore output,
+      UnaryOperator<JobView> addNote,
+      Executor blockingExecutor) {
     this.queries = queries;
     this.outlook = new QueueOutlook(queries);
     this.history = history;
     this.output = output;
+    this.addNote = addNote;
     this.blockingExecutor = blockingExecutor;
   }
 
@@ -76,7 +83,8 @@ public final class HomeReader implements JobReader {
                 lookup
                     .active()
                     .or(() -> history.find(id, lookup.pendingHistory(), arrayId -> lookup.array()))
-                    .map(history::withTotals),
+                    .map(history::withTotals)
+                    .map(addNote),
             blockingExecutor)
         // The job records may still have a job that the history has pruned.
         .thenCompose(
@@ -374,7 +382,7 @@ public final class HomeReader implements JobReader {
         schedulerView -> {
           MachineCompatibility compatibility =
               isRunningAndMovable
-                  ? schedulerView.restoreRequirements(NodeName.of(view.host()))
+                  ? schedulerView.restoreRequirements(NodeName.of(view.host()), spec.get())
                   : pendingReason.map(PendingReason::requiredMachine).orElse(null);
           return schedulerView.candidates(job, spec.get(), refusals, compatibility);
         });

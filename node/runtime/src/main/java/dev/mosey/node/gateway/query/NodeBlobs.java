@@ -4,6 +4,10 @@ import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.stream.BlobFetcher;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Access to this node's blobs.
@@ -16,5 +20,15 @@ public record NodeBlobs(
     BlobStore store, BlobFetcher fetcher, DirectoryImage.Bounds directoryLimits) {
   public boolean has(Blob blob) {
     return store.has(blob.sha256());
+  }
+
+  /** Returns the start of a text, or "" if this node lacks the blob. */
+  public String readStart(Blob blob, int bytesMax) throws IOException {
+    try (FileChannel file = store.read(blob.sha256())) {
+      return file == null
+          ? ""
+          : new String(Channels.newInputStream(file).readNBytes(bytesMax), StandardCharsets.UTF_8)
+              .replace('\0', ' ');
+    }
   }
 }

@@ -4,6 +4,7 @@ import dev.mosey.node.cluster.MembershipView.Node;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.NodeProfile;
+import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
@@ -70,9 +71,10 @@ final class NodeRequirements {
             || spec.resources().exclusive()
             || spec.resources().labels().stream().anyMatch(label -> label.contains("|"))
             || spec.after().stream().anyMatch(dependency -> dependency.task() != null);
-    if (usesNewerFields
-        && home.member()
-        && home.resources().get(Resources.PLACEHOLDER_SUPPORT) == 0) {
+    boolean isTooOld =
+        (usesNewerFields && home.resources().get(Resources.PLACEHOLDER_SUPPORT) == 0)
+            || (spec.options().usesHomeSystem() && home.resources().get(CopyStatus.SUPPORT) == 0);
+    if (home.member() && isTooOld) {
       throw ApiException.refused(
           "the home node "
               + home.name()

@@ -9,9 +9,6 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;
 import java.io.IOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +19,7 @@ import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Warns at submission about paths that are neither exported nor shared with the job's hosts. */
@@ -43,17 +41,19 @@ final class OutsidePathCheck {
   }
 
   /** Returns the warning, or null; blocks. */
-  String warning(SubmitRequest request, JobSpec spec) {
+  String warning(SubmitRequest request, JobSpec spec, Predicate<String> isCopied) {
     List<NodeName> hosts = directories.hostsThatNeedExports(request, spec);
     if (hosts.isEmpty()) {
       return null;
     }
-    return CompletableFuture.supplyAsync(() -> check(request, spec, hosts), blockingExecutor)
+    return CompletableFuture.supplyAsync(
+            () -> check(request, spec, hosts, isCopied), blockingExecutor)
         .completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .join();
   }
 
-  private String check(SubmitRequest request, JobSpec spec, List<NodeName> hosts) {
+  private String check(
+      SubmitRequest request, JobSpec spec, List<NodeName> hosts, Predicate<String> isCopied) {
     try {
       List<String> texts = new ArrayList<>(spec.command());
       texts.add(readStart(spec.script(), SCRIPT_BYTES_MAX));
@@ -61,6 +61,7 @@ final class OutsidePathCheck {
       Map<String, String> environment = Objects.requireNonNullElse(request.env(), Map.of());
       SequencedMap<String, String> paths =
           directories.users().callAs(spec.user(), () -> find(spec, texts, environment));
+      paths.values().removeIf(isCopied);
       paths.keySet().removeIf(directory -> directories.isShared(spec.user(), directory, hosts));
       return paths.isEmpty() ? null : OutsidePaths.advice(paths, spec.slurm() != null);
     } catch (IOException | InvalidPathException unusable) {
@@ -94,11 +95,6 @@ final class OutsidePathCheck {
   }
 
   private String readStart(Blob blob, int bytesMax) throws IOException {
-    try (FileChannel file = blob == null ? null : blobs.store().read(blob.sha256())) {
-      return file == null
-          ? ""
-          : new String(Channels.newInputStream(file).readNBytes(bytesMax), StandardCharsets.UTF_8)
-              .replace('\0', ' ');
-    }
+    return blob == null ? "" : blobs.readStart(blob, bytesMax);
   }
 }

@@ -17,6 +17,7 @@ import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.gateway.route.Transfer;
+import dev.mosey.node.gateway.software.SoftwareChoice;
 import dev.mosey.node.gateway.submit.PlaceholderRules.TaskList;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.store.disk.StoreException;
@@ -33,7 +34,6 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
-import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.job.TaskNumber;
@@ -91,6 +91,7 @@ public final class SubmitApi {
   private final ClusterQueries clusterQueries;
   private final SubmitDirectoryCheck directoryCheck;
   private final AccountCheck accountCheck;
+  private final SoftwareChoice software;
   private final OutsidePathCheck outsidePathCheck;
   private final NestedSubmissions nestedSubmissions;
   private final InstantSource clock;
@@ -106,6 +107,7 @@ public final class SubmitApi {
       JobNumbers numbers,
       ClusterQueries clusterQueries,
       SubmitDirectoryCheck directoryCheck,
+      SoftwareChoice software,
       InstantSource clock,
       Executor blockingExecutor) {
     this.queries = queries;
@@ -120,6 +122,7 @@ public final class SubmitApi {
     this.clusterQueries = clusterQueries;
 
     this.directoryCheck = directoryCheck;
+    this.software = software;
     this.outsidePathCheck = new OutsidePathCheck(directoryCheck, blobs, blockingExecutor);
     this.accountCheck = new AccountCheck(clusterQueries, directoryCheck.users(), blockingExecutor);
     this.nestedSubmissions = new NestedSubmissions(clusterQueries, blobs, blockingExecutor);
@@ -179,12 +182,26 @@ public final class SubmitApi {
     SubmitDirectoryCheck.Result result =
         directoryCheck.apply(
             submission,
-            buildSpec(submission, request, rules.withTunes(currentTunes)),
+            SoftwareChoice.withDefault(
+                buildSpec(submission, request, rules.withTunes(currentTunes)),
+                submission.env(),
+                currentTunes),
             currentTunes.partners());
     JobSpec spec = NodeRequirements.withChargedCores(result.spec(), clusterQueries.nodes());
     boolean isLocalJob = isHome && request.text("home").orElse(self.value()).equals(self.value());
+    SoftwareChoice.Result chosen =
+        isLocalJob || !spec.options().usesHomeSystem()
+            ? software.apply(
+                spec,
+                Objects.requireNonNullElse(submission.env(), Map.of()),
+                request.flag("dry_run"))
+            : new SoftwareChoice.Result(spec, /* warning= */ null);
+    spec = chosen.spec();
     String outsidePaths =
-        result.warning() == null ? outsidePathCheck.warning(submission, spec) : null;
+        result.warning() == null
+            ? outsidePathCheck.warning(
+                submission, spec, path -> software.isCopied(chosen.spec(), path))
+            : null;
     if (outsidePaths != null) {
       spec = spec.toBuilder().options(spec.options().withUnexportedHint(outsidePaths)).build();
     }
@@ -193,6 +210,7 @@ public final class SubmitApi {
                 NodeRequirements.unknownNodeWarning(spec, clusterQueries.nodeNames()),
                 accountCheck.warning(spec),
                 result.warning(),
+                chosen.warning(),
                 outsidePaths,
                 isLocalJob
                     ? OutputDirectoryCheck.warning(spec, directoryCheck.users(), self)
@@ -370,13 +388,20 @@ public final class SubmitApi {
       }
     }
     return CompletableFuture.allOf(fetches.toArray(CompletableFuture[]::new))
+        .thenApplyAsync(
+            _ ->
+                isHome && forwardedJob.spec().options().usesHomeSystem()
+                    ? software.apply(forwardedJob.spec(), Map.of(), /* isDryRun= */ false)
+                    : new SoftwareChoice.Result(forwardedJob.spec(), /* warning= */ null),
+            blockingExecutor)
         .thenCompose(
-            ignored ->
+            chosen ->
                 submitLocally(
-                    request.idempotencyKey(),
-                    forwardedJob.spec(),
-                    forwardedJob.held(),
-                    /* isForwarded= */ true));
+                        request.idempotencyKey(),
+                        chosen.spec(),
+                        forwardedJob.held(),
+                        /* isForwarded= */ true)
+                    .thenApply(response -> withWarning(response, chosen.warning())));
   }
 
   private CompletableFuture<ApiResponse> submitLocally(
@@ -444,7 +469,7 @@ public final class SubmitApi {
         spec.on().isEmpty()
             && spec.excludedNodes().isEmpty()
             && spec.resources().equals(ONE_CORE)
-            && spec.options().equals(JobOptions.NONE);
+            && !spec.options().hasClientOptions();
     return runsAnywhere
         ? CompletableFuture.completedFuture(Optional.empty())
         : PlacementPreview.unschedulableReason(queries, spec)

@@ -1,5 +1,6 @@
 package dev.mosey.node.host.command;
 
+import dev.mosey.node.files.daemon.HostMount;
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.step.StepEnvironment;
@@ -10,6 +11,7 @@ import dev.mosey.node.host.workload.WorkloadRequest;
 import dev.mosey.node.host.workload.WorkloadServices;
 import dev.mosey.node.keeper.WorkloadCgroups;
 import dev.mosey.node.keeper.WorkloadSpec;
+import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;
@@ -18,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -73,7 +76,7 @@ final class CommandLauncher {
 
   /** Whether the program is started by a helper, which reports on the control channel. */
   boolean usesHelper() {
-    return mountedFiles != null || (checkpointer != null && checkpointer.usesControlChannel());
+    return usesView() || (checkpointer != null && checkpointer.usesControlChannel());
   }
 
   /**
@@ -143,7 +146,7 @@ final class CommandLauncher {
     WorkloadSpec.Builder builder =
         WorkloadSpec.of(command(directory, input))
             .environment(environment)
-            .directory(mountedFiles == null ? directory : Path.of("/"))
+            .directory(usesView() ? Path.of("/") : directory)
             .runAs(account)
             .nice(services.settings().nice())
             .leaseBootMillis(leaseBootMillis)
@@ -163,9 +166,32 @@ final class CommandLauncher {
     List<String> commandLine =
         request.spec().script() == null ? CommandLine.of(request) : programFiles.scriptCommand();
     List<String> program = checkpointer == null ? commandLine : checkpointer.command(commandLine);
-    return mountedFiles == null
-        ? program
-        : mountedFiles.command(directory, input, checkpointer instanceof CriuCheckpointer, program);
+    if (!usesView()) {
+      return program;
+    }
+    boolean isLive = checkpointer instanceof CriuCheckpointer;
+    List<String> command =
+        new ArrayList<>(
+            mountedFiles != null
+                ? mountedFiles.command(directory, input, isLive, program)
+                : HostMount.commandWithoutMount(directory, isLive ? input : null, isLive, program));
+    command.addAll(1, snapshotOptions());
+    return command;
+  }
+
+  private boolean usesView() {
+    return mountedFiles != null || request.snapshot() != null;
+  }
+
+  private List<String> snapshotOptions() {
+    JobSoftware.View snapshot = request.snapshot();
+    if (snapshot == null) {
+      return List.of();
+    }
+    List<String> options = new ArrayList<>(List.of("-s" + request.visiblePath(snapshot.root())));
+    snapshot.covered().forEach(path -> options.add("-c" + path));
+    snapshot.kept().forEach(path -> options.add("-k" + path));
+    return options;
   }
 
   private List<String> scriptCommand(Blob script) throws IOException {

@@ -55,6 +55,10 @@ sealed interface HelperStatus {
       case "files" ->
           new NotStarted(
               RefusalCode.NOT_ABLE, "cannot access the job's files on the home node: " + argument);
+      case "snapshot" ->
+          new NotStarted(
+              RefusalCode.NOT_ABLE,
+              "cannot mount the home's software: " + argument.strip().replace("\t", "; fix: "));
       case "stale" -> new NotStarted(RefusalCode.IMAGE_STALE, argument);
       case "lost" -> new NotStarted(RefusalCode.RESTORE_FAILED, argument);
       default -> new DumpFailed("unexpected reply from mosd-live: " + line);

@@ -488,7 +488,7 @@ public final class CriuCheckpointer extends Checkpointer {
   }
 
   private MachineCompatibility compatibility() {
-    return LiveProbe.of(tools).compatibility();
+    return LiveProbe.of(tools).compatibility().forJob(request.spec());
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.mosey.node.host.workload;
 
 import dev.mosey.node.files.server.FileServer;
 import dev.mosey.node.files.undo.UndoLogs;
+import dev.mosey.node.software.store.SnapshotStore;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.user.Account;
 import dev.mosey.node.user.Users;
@@ -29,6 +30,7 @@ import org.slf4j.LoggerFactory;
  *   JOB-ATTEMPT/       one guest's files: work, checkpoint, travels, images, script
  *   lent/USER-FILE/    in a shared cluster, a blob that this user's programs open by path
  *   undo-1/            in a shared cluster, the undo logs of this node's file servers
+ *   snapshots-1/       in a shared cluster, the copies of installed software
  *   images/            in a shared cluster, base images that the daemon pre-copies
  *   steps.sock         the socket on which the daemon parses the options of srun
  * </pre>
@@ -123,6 +125,7 @@ public final class GuestFiles {
     return !isShared()
         || Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
             && !name.equals(UndoLogs.DIRECTORY)
+            && !name.equals(SnapshotStore.DIRECTORY)
             && !name.equals(FileServer.SESSIONS_DIRECTORY)
             && !name.equals(EXPOSED_DIRECTORY)
             && !name.equals(IMAGES_DIRECTORY);

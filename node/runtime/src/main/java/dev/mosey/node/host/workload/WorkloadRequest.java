@@ -1,6 +1,7 @@
 package dev.mosey.node.host.workload;
 
 import dev.mosey.node.keeper.KeeperWorkload;
+import dev.mosey.node.software.JobSoftware;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
@@ -21,6 +22,7 @@ import java.util.Map;
  * @param devices the assigned devices, by resource
  * @param directory the attempt's own directory on this host
  * @param files the mount of the home's files, or null
+ * @param snapshot the installed software, or null for this machine's
  */
 public record WorkloadRequest(
     ProcessId id,
@@ -32,7 +34,8 @@ public record WorkloadRequest(
     Path cwd,
     Map<String, List<String>> devices,
     Path directory,
-    MountedFiles.MountRequest files) {
+    MountedFiles.MountRequest files,
+    JobSoftware.View snapshot) {
 
   /** Returns the path under which the program finds a file of this host. */
   public Path visiblePath(Path path) {

@@ -11,6 +11,7 @@ import dev.mosey.node.gateway.query.PeerGateways;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.software.SoftwareChoice;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.FilesMode;
@@ -65,6 +66,7 @@ class SubmitApiTest {
             new JobNumbers(List::of, null, null),
             new ClusterQueries(BETA, this::cluster, peerGateways, null),
             new SubmitDirectoryCheck(null, null, null, Users.SINGLE_USER, FilesMode.SHARED, false),
+            new SoftwareChoice(BETA, null, null, Users.SINGLE_USER, null, Runnable::run),
             InstantSource.fixed(Instant.EPOCH),
             Runnable::run)
         .register(beta);

@@ -50,7 +50,8 @@ class SlurmVariablesTest {
             root,
             Map.of("gpu", List.of("1", "3")),
             root,
-            /* files= */ null),
+            /* files= */ null,
+            /* snapshot= */ null),
         "beta");
     assertThat(environment)
         .containsEntry("SLURM_JOB_ID", "12345678")

@@ -1,0 +1,155 @@
+package dev.mosey.node.gateway.software;
+
+import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.gateway.query.ActorQueries;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.home.HomeView;
+import dev.mosey.node.software.SoftwareService;
+import dev.mosey.node.software.store.Snapshot;
+import dev.mosey.policy.partner.Partners;
+import dev.mosey.policy.software.CopyStatus;
+import dev.mosey.policy.tune.Tunes;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.json.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
+
+/**
+ * Tells the hosts which snapshots this home's jobs need. Each announcement replaces the last, and
+ * is repeated while it names a snapshot, so hosts recover from failures and restarts.
+ */
+final class SnapshotAnnouncer {
+  private static final String ROUTE = "local/systems/needed";
+
+  /** Covers the time until a job is in the job records. */
+  private static final long SUBMISSION_NANOS = Duration.ofSeconds(2).toNanos();
+
+  private record Announcement(NodeName home, List<Snapshot> snapshots) {}
+
+  private final SoftwareService service;
+  private final ActorQueries queries;
+  private final ClusterQueries cluster;
+  private final Executor blockingExecutor;
+
+  /** Hosts get these snapshots even if the jobs have finished, so that the next job can spread. */
+  private final Map<String, Long> submittedNanos = new ConcurrentHashMap<>();
+
+  private volatile Set<String> announced = Set.of();
+  private volatile boolean hasReadJobs;
+
+  SnapshotAnnouncer(
+      SoftwareService service,
+      ActorQueries queries,
+      ClusterQueries cluster,
+      Executor blockingExecutor) {
+    this.service = service;
+    this.queries = queries;
+    this.cluster = cluster;
+    this.blockingExecutor = blockingExecutor;
+  }
+
+  void register(Api api) {
+    api.add(
+        Route.localPost(
+            ROUTE,
+            (request, _) -> {
+              Announcement announcement = Json.parse(request.body(), Announcement.class);
+              service.pins().setNeeded(announcement.home(), idsOf(announcement.snapshots()));
+              announcement
+                  .snapshots()
+                  .forEach(snapshot -> service.fetch(announcement.home(), snapshot));
+              return CompletableFuture.completedFuture(ApiResponse.ok(Map.of()));
+            }));
+  }
+
+  private static Set<String> idsOf(List<Snapshot> snapshots) {
+    return snapshots.stream().map(Snapshot::id).collect(Collectors.toSet());
+  }
+
+  /** Starts to store and distribute a new job's snapshot. */
+  void onSubmitted(String id) {
+    if (submittedNanos.put(id, System.nanoTime()) == null || service.store().find(id) == null) {
+      service
+          .capture(id)
+          .thenRun(
+              () -> {
+                submittedNanos.put(id, System.nanoTime());
+                if (!announced.contains(id)) {
+                  announce();
+                }
+              });
+    }
+  }
+
+  /** Completes when the hosts have answered or failed to. */
+  CompletableFuture<?> announce() {
+    if (hasReadJobs && submittedNanos.isEmpty() && service.queue().report().isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    Set<String> needed = new TreeSet<>();
+    submittedNanos
+        .entrySet()
+        .removeIf(
+            entry ->
+                System.nanoTime() - entry.getValue() > SUBMISSION_NANOS
+                    && !service.queue().isUnderWay(entry.getKey()));
+    needed.addAll(submittedNanos.keySet());
+    return queries
+        .queryHome(HomeView::snapshotsInUse)
+        .thenAccept(needed::addAll)
+        .thenCompose(_ -> queries.queryLoads(view -> new Tunes(view.tuneSet()).partners()))
+        .thenComposeAsync(partners -> send(needed, partners), blockingExecutor);
+  }
+
+  private CompletableFuture<?> send(Set<String> needed, Partners partners) {
+    hasReadJobs = true;
+    service.pins().setNeeded(cluster.self(), needed);
+    List<Snapshot> ready = new ArrayList<>();
+    for (String id : needed) {
+      Snapshot snapshot = service.store().use(id);
+      if (snapshot == null) {
+        service.capture(id);
+      } else {
+        ready.add(snapshot);
+      }
+    }
+    if (ready.isEmpty() && announced.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    announced = idsOf(ready);
+    ApiRequest request =
+        ApiRequest.post("/" + ROUTE).withBody(Json.bytes(new Announcement(cluster.self(), ready)));
+    return ClusterQueries.allOf(
+        cluster.nodes().stream()
+            .filter(node -> isRecipient(node, partners))
+            .map(
+                node ->
+                    CompletableFuture.completedFuture(node.name())
+                        .thenCompose(host -> cluster.forward(host, request, Duration.ZERO))
+                        .handle((_, _) -> node))
+            .toList());
+  }
+
+  private boolean isRecipient(MembershipView.Node node, Partners partners) {
+    return node.reachable()
+        && !cluster.isSelf(node.name())
+        && node.resources().get(CopyStatus.SUPPORT) > 0
+        && node.resources().get(Resources.NODE_CORES) > 0
+        && (partners.clusterOf(node.name()).equals(partners.clusterOf(cluster.self()))
+            || (service.settings().copyToPartners()
+                && partners.denialReason(cluster.self(), node.name()) == null));
+  }
+}

@@ -1,0 +1,225 @@
+package dev.mosey.node.gateway.software;
+
+import dev.mosey.node.gateway.query.NodeBlobs;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.host.workload.CommandLine;
+import dev.mosey.node.software.CopyQueue;
+import dev.mosey.node.software.JobSoftware;
+import dev.mosey.node.software.MachineZone;
+import dev.mosey.node.software.ProgramChecksums;
+import dev.mosey.node.software.ProgramFinder;
+import dev.mosey.node.software.SoftwareService;
+import dev.mosey.node.software.store.LocalSystem;
+import dev.mosey.node.software.store.Snapshot;
+import dev.mosey.node.software.store.SnapshotStore;
+import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.reason.NodeReasons;
+import dev.mosey.policy.software.SnapshotRules;
+import dev.mosey.policy.tune.Tune;
+import dev.mosey.policy.tune.Tunes;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobOptions;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records in a new job which software it gets: a snapshot, or each host's with the facts to compare
+ * it.
+ */
+public final class SoftwareChoice {
+  private static final int SCRIPT_BYTES_MAX = 64 << 10;
+
+  /** A program on a stalled mount does not delay the submission further. */
+  private static final long SEARCH_SECONDS = 1;
+
+  /** The job, and a warning for its submitter. */
+  public record Result(JobSpec spec, @Nullable String warning) {}
+
+  private final NodeName self;
+  private final @Nullable SoftwareService service;
+  private final Consumer<String> onSubmitted;
+  private final Users users;
+  private final NodeBlobs blobs;
+  private final Executor blockingExecutor;
+  private final MachineZone zone = new MachineZone(Path.of("/"));
+  private final ProgramChecksums checksums = new ProgramChecksums();
+
+  /** Creates the step. The service is null if this node cannot take snapshots. */
+  public SoftwareChoice(
+      NodeName self,
+      @Nullable SoftwareService service,
+      Consumer<String> onSubmitted,
+      Users users,
+      NodeBlobs blobs,
+      Executor blockingExecutor) {
+    this.self = self;
+    this.service = service;
+    this.onSubmitted = onSubmitted;
+    this.users = users;
+    this.blobs = blobs;
+    this.blockingExecutor = blockingExecutor;
+  }
+
+  /** Applies the tune. A job that is submitted from inside a snapshot stays in it by default. */
+  public static JobSpec withDefault(
+      JobSpec spec, @Nullable Map<String, String> environment, Tunes tunes) {
+    if (spec.kind() != Kind.COMMAND || isBeside(spec)) {
+      if (spec.options().usesHomeSystem()) {
+        throw ApiException.refused(
+            "--system home does not apply to Java programs or to commands beside a task",
+            "omit --system");
+      }
+      return spec;
+    }
+    boolean isHome =
+        tunes.text(Tune.SYSTEM).equals("home")
+            || (environment != null && environment.containsKey(JobSoftware.SNAPSHOT_VARIABLE));
+    return isHome && !spec.options().values().containsKey(JobOptions.SYSTEM)
+        ? spec.toBuilder().options(spec.options().withHomeSystem()).build()
+        : spec;
+  }
+
+  private static boolean isBeside(JobSpec spec) {
+    return spec.attached() != null && spec.attached().beside() != null;
+  }
+
+  /** Completes a job. With {@code --system home}, this must run on its home; blocks. */
+  public Result apply(JobSpec spec, Map<String, String> environment, boolean isDryRun) {
+    if (isBeside(spec)) {
+      return new Result(spec, null);
+    }
+    List<String> programs =
+        CompletableFuture.supplyAsync(() -> findPrograms(spec, environment), blockingExecutor)
+            .completeOnTimeout(List.of(), SEARCH_SECONDS, TimeUnit.SECONDS)
+            .join();
+    if (!spec.options().usesHomeSystem()) {
+      return result(
+          spec,
+          spec.options().withSubmitterSoftware(zone.current(), checksums.describe(programs)),
+          /* warning= */ null);
+    }
+    String alternative =
+        "submit with " + (spec.slurm() == null ? "--system host" : "MOSEY_SYSTEM=host");
+    if (service == null) {
+      throw ApiException.refused(
+          "another machine stands in for " + self + ", and lacks its software", alternative);
+    }
+    try {
+      String obstacle = findObstacle(programs, service.settings().exclude());
+      if (obstacle != null) {
+        return result(
+            spec,
+            spec.options().keptHome(self, obstacle),
+            NodeReasons.keptHome(self.value(), obstacle).text());
+      }
+      Result result = withSnapshot(spec, environment, service);
+      if (!isDryRun) {
+        onSubmitted.accept(result.spec().options().snapshot());
+      }
+      return result;
+    } catch (SnapshotStore.FullException e) {
+      throw ApiException.refused(
+          e.getMessage(),
+          "add directories to mosd.system.exclude on "
+              + self
+              + ", make more room, or "
+              + alternative);
+    } catch (IOException e) {
+      throw ApiException.refused(
+          "cannot take a snapshot of " + self + ": " + CopyQueue.describe(e),
+          "correct this, or " + alternative);
+    }
+  }
+
+  private Result withSnapshot(
+      JobSpec spec, Map<String, String> environment, SoftwareService snapshots) throws IOException {
+    Snapshot inherited =
+        snapshots.store().use(environment.getOrDefault(JobSoftware.SNAPSHOT_VARIABLE, ""));
+    Snapshot snapshot = inherited != null ? inherited : snapshots.beforeInstallation();
+    String warning =
+        snapshot == null || inherited != null
+            ? null
+            : "a package manager is running on " + self + ", so the job uses the previous snapshot";
+    if (snapshot == null) {
+      snapshot = snapshots.current();
+    }
+    if (snapshots.store().use(snapshot.id()) == null) {
+      snapshots.store().checkSize(snapshot);
+      String failure = snapshots.queue().failureOf(snapshot.id());
+      warning = failure == null ? null : "the job can only run on " + self + " for now: " + failure;
+    }
+    return result(spec, spec.options().withSnapshot(self, snapshot.id()), warning);
+  }
+
+  /** True if the job's snapshot has the file; blocks. */
+  public boolean isCopied(JobSpec spec, String path) {
+    try {
+      return spec.options().snapshot() != null
+          && service != null
+          && ExportRules.isWithinAny(path, service.settings().paths())
+          && !ExportRules.isWithinAny(path, service.settings().exclude())
+          && LocalSystem.isWorldReadable(Path.of(path));
+    } catch (IOException removedMeanwhile) {
+      return false;
+    }
+  }
+
+  private static Result result(JobSpec spec, JobOptions options, @Nullable String warning) {
+    return new Result(spec.toBuilder().options(options).build(), warning);
+  }
+
+  private static @Nullable String findObstacle(List<String> programs, List<String> excluded)
+      throws IOException {
+    for (String program : programs) {
+      Path file = Path.of(program).toRealPath();
+      String obstacle =
+          SnapshotRules.programObstacle(
+              program,
+              file.toString(),
+              (int) Files.getAttribute(file, "unix:mode"),
+              LocalSystem.isWorldReadable(file)
+                  || ExportRules.isWithinAny(file.toString(), excluded));
+      if (obstacle != null) {
+        return obstacle;
+      }
+    }
+    return null;
+  }
+
+  private List<String> findPrograms(JobSpec spec, Map<String, String> environment) {
+    if (spec.kind() != Kind.COMMAND) {
+      return List.of();
+    }
+    try {
+      String script =
+          spec.script() == null ? null : blobs.readStart(spec.script(), SCRIPT_BYTES_MAX);
+      List<String> exports = ExportRules.toMount(spec.exports(), /* sharesDirectory= */ false);
+      return users
+          .callAs(
+              spec.user(),
+              () ->
+                  ProgramFinder.find(
+                      spec.command(),
+                      script,
+                      Path.of(spec.cwd()),
+                      environment.getOrDefault("PATH", CommandLine.PATH_DEFAULT)))
+          .stream()
+          .filter(path -> !ExportRules.isWithinAny(path, exports))
+          .toList();
+    } catch (IOException | InvalidPathException unusable) {
+      return List.of(); // The job reports an unknown user or an invalid path when it starts.
+    }
+  }
+}

@@ -1,0 +1,43 @@
+package dev.mosey.node.software;
+
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.job.JobSpec;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Gives a host's tasks the installed software that their jobs ask for. */
+public interface JobSoftware {
+  /** For a host whose tasks use its own software without a comparison. */
+  JobSoftware HOST = new JobSoftware() {};
+
+  /**
+   * Names the snapshot in a task's environment, so that commands started from the task use it too.
+   */
+  String SNAPSHOT_VARIABLE = "MOSEY_SNAPSHOT";
+
+  /**
+   * The arguments with which {@code mosd-view} shows a snapshot to a task.
+   *
+   * @param covered the directories that are replaced with those below {@code root}
+   * @param kept the paths inside them that stay as they are
+   */
+  record View(Path root, List<String> covered, List<String> kept) {}
+
+  /** Returns why the job cannot start here now, or null; blocks. */
+  default @Nullable String prepare(JobId job, JobSpec spec) {
+    return null;
+  }
+
+  /** Returns null if the task sees this machine's real system; blocks. */
+  default @Nullable View viewOf(@Nullable String snapshot, JobSpec spec) throws IOException {
+    return null;
+  }
+
+  /** Adds the variables for the job's time zone and snapshot; blocks. */
+  default Map<String, String> environmentOf(JobSpec spec, Map<String, String> submitted) {
+    return submitted;
+  }
+}

@@ -1,0 +1,103 @@
+package dev.mosey.node.software;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.mosey.node.user.UserPath;
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.files.OutsidePaths;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the installed programs and interpreters that a job runs. Runs as the job's user; blocks.
+ */
+public final class ProgramFinder {
+  private static final List<String> SOFTWARE_TREES =
+      List.of("/bin", "/sbin", "/usr", "/opt", "/snap", "/var/lib/snapd", "/var/lib/flatpak");
+  private static final Set<String> SHELL_BUILTINS =
+      Set.of("echo", "printf", "test", "true", "false", "pwd", "kill", "time");
+  private static final int SHEBANG_BYTES_MAX = 255;
+  private static final int DEPTH_MAX = 8;
+  private static final int PROGRAMS_MAX = 12;
+
+  private final Path cwd;
+  private final String searchPath;
+  private final Set<String> programs = new LinkedHashSet<>();
+
+  private ProgramFinder(Path cwd, String searchPath) {
+    this.cwd = cwd;
+    this.searchPath = searchPath;
+  }
+
+  /**
+   * Returns the paths by which a host would reach the programs.
+   *
+   * @param script the start of the job's script, or null if the command is a program
+   */
+  public static List<String> find(
+      List<String> command, @Nullable String script, Path cwd, String searchPath) {
+    ProgramFinder finder = new ProgramFinder(cwd, searchPath);
+    if (script == null) {
+      finder.addCommand(command.getFirst(), 0);
+    } else {
+      finder.addInterpreter(script, 0);
+    }
+    int codeIndex = command.getFirst().endsWith("sh") ? command.indexOf("-c") + 1 : 0;
+    String code =
+        script != null
+            ? script
+            : codeIndex > 0 && codeIndex < command.size() ? command.get(codeIndex) : "";
+    OutsidePaths.programs("true", List.of(code + "\n")).stream()
+        .filter(name -> !SHELL_BUILTINS.contains(name))
+        .forEach(name -> finder.addCommand(name, 0));
+    return finder.programs.stream().limit(PROGRAMS_MAX).toList();
+  }
+
+  private void addCommand(String name, int depth) {
+    for (String directory : name.contains("/") ? new String[] {""} : searchPath.split(":", -1)) {
+      try {
+        Path file = UserPath.of(cwd.resolve(directory).resolve(name));
+        if (Files.isRegularFile(file) && Files.isExecutable(file)) {
+          addFile(file, depth);
+          return;
+        }
+      } catch (IOException | InvalidPathException unreadable) {
+        return; // The job reports the error when it starts.
+      }
+    }
+  }
+
+  private void addFile(Path file, int depth) throws IOException {
+    if (depth > DEPTH_MAX) {
+      return;
+    }
+    String path = file.normalize().toString();
+    if (ExportRules.isWithinAny(path, SOFTWARE_TREES)) {
+      programs.add(path);
+    } else if (Files.isSymbolicLink(file)) {
+      // The python of a venv is such a link.
+      addFile(file.resolveSibling(Files.readSymbolicLink(file)), depth + 1);
+      return;
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      addInterpreter(new String(in.readNBytes(SHEBANG_BYTES_MAX), UTF_8), depth + 1);
+    }
+  }
+
+  private void addInterpreter(String text, int depth) {
+    if (text.startsWith("#!")) {
+      Stream.of(text.lines().findFirst().orElseThrow().substring(2).strip().split("\\s+"))
+          .filter(word -> !word.endsWith("/env") && !word.startsWith("-") && !word.contains("="))
+          .findFirst()
+          .ifPresent(name -> addCommand(name, depth));
+    }
+  }
+}

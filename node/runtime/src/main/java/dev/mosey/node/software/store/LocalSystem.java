@@ -1,0 +1,141 @@
+package dev.mosey.node.software.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.software.SnapshotRules;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This machine's installed software, which is scanned only on request and after a change.
+ * Thread-safe.
+ */
+public final class LocalSystem implements AutoCloseable {
+  private static final List<String> KERNEL_PATHS =
+      List.of(
+          "/lib/firmware", "/lib/modules", "/usr/lib/firmware", "/usr/lib/modules", "/usr/lib/wsl");
+  private static final Pattern NETWORK_TYPES =
+      Pattern.compile("nfs4?|cifs|smb3|ceph|lustre|gpfs|beegfs|afs|9p|autofs|fuse(\\..*)?");
+  private static final List<String> PACKAGE_LOCKS =
+      List.of("var/lib/dpkg/lock-frontend", "var/lib/dpkg/lock", "var/lib/rpm/.rpm.lock");
+
+  private final Path root;
+  private final String name;
+  private final List<String> paths;
+  private final List<String> exclusions;
+  private final SnapshotStore store;
+  private @Nullable Scan last;
+
+  private record Scan(Snapshot snapshot, Path listing, ChangeWatch watch) {}
+
+  public LocalSystem(
+      Path root, String name, List<String> paths, List<String> exclusions, SnapshotStore store) {
+    this.root = root;
+    this.name = name;
+    this.paths = paths;
+    this.exclusions = exclusions;
+    this.store = store;
+  }
+
+  Path root() {
+    return root;
+  }
+
+  /** Returns the result of the last scan, or null if something may have changed since. */
+  public synchronized @Nullable Snapshot ifUnchanged() {
+    Scan scan = last;
+    return scan != null && scan.watch().isCurrent() ? scan.snapshot() : null;
+  }
+
+  /** Describes the software as it is now. */
+  public synchronized Snapshot current() throws IOException {
+    Snapshot known = ifUnchanged();
+    return known != null ? known : scan().snapshot();
+  }
+
+  /**
+   * Links a listing to a new file: that of the given snapshot if it still exists, or else a new
+   * one.
+   */
+  synchronized Snapshot list(@Nullable String preferredId, Path file) throws IOException {
+    Scan scan = last;
+    if (scan == null
+        || !scan.snapshot().id().equals(preferredId)
+        || Files.notExists(scan.listing())) {
+      scan = scan();
+    }
+    Files.createLink(file, scan.listing());
+    return scan.snapshot();
+  }
+
+  private Scan scan() throws IOException {
+    close();
+    Path listing = store.temporaryDirectory().resolve("listing");
+    Files.deleteIfExists(listing);
+    ChangeWatch watch = new ChangeWatch();
+    Scan scan;
+    try (Manifest.Writer writer = new Manifest.Writer(listing)) {
+      List<String> excluded =
+          Stream.of(KERNEL_PATHS, exclusions, networkMounts()).flatMap(List::stream).toList();
+      scan =
+          new Scan(new SystemScan(root, watch, writer).run(name, paths, excluded), listing, watch);
+    } catch (IOException | RuntimeException e) {
+      watch.close();
+      throw e;
+    }
+    last = scan;
+    return scan;
+  }
+
+  private static List<String> networkMounts() throws IOException {
+    return new String(Files.readAllBytes(Path.of("/proc/self/mounts")), UTF_8)
+        .lines()
+        .map(line -> line.split(" "))
+        .filter(fields -> NETWORK_TYPES.matcher(fields[2]).matches())
+        .map(fields -> fields[1].translateEscapes())
+        .filter(path -> !ExportRules.isSystemDirectory(path))
+        .toList();
+  }
+
+  /** True if every user may read the file and list its ancestors. */
+  public static boolean isWorldReadable(Path file) throws IOException {
+    for (Path path = file.toRealPath(); path != null; path = path.getParent()) {
+      if (!SnapshotRules.isPublic(
+          (int) Files.getAttribute(path, "unix:mode"), Files.isDirectory(path))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** True while dpkg, rpm or pacman may be halfway through a change. */
+  public boolean isInstalling() throws IOException {
+    String locks = Files.readString(Path.of("/proc/locks"));
+    for (String lock : PACKAGE_LOCKS) {
+      Path file = root.resolve(lock);
+      // The device is not compared, because stat reports another one on Btrfs and overlays.
+      if (Files.exists(file)
+          && Pattern.compile("POSIX .* WRITE .*:" + Files.getAttribute(file, "unix:ino") + " 0 EOF")
+              .matcher(locks)
+              .find()) {
+        return true;
+      }
+    }
+    return Files.exists(root.resolve("var/lib/pacman/db.lck"));
+  }
+
+  @Override
+  public synchronized void close() {
+    Scan scan = last;
+    if (scan != null) {
+      scan.watch().close();
+    }
+    last = null;
+  }
+}

@@ -1,0 +1,56 @@
+package dev.mosey.node.software.store;
+
+import dev.mosey.policy.software.SnapshotRules;
+import dev.mosey.protocol.id.NodeName;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Summarizes one version of a machine's installed software. Nodes store and exchange it as JSON.
+ *
+ * @param id a hash of the files' metadata when the first job was submitted
+ * @param roots the directories that the snapshot covers
+ * @param excluded the paths below them that stay each host's own
+ * @param largest names the largest directories
+ * @param isNewer true if files changed before the home had copied them
+ */
+public record Snapshot(
+    String id,
+    String home,
+    String architecture,
+    List<String> roots,
+    List<String> excluded,
+    long files,
+    long directories,
+    long bytes,
+    String largest,
+    boolean isNewer) {
+  public Snapshot {
+    roots = List.copyOf(roots);
+    excluded = List.copyOf(excluded);
+    home = NodeName.of(home).value();
+    if (!SnapshotRules.isId(id)
+        || !Stream.concat(roots.stream(), excluded.stream()).allMatch(SnapshotRules::isValidRoot)) {
+      throw new IllegalArgumentException("invalid snapshot of " + home);
+    }
+  }
+
+  Snapshot replacing(String olderId) {
+    return new Snapshot(
+        olderId,
+        home,
+        architecture,
+        roots,
+        excluded,
+        files,
+        directories,
+        bytes,
+        largest,
+        /* isNewer= */ true);
+  }
+
+  /** Returns the disk space of the directories, which copies cannot share. */
+  long directoryBytes() {
+    return directories * ContentStore.BLOCK_BYTES;
+  }
+}

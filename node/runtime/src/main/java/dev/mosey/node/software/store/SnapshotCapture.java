@@ -1,0 +1,146 @@
+package dev.mosey.node.software.store;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.linux.Libc;
+import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.node.software.store.Manifest.Item;
+import dev.mosey.node.software.store.Manifest.Type;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.time.Duration;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies this machine's software into its own store, where upgrades cannot change it. Not
+ * thread-safe.
+ */
+public final class SnapshotCapture {
+  /** A file that changes continuously, such as a log, is taken as it is in the last round. */
+  private static final int ROUNDS_MAX = 3;
+
+  /** A lock that is held for longer probably belongs to an unanswered prompt. */
+  private static final Duration INSTALLATION_MAX = Duration.ofMinutes(10);
+
+  private final LocalSystem system;
+  private final SnapshotStore store;
+  private final HostParts hostParts;
+  private final NativeBuffer name = new NativeBuffer(8192);
+
+  public SnapshotCapture(LocalSystem system, SnapshotStore store, HostParts hostParts) {
+    this.system = system;
+    this.store = store;
+    this.hostParts = hostParts;
+  }
+
+  /** Stores the snapshot with this id or, if its files have changed, a newer one in its place. */
+  public void capture(String id, IntConsumer onPercent) throws IOException {
+    Path listing = store.temporaryDirectory().resolve("captured-listing");
+    Path previous = listing.resolveSibling("previous-manifest");
+    for (int round = 1; store.find(id) == null; round++) {
+      awaitPackageManager();
+      Files.deleteIfExists(listing);
+      Snapshot snapshot = system.list(round == 1 ? id : null, listing);
+      store.checkSize(snapshot);
+      if (round == 1) {
+        linkNewestManifest(snapshot.home(), previous);
+      }
+      try (UnfinishedCopy copy = new UnfinishedCopy(store)) {
+        boolean isExact =
+            copyFiles(listing, previous, copy.manifest(), copy.writer(snapshot, onPercent));
+        if (isExact || round == ROUNDS_MAX) {
+          copy.publish(snapshot.id().equals(id) ? snapshot : snapshot.replacing(id), hostParts);
+        } else {
+          Files.move(copy.manifest(), previous, StandardCopyOption.ATOMIC_MOVE);
+        }
+      }
+    }
+  }
+
+  private void awaitPackageManager() throws IOException {
+    long deadlineNanos = System.nanoTime() + INSTALLATION_MAX.toNanos();
+    while (system.isInstalling() && System.nanoTime() - deadlineNanos < 0) {
+      try {
+        // sleeps because only root can wait for the package manager's lock
+        Thread.sleep(500);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted");
+      }
+    }
+  }
+
+  private void linkNewestManifest(String home, Path link) throws IOException {
+    Files.deleteIfExists(link);
+    for (Snapshot older : store.snapshots().reversed()) {
+      if (older.home().equals(home) && ContentStore.tryLink(link, store.manifestOf(older.id()))) {
+        return;
+      }
+    }
+    new Manifest.Writer(link).close();
+  }
+
+  /**
+   * Returns false if a file has changed since the listing. Reads only those new since the previous
+   * manifest.
+   */
+  private boolean copyFiles(Path listing, Path previous, Path manifest, TreeWriter tree)
+      throws IOException {
+    boolean isExact = true;
+    try (Manifest.Reader items = new Manifest.Reader(listing);
+        Manifest.Reader known = new Manifest.Reader(previous);
+        Manifest.Writer result = new Manifest.Writer(manifest)) {
+      for (Item item = items.next(); item != null; item = items.next()) {
+        Item stored = item.type() == Type.FILE ? known.find(item.path()) : item;
+        if (stored == null || stored.version() != item.version() || !tree.addIfKnown(stored)) {
+          Path source = RawPaths.below(system.root(), item.path());
+          stored = copyFile(item, source, tree);
+          isExact &= item.equals(SystemScan.describe(source, item.path()));
+        }
+        if (stored != null) {
+          result.add(stored);
+        }
+      }
+    }
+    return isExact;
+  }
+
+  /**
+   * A user who can write to a directory may have swapped it for a link to a private one, so the
+   * checks apply to the open file.
+   */
+  private @Nullable Item copyFile(Item item, Path source, TreeWriter tree) throws IOException {
+    long descriptor = Libc.OPEN.tryCall(name.putName(RawPaths.of(source)), Flags.O_PATH);
+    if (descriptor == -Errno.ENOENT || descriptor == -Errno.EACCES) {
+      return null;
+    }
+    if (descriptor < 0) {
+      throw new IOException(source + ": " + Libc.describe((int) -descriptor));
+    }
+    try {
+      Path file = Path.of("/proc/self/fd/" + descriptor);
+      Path realPath = Files.readSymbolicLink(file);
+      PosixFileAttributes status = Files.readAttributes(file, PosixFileAttributes.class);
+      if (!status.isRegularFile()
+          || !status.permissions().contains(PosixFilePermission.OTHERS_READ)
+          || !(realPath.equals(source) || LocalSystem.isWorldReadable(realPath))) {
+        return null;
+      }
+      try (InputStream in = Files.newInputStream(file)) {
+        return tree.addFile(item, in);
+      }
+    } catch (AccessDeniedException forbiddenByAcl) {
+      return null;
+    } finally {
+      Libc.CLOSE.tryCall(descriptor);
+    }
+  }
+}

@@ -38,13 +38,7 @@ final class SystemsCommand {
         context.arguments().operands().stream().map(JobIds::parseNodeName).toList();
     named.forEach(node -> context.client().execute(Request.get("/nodes/" + node)).json());
     if (context.arguments().has(CLEAR)) {
-      List<String> nodes =
-          named.isEmpty()
-              ? list(context).get("items").items().stream()
-                  .map(item -> item.text("node"))
-                  .distinct()
-                  .toList()
-              : named;
+      List<String> nodes = named.isEmpty() ? answeringNodes(context) : named;
       nodes.forEach(
           node ->
               context
@@ -65,6 +59,13 @@ final class SystemsCommand {
                     .toList())
             .put("incomplete", unanswered.isEmpty() ? null : unanswered);
     return context.printPage(page, "snapshot", items -> print(context, items));
+  }
+
+  private static List<String> answeringNodes(CommandContext context) {
+    List<String> unanswered = list(context).texts("incomplete");
+    return context.client().execute(Request.get("/status")).json().texts("cluster").stream()
+        .filter(node -> !unanswered.contains(node))
+        .toList();
   }
 
   private static JsonValue list(CommandContext context) {

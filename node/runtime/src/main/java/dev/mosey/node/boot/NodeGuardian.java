@@ -164,7 +164,11 @@ final class NodeGuardian {
       services
           .software()
           .queue()
-          .onChange(copies -> loadMonitor.tell(new LoadMonitor.CopiesChanged(copies)));
+          .onChange(
+              copies -> {
+                loadMonitor.tell(new LoadMonitor.CopiesChanged(copies));
+                services.trimmer().onTaskUpdates(copies.size());
+              });
     }
   }
 

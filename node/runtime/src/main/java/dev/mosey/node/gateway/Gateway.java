@@ -378,7 +378,7 @@ public final class Gateway {
             dependencies.users(),
             settings.files(),
             dependencies.isDeputy()),
-        software.choice(dependencies.users(), dependencies.blobs()),
+        software.choice(dependencies.users(), dependencies.blobs(), dependencies.hasDiskSpace()),
         dependencies.clock(),
         blockingExecutor);
   }

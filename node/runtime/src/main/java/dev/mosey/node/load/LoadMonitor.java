@@ -269,7 +269,12 @@ public final class LoadMonitor {
               message.pendingTasks(), message.headPriority(), message.headSinceMillis());
       case CopiesChanged message -> {
         localLoad.setCopies(CopyStatus.toResources(message.copies()));
-        maybeGossipEarly();
+        if (!message.copies().isEmpty()
+            && message.copies().stream()
+                .noneMatch(copy -> copy.state() == CopyStatus.State.COPYING)) {
+          refresh();
+          gossipUrgently();
+        }
       }
       case UsageChanged message -> {
         if (usageTable.updateLocalUsage(message.usageByUser(), message.loads())) {

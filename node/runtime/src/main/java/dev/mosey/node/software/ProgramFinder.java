@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mosey.node.user.UserPath;
 import dev.mosey.policy.files.ExportRules;
-import dev.mosey.policy.files.OutsidePaths;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -13,6 +12,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +24,18 @@ public final class ProgramFinder {
       List.of("/bin", "/sbin", "/usr", "/opt", "/snap", "/var/lib/snapd", "/var/lib/flatpak");
   private static final Set<String> SHELL_BUILTINS =
       Set.of("echo", "printf", "test", "true", "false", "pwd", "kill", "time");
+
+  /** Comments, and quoted strings without a command substitution. */
+  private static final Pattern TEXT =
+      Pattern.compile("(?<!\\S)#.*|'[^']*'|\"(?![^\"]*\\$\\()[^\"]*\"");
+
+  private static final String PREFIX =
+      "if|then|else|do|env|exec|time|nice|nohup|srun|mpirun|timeout|\\w+=[^\\s(`]*|[-\\d]\\S*";
+  private static final Pattern COMMAND =
+      Pattern.compile("(?m)(?:^|[;&|(`])\\h*+(?:(?:" + PREFIX + ") +){0,16}+([\\w./+-]++)(?!=)");
+  private static final Pattern SHELL_SCRIPT =
+      Pattern.compile("(?!#!)|#!\\s*(\\S*/env +)?\\S*sh\\s");
+  private static final int WORDS_MAX = 40;
   private static final int SHEBANG_BYTES_MAX = 255;
   private static final int DEPTH_MAX = 8;
   private static final int PROGRAMS_MAX = 12;
@@ -45,20 +57,30 @@ public final class ProgramFinder {
   public static List<String> find(
       List<String> command, @Nullable String script, Path cwd, String searchPath) {
     ProgramFinder finder = new ProgramFinder(cwd, searchPath);
-    if (script == null) {
-      finder.addCommand(command.getFirst(), 0);
-    } else {
+    if (script != null) {
       finder.addInterpreter(script, 0);
+      if (SHELL_SCRIPT.matcher(script).lookingAt()) {
+        finder.addShellCode(script);
+      }
+    } else {
+      finder.addCommand(command.getFirst(), 0);
+      int codeIndex = command.indexOf("-c") + 1;
+      if (command.getFirst().endsWith("sh") && codeIndex > 0 && codeIndex < command.size()) {
+        finder.addShellCode(command.get(codeIndex));
+      }
     }
-    int codeIndex = command.getFirst().endsWith("sh") ? command.indexOf("-c") + 1 : 0;
-    String code =
-        script != null
-            ? script
-            : codeIndex > 0 && codeIndex < command.size() ? command.get(codeIndex) : "";
-    OutsidePaths.programs("true", List.of(code + "\n")).stream()
-        .filter(name -> !SHELL_BUILTINS.contains(name))
-        .forEach(name -> finder.addCommand(name, 0));
     return finder.programs.stream().limit(PROGRAMS_MAX).toList();
+  }
+
+  private void addShellCode(String code) {
+    COMMAND
+        .matcher(TEXT.matcher(code).replaceAll("''"))
+        .results()
+        .map(match -> match.group(1))
+        .distinct()
+        .filter(name -> !SHELL_BUILTINS.contains(name))
+        .limit(WORDS_MAX)
+        .forEach(name -> addCommand(name, 0));
   }
 
   private void addCommand(String name, int depth) {

@@ -46,6 +46,10 @@ public final class SnapshotPins {
                     home.getValue().ids().contains(id)
                         && (home.getKey().equals(self)
                             || now - home.getValue().atNanos() < ANNOUNCEMENT_NANOS))
-        || guests.stream().anyMatch(guest -> id.equals(guest.spec().options().snapshot()));
+        || hasGuests(id);
+  }
+
+  boolean hasGuests(String id) {
+    return guests.stream().anyMatch(guest -> id.equals(guest.spec().options().snapshot()));
   }
 }

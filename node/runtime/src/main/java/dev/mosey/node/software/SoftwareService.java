@@ -155,6 +155,9 @@ public final class SoftwareService implements AutoCloseable {
 
   /** Starts to copy a snapshot from another node, unless this node has it. */
   public void fetch(NodeName source, Snapshot snapshot) {
+    if (source.value().equals(snapshot.home()) && !pins.hasGuests(snapshot.id())) {
+      store.forgetIfReplaced(snapshot);
+    }
     queue.request(
         snapshot.id(),
         snapshot.home(),
@@ -169,6 +172,19 @@ public final class SoftwareService implements AutoCloseable {
             throw new IOException(obstacle);
           }
           transfer.fetch(snapshot, line -> streams.open(source, line), onPercent);
+        });
+  }
+
+  /** Records that a node of a partner cluster does not send its snapshot. */
+  public void markWithheld(NodeName home, String id) {
+    queue.request(
+        id,
+        home.value(),
+        fetchThread,
+        _ -> {
+          throw new IOException(
+              "the node is in a partner cluster, and mosd.system.copy-to-partners is off on "
+                  + home);
         });
   }
 

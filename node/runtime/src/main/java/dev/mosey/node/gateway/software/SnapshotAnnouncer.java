@@ -37,7 +37,10 @@ final class SnapshotAnnouncer {
   /** Covers the time until a job is in the job records. */
   private static final long SUBMISSION_NANOS = Duration.ofSeconds(2).toNanos();
 
-  private record Announcement(NodeName home, List<Snapshot> snapshots) {}
+  /**
+   * A partner learns only the ids of withheld snapshots, so that it can report why it lacks them.
+   */
+  private record Announcement(NodeName home, List<Snapshot> snapshots, Set<String> withheld) {}
 
   private final SoftwareService service;
   private final ActorQueries queries;
@@ -71,6 +74,7 @@ final class SnapshotAnnouncer {
               announcement
                   .snapshots()
                   .forEach(snapshot -> service.fetch(announcement.home(), snapshot));
+              announcement.withheld().forEach(id -> service.markWithheld(announcement.home(), id));
               return CompletableFuture.completedFuture(ApiResponse.ok(Map.of()));
             }));
   }
@@ -81,31 +85,27 @@ final class SnapshotAnnouncer {
 
   /** Starts to store and distribute a new job's snapshot. */
   void onSubmitted(String id) {
-    if (submittedNanos.put(id, System.nanoTime()) == null || service.store().find(id) == null) {
-      service
-          .capture(id)
-          .thenRun(
-              () -> {
-                submittedNanos.put(id, System.nanoTime());
-                if (!announced.contains(id)) {
-                  announce();
-                }
-              });
+    if (submittedNanos.put(id, System.nanoTime()) == null && !announced.contains(id)) {
+      announce();
+    }
+  }
+
+  private void onCaptured(String id) {
+    if (service.store().find(id) != null) {
+      submittedNanos.put(id, System.nanoTime());
+      announce();
     }
   }
 
   /** Completes when the hosts have answered or failed to. */
   CompletableFuture<?> announce() {
-    if (hasReadJobs && submittedNanos.isEmpty() && service.queue().report().isEmpty()) {
+    if (hasReadJobs && !service.store().exists()) {
       return CompletableFuture.completedFuture(null);
     }
     Set<String> needed = new TreeSet<>();
     submittedNanos
         .entrySet()
-        .removeIf(
-            entry ->
-                System.nanoTime() - entry.getValue() > SUBMISSION_NANOS
-                    && !service.queue().isUnderWay(entry.getKey()));
+        .removeIf(entry -> System.nanoTime() - entry.getValue() > SUBMISSION_NANOS);
     needed.addAll(submittedNanos.keySet());
     return queries
         .queryHome(HomeView::snapshotsInUse)
@@ -120,36 +120,47 @@ final class SnapshotAnnouncer {
     List<Snapshot> ready = new ArrayList<>();
     for (String id : needed) {
       Snapshot snapshot = service.store().use(id);
-      if (snapshot == null) {
-        service.capture(id);
-      } else {
+      if (snapshot != null) {
         ready.add(snapshot);
+      } else if (!service.queue().isUnderWay(id)) {
+        service.capture(id).thenRun(() -> onCaptured(id));
       }
     }
     if (ready.isEmpty() && announced.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
     announced = idsOf(ready);
-    ApiRequest request =
-        ApiRequest.post("/" + ROUTE).withBody(Json.bytes(new Announcement(cluster.self(), ready)));
+    Announcement full = new Announcement(cluster.self(), ready, Set.of());
+    Announcement forPartners =
+        service.settings().copyToPartners()
+            ? full
+            : new Announcement(cluster.self(), List.of(), idsOf(ready));
     return ClusterQueries.allOf(
         cluster.nodes().stream()
-            .filter(node -> isRecipient(node, partners))
+            .filter(this::isHost)
+            .map(MembershipView.Node::name)
+            .filter(host -> partners.denialReason(cluster.self(), host) == null)
             .map(
-                node ->
-                    CompletableFuture.completedFuture(node.name())
-                        .thenCompose(host -> cluster.forward(host, request, Duration.ZERO))
-                        .handle((_, _) -> node))
+                host ->
+                    send(
+                        host,
+                        partners.clusterOf(host).equals(partners.clusterOf(cluster.self()))
+                            ? full
+                            : forPartners))
             .toList());
   }
 
-  private boolean isRecipient(MembershipView.Node node, Partners partners) {
+  private CompletableFuture<NodeName> send(NodeName host, Announcement announcement) {
+    return CompletableFuture.completedFuture(
+            ApiRequest.post("/" + ROUTE).withBody(Json.bytes(announcement)))
+        .thenCompose(request -> cluster.forward(host, request, Duration.ZERO))
+        .handle((_, _) -> host);
+  }
+
+  private boolean isHost(MembershipView.Node node) {
     return node.reachable()
         && !cluster.isSelf(node.name())
         && node.resources().get(CopyStatus.SUPPORT) > 0
-        && node.resources().get(Resources.NODE_CORES) > 0
-        && (partners.clusterOf(node.name()).equals(partners.clusterOf(cluster.self()))
-            || (service.settings().copyToPartners()
-                && partners.denialReason(cluster.self(), node.name()) == null));
+        && node.resources().get(Resources.NODE_CORES) > 0;
   }
 }

@@ -32,6 +32,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,13 +113,14 @@ public final class SoftwareApi {
   }
 
   /** Returns the step of a submission that records the job's software. */
-  public SoftwareChoice choice(Users users, NodeBlobs blobs) {
+  public SoftwareChoice choice(Users users, NodeBlobs blobs, Supplier<Boolean> hasDiskSpace) {
     return new SoftwareChoice(
         cluster.self(),
         isDeputy ? null : service,
         announcer::onSubmitted,
         users,
         blobs,
+        hasDiskSpace,
         blockingExecutor);
   }
 
@@ -150,10 +152,10 @@ public final class SoftwareApi {
     Snapshot snapshot =
         job.options().snapshot() == null ? null : service.store().find(job.options().snapshot());
     String note =
-        snapshot != null && snapshot.isNewer()
+        snapshot != null && !snapshot.capturedId().equals(snapshot.id())
             ? "the software of "
                 + snapshot.home()
-                + " changed before it was copied, so tasks may have used newer versions"
+                + " has changed since the submission, and tasks may have used newer versions"
             : differences.noteOf(id.job(), job.slurm() != null);
     return note == null || id.isElement()
         ? job

@@ -1,7 +1,9 @@
 package dev.mosey.node.gateway.software;
 
+import dev.mosey.node.gateway.jobs.JobsApi;
 import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.home.Home;
 import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.software.CopyQueue;
 import dev.mosey.node.software.JobSoftware;
@@ -32,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +55,7 @@ public final class SoftwareChoice {
   private final Consumer<String> onSubmitted;
   private final Users users;
   private final NodeBlobs blobs;
+  private final Supplier<Boolean> hasDiskSpace;
   private final Executor blockingExecutor;
   private final MachineZone zone = new MachineZone(Path.of("/"));
   private final ProgramChecksums checksums = new ProgramChecksums();
@@ -63,12 +67,14 @@ public final class SoftwareChoice {
       Consumer<String> onSubmitted,
       Users users,
       NodeBlobs blobs,
+      Supplier<Boolean> hasDiskSpace,
       Executor blockingExecutor) {
     this.self = self;
     this.service = service;
     this.onSubmitted = onSubmitted;
     this.users = users;
     this.blobs = blobs;
+    this.hasDiskSpace = hasDiskSpace;
     this.blockingExecutor = blockingExecutor;
   }
 
@@ -129,14 +135,18 @@ public final class SoftwareChoice {
         onSubmitted.accept(result.spec().options().snapshot());
       }
       return result;
-    } catch (SnapshotStore.FullException e) {
-      throw ApiException.refused(
-          e.getMessage(),
-          "add directories to mosd.system.exclude on "
-              + self
-              + ", make more room, or "
-              + alternative);
     } catch (IOException e) {
+      if (!hasDiskSpace.get()) {
+        throw JobsApi.toApiException(Home.diskFullRefusal(self));
+      }
+      if (e instanceof SnapshotStore.FullException) {
+        throw ApiException.refused(
+            e.getMessage(),
+            "add directories to mosd.system.exclude on "
+                + self
+                + ", make more room, or "
+                + alternative);
+      }
       throw ApiException.refused(
           "cannot take a snapshot of " + self + ": " + CopyQueue.describe(e),
           "correct this, or " + alternative);

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
@@ -128,6 +129,16 @@ final class ContentStore {
       return true;
     } catch (FileSystemException e) {
       return false;
+    }
+  }
+
+  void deleteIfUnused(Item item) throws IOException {
+    for (Path file : List.of(firstVariant(item), exactVariant(item))) {
+      if (Files.exists(file)
+          && Files.getAttribute(file, "unix:nlink").equals(1)
+          && Files.deleteIfExists(file)) {
+        bytes.addAndGet(-onDisk(item.size()));
+      }
     }
   }
 

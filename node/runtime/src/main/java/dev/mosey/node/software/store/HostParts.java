@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class HostParts {
   private static final Logger LOG = LoggerFactory.getLogger(HostParts.class);
-  private static final String CACHE = "/etc/ld.so.cache";
+  static final String CACHE = "/etc/ld.so.cache";
 
   /** The first of these that has the C library is searched even without the loader's cache. */
   private static final List<String> LIBRARY_DIRECTORIES =
@@ -86,6 +86,7 @@ public final class HostParts {
   private synchronized void copyDriver(Snapshot snapshot, Path root) throws IOException {
     TreeWriter tree = new TreeWriter(store, snapshot, root, _ -> {});
     boolean hasChanged = false;
+    Path originalCache = root.resolveSibling("ld.so.cache");
     for (Map.Entry<String, Path> file : driverFiles(root).entrySet()) {
       Item item =
           Files.isRegularFile(file.getValue())
@@ -94,6 +95,7 @@ public final class HostParts {
       if (item == null) {
         continue;
       }
+      hasChanged |= Files.notExists(originalCache);
       Path target = tree.place(file.getKey());
       Item present = SystemScan.describe(target, item.path());
       if (present == null
@@ -110,7 +112,7 @@ public final class HostParts {
     }
     if (hasChanged && Files.isRegularFile(tree.place(CACHE), NOFOLLOW_LINKS)) {
       // Other nodes still fetch the original. Triton and ctypes find the driver only in the cache.
-      ContentStore.tryLink(root.resolveSibling("ld.so.cache"), tree.place(CACHE));
+      ContentStore.tryLink(originalCache, tree.place(CACHE));
       ldconfig("-X", "-i", "-r", root.toString());
     }
   }

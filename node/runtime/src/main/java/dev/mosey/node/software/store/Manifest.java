@@ -43,6 +43,12 @@ final class Manifest {
       return new Item(type, path, mode, modifiedNanos, newSize, version, sha256);
     }
 
+    boolean isUnchangedFrom(Item older) {
+      return type == older.type
+          && version == older.version
+          && (content.isEmpty() || content.equals(older.content));
+    }
+
     FileTime modified() {
       return FileTime.from(modifiedNanos, TimeUnit.NANOSECONDS);
     }
@@ -97,6 +103,7 @@ final class Manifest {
   static final class Reader implements Closeable {
     private final DataInputStream in;
     private @Nullable Item upcoming;
+    private int count;
 
     Reader(Path file) throws IOException {
       in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES));
@@ -110,8 +117,14 @@ final class Manifest {
 
     @Nullable Item next() throws IOException {
       Item item = upcoming;
+      count++;
       upcoming = item == null ? null : read();
       return item;
+    }
+
+    /** Returns the number of items that have been returned or skipped. */
+    int count() {
+      return count;
     }
 
     /** Skips forward to a path, and returns its item if there is one. */

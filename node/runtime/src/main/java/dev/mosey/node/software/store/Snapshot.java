@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * @param roots the directories that the snapshot covers
  * @param excluded the paths below them that stay each host's own
  * @param largest names the largest directories
- * @param isNewer true if files changed before the home had copied them
+ * @param capturedId the same hash when the home copied the files
  */
 public record Snapshot(
     String id,
@@ -24,7 +24,7 @@ public record Snapshot(
     long directories,
     long bytes,
     String largest,
-    boolean isNewer) {
+    String capturedId) {
   public Snapshot {
     roots = List.copyOf(roots);
     excluded = List.copyOf(excluded);
@@ -35,7 +35,7 @@ public record Snapshot(
     }
   }
 
-  Snapshot replacing(String olderId) {
+  Snapshot withId(String olderId) {
     return new Snapshot(
         olderId,
         home,
@@ -46,7 +46,7 @@ public record Snapshot(
         directories,
         bytes,
         largest,
-        /* isNewer= */ true);
+        capturedId);
   }
 
   /** Returns the disk space of the directories, which copies cannot share. */

@@ -16,14 +16,19 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Copies this machine's software into its own store, where upgrades cannot change it. Not
  * thread-safe.
  */
 public final class SnapshotCapture {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotCapture.class);
+
   /** A file that changes continuously, such as a log, is taken as it is in the last round. */
   private static final int ROUNDS_MAX = 3;
 
@@ -54,10 +59,21 @@ public final class SnapshotCapture {
         linkNewestManifest(snapshot.home(), previous);
       }
       try (UnfinishedCopy copy = new UnfinishedCopy(store)) {
+        BitSet kept = copy.reuseOlderTree(snapshot, listing);
         boolean isExact =
-            copyFiles(listing, previous, copy.manifest(), copy.writer(snapshot, onPercent));
+            copyFiles(
+                listing,
+                kept.isEmpty() ? previous : copy.olderManifest(),
+                kept,
+                copy.manifest(),
+                copy.writer(snapshot, onPercent));
         if (isExact || round == ROUNDS_MAX) {
-          copy.publish(snapshot.id().equals(id) ? snapshot : snapshot.replacing(id), hostParts);
+          copy.publish(snapshot.withId(id), hostParts);
+          LOG.info(
+              "event=snapshot-taken snapshot={} files={} bytes={}",
+              id,
+              snapshot.files(),
+              snapshot.bytes());
         } else {
           Files.move(copy.manifest(), previous, StandardCopyOption.ATOMIC_MOVE);
         }
@@ -92,15 +108,17 @@ public final class SnapshotCapture {
    * Returns false if a file has changed since the listing. Reads only those new since the previous
    * manifest.
    */
-  private boolean copyFiles(Path listing, Path previous, Path manifest, TreeWriter tree)
-      throws IOException {
+  private boolean copyFiles(
+      Path listing, Path previous, BitSet kept, Path manifest, TreeWriter tree) throws IOException {
     boolean isExact = true;
     try (Manifest.Reader items = new Manifest.Reader(listing);
         Manifest.Reader known = new Manifest.Reader(previous);
         Manifest.Writer result = new Manifest.Writer(manifest)) {
       for (Item item = items.next(); item != null; item = items.next()) {
         Item stored = item.type() == Type.FILE ? known.find(item.path()) : item;
-        if (stored == null || stored.version() != item.version() || !tree.addIfKnown(stored)) {
+        if (stored == null
+            || !item.isUnchangedFrom(stored)
+            || !(kept.get(items.count() - 1) || tree.addIfKnown(stored))) {
           Path source = RawPaths.below(system.root(), item.path());
           stored = copyFile(item, source, tree);
           isExact &= item.equals(SystemScan.describe(source, item.path()));

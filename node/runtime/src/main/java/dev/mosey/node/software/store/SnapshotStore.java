@@ -10,6 +10,7 @@ import dev.mosey.protocol.image.Trees;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ref.Reference;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -64,6 +65,7 @@ public final class SnapshotStore {
   private final Predicate<String> isPinned;
   private final ContentStore content;
   private final Map<String, Stored> copies = new ConcurrentHashMap<>();
+  private final boolean existed;
   private volatile boolean isOpen;
 
   /** Finds the existing copies, and creates nothing yet. */
@@ -73,6 +75,7 @@ public final class SnapshotStore {
     this.quotaBytes = quotaBytes;
     this.reserveBytes = reserveBytes;
     this.isPinned = isPinned;
+    existed = Files.exists(directory);
     content = new ContentStore(directory.resolve("content"));
     for (File copy :
         Objects.requireNonNullElse(
@@ -117,6 +120,11 @@ public final class SnapshotStore {
     }
     content.sweep(/* deletesUnused= */ false);
     isOpen = true;
+  }
+
+  /** True if this node has ever dealt with a snapshot. Does not block. */
+  public boolean exists() {
+    return existed || isOpen;
   }
 
   Path temporaryDirectory() throws IOException {
@@ -208,18 +216,66 @@ public final class SnapshotStore {
     }
   }
 
-  void publish(Snapshot snapshot, Path unfinished) throws IOException {
-    summaryIn(unfinished).write(snapshot);
-    Files.setAttribute(unfinished, "unix:mode", 0711);
-    // One call is far cheaper than an fsync for each file.
+  /** One call is far cheaper than an fsync for each file. */
+  private void sync() {
     NativeBuffer name = new NativeBuffer(8192);
-    long descriptor = Libc.OPEN.call(name.putName(RawPaths.of(unfinished)), Flags.O_RDONLY);
+    long descriptor = Libc.OPEN.call(name.putName(RawPaths.of(directory)), Flags.O_RDONLY);
     try {
       Libc.SYNCFS.call(descriptor);
     } finally {
       Libc.CLOSE.tryCall(descriptor);
       Reference.reachabilityFence(name);
     }
+  }
+
+  /**
+   * Moves an unused copy of the same machine out of the store, if there is one, so that it can be
+   * updated.
+   */
+  synchronized boolean takeOlder(Snapshot snapshot, Path target) throws IOException {
+    for (StorePolicy.Copy copy : StorePolicy.evictable(describe()).reversed()) {
+      Snapshot older = find(copy.snapshot());
+      if (older != null
+          && older.home().equals(snapshot.home())
+          && older.roots().equals(snapshot.roots())
+          && older.excluded().equals(snapshot.excluded())
+          && moveOut(copy, target)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean moveOut(StorePolicy.Copy copy, Path target) throws IOException {
+    Stored stored = copies.get(copy.snapshot());
+    // A task may have started since the copy was chosen.
+    if (stored == null
+        || stored.usedMillis() != copy.usedMillis()
+        || !copies.remove(copy.snapshot(), stored)
+        || Files.notExists(rootOf(copy.snapshot()))) {
+      return false;
+    }
+    Trees.delete(target);
+    Files.move(directory.resolve(copy.snapshot()), target, StandardCopyOption.ATOMIC_MOVE);
+    try (FileChannel parent = FileChannel.open(directory)) {
+      parent.force(/* metaData= */ true);
+    }
+    return true;
+  }
+
+  /** Forgets a copy if its home has since stored other files under the same id. Does not block. */
+  public void forgetIfReplaced(Snapshot announced) {
+    copies.computeIfPresent(
+        announced.id(),
+        (_, stored) ->
+            stored.snapshot().capturedId().equals(announced.capturedId()) ? stored : null);
+  }
+
+  void publish(Snapshot snapshot, Path unfinished) throws IOException {
+    summaryIn(unfinished).write(snapshot);
+    Files.setAttribute(unfinished, "unix:mode", 0711);
+    sync();
+    Files.deleteIfExists(directory.resolve(snapshot.id()).resolve(SUMMARY));
     Trees.delete(directory.resolve(snapshot.id()));
     Files.move(unfinished, directory.resolve(snapshot.id()), StandardCopyOption.ATOMIC_MOVE);
     copies.put(snapshot.id(), new Stored(snapshot, System.currentTimeMillis()));
@@ -260,15 +316,7 @@ public final class SnapshotStore {
   private synchronized void delete(List<StorePolicy.Copy> unused) throws IOException {
     Path trash = temporaryDirectory().resolve("deleted");
     for (StorePolicy.Copy copy : unused) {
-      Stored stored = copies.get(copy.snapshot());
-      // A task may have started since the copy was chosen.
-      if (stored != null
-          && stored.usedMillis() == copy.usedMillis()
-          && copies.remove(copy.snapshot(), stored)
-          && Files.exists(directory.resolve(copy.snapshot()))) {
-        Trees.delete(trash);
-        Files.move(directory.resolve(copy.snapshot()), trash, StandardCopyOption.ATOMIC_MOVE);
-      }
+      moveOut(copy, trash);
     }
     Trees.delete(trash);
     content.sweep(/* deletesUnused= */ true);

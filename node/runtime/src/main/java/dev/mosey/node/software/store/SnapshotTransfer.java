@@ -70,7 +70,7 @@ public final class SnapshotTransfer {
         new LZ4BlockOutputStream(
             out,
             BLOCK_BYTES,
-            LZ4Factory.safeInstance().fastCompressor(),
+            LZ4Factory.fastestInstance().fastCompressor(),
             new CRC32C(),
             /* syncFlush= */ false);
     if (words[2].equals("manifest")) {
@@ -103,12 +103,13 @@ public final class SnapshotTransfer {
         Files.copy(decompress(connection), copy.manifest());
       }
       TreeWriter tree = copy.writer(snapshot, onPercent);
+      BitSet kept = copy.reuseOlderTree(snapshot, copy.manifest());
       BitSet missing = new BitSet();
       AtomicLong missingBytes = new AtomicLong();
       Manifest.forEach(
           copy.manifest(),
           (item, index) -> {
-            if (!tree.addIfKnown(item)) {
+            if (!kept.get(index) && !tree.addIfKnown(item)) {
               missing.set(index);
               missingBytes.addAndGet(ContentStore.onDisk(item.size()));
             }
@@ -166,7 +167,7 @@ public final class SnapshotTransfer {
 
   private static InputStream decompress(Duplex connection) {
     return LZ4BlockInputStream.newBuilder()
-        .withDecompressor(LZ4Factory.safeInstance().safeDecompressor())
+        .withDecompressor(LZ4Factory.fastestInstance().safeDecompressor())
         .withChecksum(new CRC32C())
         .build(connection.in());
   }

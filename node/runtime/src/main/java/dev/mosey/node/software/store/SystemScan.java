@@ -84,8 +84,9 @@ final class SystemScan {
             .distinct()
             .toList();
     digest.update((home + holes).getBytes(UTF_8));
+    String id = HexFormat.of().formatHex(digest.digest(), 0, ID_BYTES);
     return new Snapshot(
-        HexFormat.of().formatHex(digest.digest(), 0, ID_BYTES),
+        id,
         home,
         System.getProperty("os.arch"),
         roots,
@@ -94,7 +95,7 @@ final class SystemScan {
         directories,
         bytesByGroup.values().stream().mapToLong(Long::longValue).sum(),
         FileNames.displayName(StorePolicy.nameLargest(bytesByGroup)),
-        /* isNewer= */ false);
+        id);
   }
 
   private @Nullable Type visit(Path file, String path, boolean isRoot) throws IOException {

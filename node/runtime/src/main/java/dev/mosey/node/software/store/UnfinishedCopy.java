@@ -1,23 +1,29 @@
 package dev.mosey.node.software.store;
 
 import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.software.store.Manifest.Item;
 import dev.mosey.node.software.store.Manifest.Type;
 import dev.mosey.protocol.image.Trees;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicLong;
+import java.nio.file.StandardCopyOption;
+import java.util.BitSet;
 import java.util.function.IntConsumer;
 
 /** A copy that is being built. Closing it deletes its tree unless it has been published. */
 final class UnfinishedCopy implements Closeable {
   private final SnapshotStore store;
   private final Path directory;
+  private final Path older;
+  private final BitSet removed = new BitSet();
+  private long doneBytes;
 
   UnfinishedCopy(SnapshotStore store) throws IOException {
     this.store = store;
     directory = Files.createTempDirectory(store.temporaryDirectory(), "copy-");
+    older = Path.of(directory + "-older");
     Files.setAttribute(Files.createDirectory(root()), "unix:mode", 0755);
   }
 
@@ -29,15 +35,51 @@ final class UnfinishedCopy implements Closeable {
     return directory.resolve(SnapshotStore.MANIFEST);
   }
 
+  /**
+   * Takes over the tree of an unused older copy, and removes what has changed. This is much faster
+   * than linking every file again.
+   *
+   * @return the indices of the listed items that are in place
+   */
+  BitSet reuseOlderTree(Snapshot snapshot, Path listing) throws IOException {
+    BitSet kept = new BitSet();
+    if (!store.takeOlder(snapshot, older)) {
+      return kept;
+    }
+    Files.move(older.resolve(SnapshotStore.ROOT), root(), StandardCopyOption.ATOMIC_MOVE);
+    try (Manifest.Reader wanted = new Manifest.Reader(listing)) {
+      Manifest.forEach(
+          olderManifest(),
+          (item, index) -> {
+            Item current = wanted.find(item.path());
+            if (current != null
+                && current.isUnchangedFrom(item)
+                && !item.path().equals(HostParts.CACHE)) {
+              kept.set(wanted.count() - 1);
+              doneBytes += ContentStore.onDisk(item.size());
+            } else {
+              removed.set(index, item.type() == Type.FILE);
+              Trees.delete(RawPaths.below(root(), item.path()));
+            }
+          });
+    }
+    return kept;
+  }
+
+  Path olderManifest() {
+    return older.resolve(SnapshotStore.MANIFEST);
+  }
+
   TreeWriter writer(Snapshot snapshot, IntConsumer onPercent) {
-    AtomicLong doneBytes = new AtomicLong();
+
     return new TreeWriter(
         store,
         snapshot,
         root(),
-        bytes ->
-            onPercent.accept(
-                Math.clamp(100 * doneBytes.addAndGet(bytes) / (snapshot.bytes() + 1), 0, 99)));
+        bytes -> {
+          doneBytes += bytes;
+          onPercent.accept(Math.clamp(100 * doneBytes / (snapshot.bytes() + 1), 0, 99));
+        });
   }
 
   void publish(Snapshot snapshot, HostParts hostParts) throws IOException {
@@ -51,14 +93,27 @@ final class UnfinishedCopy implements Closeable {
         manifest(),
         (item, _) -> {
           if (item.type() == Type.DIRECTORY) {
-            Files.setLastModifiedTime(tree.place(item.path()), item.modified());
+            Path path = tree.place(item.path());
+            if (!Files.getLastModifiedTime(path).equals(item.modified())) {
+              Files.setLastModifiedTime(path, item.modified());
+            }
           }
         });
     store.publish(snapshot, directory);
+    if (!removed.isEmpty()) {
+      Manifest.forEach(
+          olderManifest(),
+          (item, index) -> {
+            if (removed.get(index)) {
+              store.content().deleteIfUnused(item);
+            }
+          });
+    }
   }
 
   @Override
   public void close() throws IOException {
     Trees.delete(directory);
+    Trees.delete(older);
   }
 }

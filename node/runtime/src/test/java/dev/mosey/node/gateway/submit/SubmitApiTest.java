@@ -66,7 +66,8 @@ class SubmitApiTest {
             new JobNumbers(List::of, null, null),
             new ClusterQueries(BETA, this::cluster, peerGateways, null),
             new SubmitDirectoryCheck(null, null, null, Users.SINGLE_USER, FilesMode.SHARED, false),
-            new SoftwareChoice(BETA, null, null, Users.SINGLE_USER, null, Runnable::run),
+            new SoftwareChoice(
+                BETA, null, null, Users.SINGLE_USER, null, () -> true, Runnable::run),
             InstantSource.fixed(Instant.EPOCH),
             Runnable::run)
         .register(beta);

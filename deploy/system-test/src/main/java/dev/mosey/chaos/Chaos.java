@@ -117,6 +117,7 @@ public final class Chaos {
     lines.add("mosd.unsafe.disorder = 0.05");
     // The disks are small.
     lines.add("mosd.store.space { ballast = 4M, reserve = 16M, critical = 8M, floor = 2M }");
+    lines.add("mosd.system.paths = [/etc]");
     if (database != null) {
       lines.addAll(database.settings());
       lines.add("mosd.store.postgresql.right = " + Math.round(options.leaseSeconds()) + "s");

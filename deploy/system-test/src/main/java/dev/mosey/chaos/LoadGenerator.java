@@ -302,6 +302,10 @@ final class LoadGenerator implements Runnable {
       command.addAll(0, List.of("sh", "-c", ": >" + file + "; exec \"$@\" >>" + file, "sh"));
       request.put("cwd", SeparateMachines.HOME.toString());
     }
+    if (jobFiles.homeDirectories.containsKey(submission.node.name())
+        && submission.key.hashCode() % 2 == 0) {
+      request.put("options", Map.of("system", "home"));
+    }
     request.put("command", command);
     addKindOptions(submission, request, command);
     return request;

@@ -49,6 +49,8 @@ class RunAsIT {
       mosey.run("chmod", "700", home).ok();
     }
     mosey.environment().put("MOSD_USERS_SHARED", "on");
+    // A snapshot of this whole machine would take minutes.
+    mosey.environment().put("MOSD_SYSTEM_PATHS", "/etc");
     mosey.environment().put("MOSD_USERS_LOGIN", mosey.environment().get("MOSEY_LOGIN"));
     mosey.run("mosixd", "start", "--name", "alpha").ok();
     // Both nodes run on one machine, and users authenticate through the first.
@@ -130,6 +132,25 @@ class RunAsIT {
             String.join(
                 "\n", ANN, group, home(ANN).toString(), "0027", "0", home(ANN) + " " + ANN + "\n"));
     assertThat(outputAs(BOB, "mosrun id -un")).isEqualTo(BOB + "\n");
+  }
+
+  @Test
+  void usersShareSnapshotThatNoneCanChange() {
+    String view =
+        "mosq submit --follow --system home --on beta -- sh -c 'id -un; ls /etc/profile"
+            + " /etc/shadow; touch /etc/profile; ssh -G x | grep -c ^hostname' 2>&1";
+    for (String user : List.of(ANN, BOB)) {
+      assertThat(outputAs(user, view))
+          .contains(user, "/etc/profile\n", "shadow': No such file", "Read-only file system");
+    }
+    String root =
+        mosey
+            .run("find", mosey.folder().toString(), "-path", "*/beta/snapshots-1/*/root", "-prune")
+            .out()
+            .strip();
+    assertThat(outputAs(BOB, "cd " + root + " && ls etc/profile && find . ! -type l -writable"))
+        .isEqualTo("etc/profile\n");
+    assertThat(runAs(BOB, "mosctl systems --clear").status()).isEqualTo(1);
   }
 
   @Test

@@ -6,7 +6,9 @@ import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.eligibility.Eligibility.Check;
 import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.policy.reason.NodeReasons;
+import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
@@ -51,6 +53,32 @@ class EligibilityTest {
     assertThat(eligibility.allows(new NodeProfile.Member(BETA, Resources.NONE))).isFalse();
     assertThat(
             eligibility.allows(new NodeProfile.Member(BETA, Resources.NONE.with(Resources.GPU, 1))))
+        .isTrue();
+  }
+
+  @Test
+  void hostNeedsCompleteCopyOfTheJobsSnapshot() {
+    JobSpec spec =
+        JobFixtures.job().spec().toBuilder()
+            .resources(Resources.NONE)
+            .options(JobOptions.NONE.withSnapshot(JobFixtures.HOME, "new"))
+            .build();
+    for (CopyStatus.State state : CopyStatus.State.values()) {
+      Resources free =
+          CopyStatus.toResources(
+              List.of(
+                  new CopyStatus("alpha", "an-old", CopyStatus.State.READY, 100),
+                  new CopyStatus("alpha", "new", state, 0)));
+      NodeState host = new NodeState(JobFixtures.BETA, 0, 1, 8, 8, 0, free, 0, 0, true, 0, 0);
+      assertThat(Eligibility.of(spec).findObstacle(host).orElseThrow().reason())
+          .isEqualTo(NodeReasons.NO_SNAPSHOTS);
+      assertThat(
+              Eligibility.of(spec)
+                  .allows(host.withTotalResources(Resources.NONE.with(CopyStatus.SUPPORT, 1))))
+          .isEqualTo(state == CopyStatus.State.READY);
+    }
+    assertThat(
+            Eligibility.of(spec).allows(new NodeProfile.Member(JobFixtures.HOME, Resources.NONE)))
         .isTrue();
   }
 }

@@ -1,0 +1,158 @@
+package dev.mosey.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.machines.Machine;
+import dev.mosey.machines.SmallSystem;
+import dev.mosey.machines.Testbed;
+import dev.mosey.testkit.Prerequisites;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs jobs on two small systems with different programs, time zones, GPU drivers and C library
+ * versions.
+ */
+class HomeSystemIT {
+  private static final String DRIVER =
+      """
+      echo "char v[] = \\"driver-$v\\";" |
+        gcc -shared -x c - -Wl,-soname,libcuda.so.1 -o usr/lib/libcuda.so.1
+      ldconfig -r .
+      printf '#!/bin/sh\\necho tool-%s\\n' $v >usr/bin/tool; chmod 755 usr/bin/tool
+      """;
+
+  private static final String OLDER_GLIBC =
+      """
+      sed -i 's/release version 2[.]../release version 2.17/' usr/lib/*/libc.so.6
+      printf '#!/bin/sh\\necho glibc 2.17\\n' >usr/bin/getconf
+      """;
+
+  @TempDir static Path systems;
+  private static Testbed lab;
+
+  @BeforeAll
+  static void start() throws IOException {
+    Prerequisites.assumeCanMount();
+    Path alpha =
+        SmallSystem.create(
+            systems.resolve("alpha"),
+            "v=alpha;"
+                + DRIVER
+                + """
+                cp /usr/share/zoneinfo/Asia/Tokyo etc/localtime
+                mkdir -m 777 opt/data; echo mine >opt/own
+                install -m 4755 usr/bin/hostname usr/bin/admin
+                """);
+    Path beta = SmallSystem.create(systems.resolve("beta"), "v=beta;" + DRIVER + OLDER_GLIBC);
+    lab =
+        new Testbed(
+            Installation.DISTRIBUTION,
+            List.of(
+                Machine.named("alpha").withSystem(alpha), Machine.named("beta").withSystem(beta)));
+    lab.start();
+  }
+
+  @AfterAll
+  static void stop() {
+    if (lab != null) {
+      lab.close();
+    }
+  }
+
+  private static String run(String script) {
+    return lab.shell("alpha")
+        .run("timeout", "120", "bash", "-ec", "export MOSEY_SYSTEM=home; " + script);
+  }
+
+  private static void install(String version) throws IOException {
+    Files.setAttribute(
+        Files.writeString(systems.resolve("alpha/opt/version"), version + "\n"), "unix:mode", 0644);
+  }
+
+  @Test
+  void hostSoftwareIsReportedOnceAndKeepsTheTimeZone() {
+    assertThat(run("cd /; mosq submit --system host --wait --on beta -a 1-3 tool 2>&1"))
+        .containsOnlyOnce("/usr/bin/tool")
+        .contains("--system home");
+    assertThat(run("mosq show last")).contains("different on beta");
+    assertThat(run("cd /; mosq submit --system host --follow --on beta -- date -d @0 +%H:%M 2>&1"))
+        .contains("09:00")
+        .doesNotContain("different");
+  }
+
+  @Test
+  void taskSeesHomesSoftwareAndHostsIdentityAndDriver() {
+    String script =
+        "sh -c 'tool; cat /opt/own; date -d @0 +%H; grep -o pc-.* /etc/hosts; grep -aoh"
+            + " driver-[a-z]* $(/sbin/ldconfig -p | grep -o /.*libcuda.*); test ! -w"
+            + " /usr/bin/tool'";
+    for (String directory : List.of("~", "/tmp")) {
+      assertThat(run("cd " + directory + "; mosrun -r beta " + script))
+          .isEqualTo("tool-alpha\nmine\n09\npc-beta\ndriver-beta\n");
+    }
+  }
+
+  @Test
+  void exportInsideSnapshotIsWritable() {
+    assertThat(run("mosrun -r beta --files /opt/data cp /opt/own /opt/data; cat /opt/data/own"))
+        .isEqualTo("mine\n");
+  }
+
+  @Test
+  void setuidProgramStaysAtHome() {
+    assertThat(run("mosq submit --follow -a 1-20 admin 2>&1"))
+        .contains("is setuid", "pc-alpha")
+        .doesNotContain("pc-beta");
+  }
+
+  @Test
+  void pendingAndFrozenJobsKeepTheirVersionsAcrossUpgradeAndReboot() throws IOException {
+    install("old");
+    run(
+        """
+        mosrun -r beta true
+        mosq submit --name array --hold -a 1-8 cat /opt/version
+        mosq submit --name live --move live --on alpha -- sh -c \\
+          'echo start; touch up; until [ -e end ]; do sleep 0.1; done; cat /opt/version; hostname'
+        until [ -e up ]; do sleep 0.1; done
+        migrate live freeze
+        """);
+    install("new");
+    assertThat(run("mosrun -r beta cat /opt/version")).isEqualTo("new\n");
+    run("mosctl systems --clear");
+    lab.kill("alpha");
+    run(
+        """
+        mosixd start; mosrun -r beta true
+        migrate live continue; migrate live beta; touch end
+        mosq release array; mosq wait array live
+        """);
+    assertThat(run("mosq logs live")).isEqualTo("start\nold\npc-beta\n");
+    assertThat(run("mosq logs array")).isEqualTo("old\n".repeat(8));
+  }
+
+  @Test
+  void partnerClusterGetsNoCopy() throws IOException {
+    install("licensed");
+    try {
+      assertThat(
+              run(
+                  """
+                  setcl bio --nodes beta; mosq submit --on beta true
+                  until mosq why last | grep 'cannot copy'; do sleep 0.2; done
+                  mosctl systems beta; mosq cancel last
+                  """))
+          .contains("copy-to-partners");
+    } finally {
+      install("free");
+      run("setcl bio --remove");
+    }
+  }
+}

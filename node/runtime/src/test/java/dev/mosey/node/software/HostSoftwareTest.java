@@ -1,0 +1,55 @@
+package dev.mosey.node.software;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class HostSoftwareTest {
+  @TempDir Path root;
+
+  @Test
+  void jobGetsSubmittersZoneByNameOrElseByRule() throws IOException {
+    Path file = Files.createDirectories(root.resolve("usr/share/zoneinfo/Asia")).resolve("Tokyo");
+    Files.createSymbolicLink(
+        Files.createDirectory(root.resolve("etc")).resolve("localtime"),
+        Files.writeString(file, "TZif2\nJST-9\n"));
+    MachineZone home = new MachineZone(root);
+    MachineZone bareHost = new MachineZone(root.resolve("bare"));
+    assertThat(home.applyTo(Map.of(), home.current(), false)).isEmpty();
+    assertThat(home.applyTo(Map.of(), home.current(), true)).containsEntry("TZ", "Asia/Tokyo");
+    assertThat(bareHost.applyTo(Map.of(), home.current(), false)).containsEntry("TZ", "JST-9");
+    assertThat(bareHost.applyTo(Map.of("TZ", "EST5"), home.current(), false))
+        .containsEntry("TZ", "EST5");
+  }
+
+  @Test
+  void findsInterpreterBehindEnvAndVenvLink() throws IOException {
+    Files.createSymbolicLink(root.resolve("python"), Path.of("/bin/cat"));
+    Files.setAttribute(
+        Files.writeString(root.resolve("job"), "#!/usr/bin/env -S python -u\n"), "unix:mode", 0755);
+    assertThat(ProgramFinder.find(List.of("./job"), null, root, root + ":/bin"))
+        .containsExactly("/bin/cat");
+    assertThat(
+            ProgramFinder.find(
+                List.of("job"), "#!/bin/sh\n# not ls; ls \necho 'a; ls ' | ./python", root, "/bin"))
+        .containsExactly("/bin/sh", "/bin/cat");
+  }
+
+  @Test
+  void notesOfSeveralHostsMergeAndSurviveRestart() {
+    DifferenceLog log = new DifferenceLog(root.resolve("log"));
+    log.add(new DifferenceLog.Difference(7, List.of("/bin/awk"), List.of("beta")));
+    log.add(new DifferenceLog.Difference(7, List.of("/bin/awk"), List.of("gamma")));
+    log.save();
+    assertThat(new DifferenceLog(root.resolve("log")).noteOf(7, false))
+        .containsOnlyOnce("/bin/awk")
+        .contains("beta, gamma", "--system home");
+    assertThat(log.noteOf(8, false)).isNull();
+  }
+}

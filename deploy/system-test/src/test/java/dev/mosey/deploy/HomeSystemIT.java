@@ -152,7 +152,7 @@ class HomeSystemIT {
           .contains("copy-to-partners");
     } finally {
       install("free");
-      run("setcl bio --remove");
+      run("setcl bio --off");
     }
   }
 }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,9 @@ final class Manifest {
   private static final int BUFFER_BYTES = 64 << 10;
   private static final int END = 0xff;
 
-  /** The ordinals are stored. */
+  /** The index is stored. */
+  private static final List<Type> TYPES = List.of(Type.DIRECTORY, Type.FILE, Type.LINK);
+
   enum Type {
     DIRECTORY,
     FILE,
@@ -83,7 +86,7 @@ final class Manifest {
     }
 
     void add(Item item) throws IOException {
-      out.writeByte(item.type().ordinal());
+      out.writeByte(TYPES.indexOf(item.type()));
       out.writeUTF(item.path());
       out.writeShort(item.mode());
       out.writeLong(item.modifiedNanos());
@@ -140,11 +143,11 @@ final class Manifest {
       if (type == END) {
         return null;
       }
-      if (type >= Type.values().length) {
+      if (type >= TYPES.size()) {
         throw new IOException("the list of files is damaged");
       }
       return new Item(
-          Type.values()[type],
+          TYPES.get(type),
           in.readUTF(),
           SnapshotRules.modeOfCopy(in.readUnsignedShort()),
           in.readLong(),

@@ -1655,6 +1655,14 @@ def _named(files: Iterable[str]) -> Iterator[tuple[str, str]]:
                 yield os.path.normpath(os.path.join(name, os.path.relpath(whole, path))), whole
 
 
+def _may_be_running(pid: int) -> bool:
+    """A live job has its own PID namespace, in which the daemon is invisible."""
+    if os.path.exists(f"/proc/{pid}"):
+        return True
+    with open("/proc/1/comm", "rb") as file:
+        return file.read() == b"mosd-live\n"
+
+
 class _Node:
     """The HTTP interface of the node that the tools would ask, and that keeps the jobs."""
 
@@ -1686,7 +1694,7 @@ class _Node:
                     note = json.load(file)
                 with open("/proc/sys/kernel/random/boot_id", encoding="ascii") as file:
                     boot = file.read().strip()
-                if note["boot_id"] == boot and os.path.exists(f"/proc/{note['pid']}"):
+                if note["boot_id"] == boot and _may_be_running(note["pid"]):
                     urls.append(note.get("here") or note["url"])
             except (OSError, ValueError, KeyError):
                 continue  # it has just ended

@@ -241,7 +241,7 @@ public final class CallerKeys {
         // A reused PID is detected later, when the node is contacted.
         if (note != null
             && currentBootId.equals(note.bootId())
-            && Files.exists(procDirectory(note))) {
+            && (Files.exists(procDirectory(note)) || isInLiveJob())) {
           notes.add(note);
         }
       }
@@ -250,6 +250,15 @@ public final class CallerKeys {
     }
     notes.sort(Comparator.comparing(RunNote::name));
     return notes;
+  }
+
+  /** A live job has its own PID namespace, in which the daemon is invisible. */
+  private static boolean isInLiveJob() {
+    try {
+      return Files.readString(Path.of("/proc/1/comm")).equals("mosd-live\n");
+    } catch (IOException hidden) {
+      return false;
+    }
   }
 
   private static Path procDirectory(RunNote note) {

@@ -155,4 +155,18 @@ class HomeSystemIT {
       run("setcl bio --off");
     }
   }
+
+  @Test
+  void liveJobPassesItsSnapshotToTheJobsThatItSubmits() {
+    assertThat(
+            run(
+                "mosrun --move live -r beta env -u MOSEY_SYSTEM mosq submit --follow --on beta"
+                    + " tool"))
+        .isEqualTo("tool-alpha\n");
+  }
+
+  @Test
+  void workingDirectoryInsideSnapshotIsWritable() {
+    assertThat(run("cd /opt/data; mosrun -r alpha touch made; ls made")).isEqualTo("made\n");
+  }
 }

@@ -103,6 +103,8 @@ public enum Cause {
 
   /** The node lacks a free slot or free resources at the moment. */
   NODE_BUSY,
+  /** The node has yet to copy the software of the job's home. */
+  NODE_COPYING,
   /** The node has reserved its free capacity for a large job. */
   NODE_RESERVED,
   /** The node accepts no tasks at the moment. */

@@ -11,6 +11,7 @@ import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -50,7 +51,7 @@ final class SystemsCommand {
     JsonValue all = list(context);
     Predicate<String> isSelected = node -> named.isEmpty() || named.contains(node);
     List<String> unanswered = all.texts("incomplete").stream().filter(isSelected).toList();
-    JsonValue page =
+    JsonValue.Members page =
         new JsonValue.Members()
             .put(
                 "items",
@@ -58,6 +59,12 @@ final class SystemsCommand {
                     .filter(item -> isSelected.test(item.text("node")))
                     .toList())
             .put("incomplete", unanswered.isEmpty() ? null : unanswered);
+    List<String> notes = new ArrayList<>();
+    unanswered.forEach(node -> notes.add(node + " is unreachable or runs an older Mosey"));
+    if (context.arguments().has(CLEAR) && !page.get("items").items().isEmpty()) {
+      notes.add("kept the copies that are in use, or were within the last ten seconds");
+    }
+    page.put("notes", notes.isEmpty() ? null : notes);
     return context.printPage(page, "snapshot", items -> print(context, items));
   }
 

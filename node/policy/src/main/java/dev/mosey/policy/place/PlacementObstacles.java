@@ -52,9 +52,17 @@ public final class PlacementObstacles {
 
   /** True if some nodes suit a job, but all of those are drained, blocked or otherwise closed. */
   public static boolean areAllClosed(List<Candidate> nodes) {
+    return haveOnlyObstacle(nodes, Cause.NODE_CLOSED);
+  }
+
+  /** True if some nodes suit a job, but none of those has its software yet. */
+  public static boolean areAllCopying(List<Candidate> nodes) {
+    return haveOnlyObstacle(nodes, Cause.NODE_COPYING);
+  }
+
+  private static boolean haveOnlyObstacle(List<Candidate> nodes, Cause cause) {
     List<Candidate> suitable = nodes.stream().filter(node -> !node.lasting()).toList();
-    return !suitable.isEmpty()
-        && suitable.stream().allMatch(node -> node.cause() == Cause.NODE_CLOSED);
+    return !suitable.isEmpty() && suitable.stream().allMatch(node -> node.cause() == cause);
   }
 
   /**
@@ -164,6 +172,6 @@ public final class PlacementObstacles {
 
   /** A node that is busy copying the job's software becomes eligible by itself. */
   private static boolean isLasting(Reason ineligibility) {
-    return ineligibility != null && ineligibility.cause() != Cause.NODE_BUSY;
+    return ineligibility != null && ineligibility.cause() != Cause.NODE_COPYING;
   }
 }

@@ -45,13 +45,13 @@ public final class NodeReasons {
 
   /** The node has not heard of the job's snapshot. */
   public static Reason noCopy(String home) {
-    return new Reason(Cause.NODE_BUSY, "has no copy of the software of " + home + " yet");
+    return new Reason(Cause.NODE_COPYING, "has no copy of the software of " + home + " yet");
   }
 
   /** The node's copy of the job's snapshot is under way, or has failed. */
   public static Reason copyNotReady(CopyStatus copy) {
     return new Reason(
-        copy.state() == CopyStatus.State.FAILED ? Cause.NODE_UNSUITABLE : Cause.NODE_BUSY,
+        copy.state() == CopyStatus.State.FAILED ? Cause.NODE_UNSUITABLE : Cause.NODE_COPYING,
         copy.describe());
   }
 

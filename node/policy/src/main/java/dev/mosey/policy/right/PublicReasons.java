@@ -40,6 +40,7 @@ public final class PublicReasons {
           Cause.USER_LIMIT,
           Cause.QUEUED,
           Cause.NODE_BUSY,
+          Cause.NODE_COPYING,
           Cause.NODE_RESERVED,
           Cause.NODE_CLOSED,
           Cause.NODE_EXCLUDED,

@@ -3,6 +3,7 @@ package dev.mosey.policy.reason;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.JobFixtures;
+import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -93,6 +94,11 @@ class ReasonWordingTest {
                   new After(After.Kind.START, JOB, 7),
                   new After(After.Kind.NOT_OK, JOB))),
           Map.entry(JobSpec.class, List.of(JobFixtures.job().spec())),
+          Map.entry(
+              CopyStatus.class,
+              List.of(
+                  new CopyStatus("alpha", "id", CopyStatus.State.COPYING, 40),
+                  new CopyStatus("alpha", "id", CopyStatus.State.FAILED, 0))),
           Map.entry(Blob.class, List.of(BLOB)),
           Map.entry(Image.class, Arrays.asList(null, new Image(BLOB, "x", BETA, 0, 0, TIME))),
           Map.entry(Reason.class, List.of(new Reason(Cause.OTHER, "<reason>"))),

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Finds the installed programs and interpreters that a job runs. Runs as the job's user; blocks.
  */
 public final class ProgramFinder {
+  /** Only this much of a script is searched. */
+  public static final int SCRIPT_BYTES_MAX = 64 << 10;
+
   private static final List<String> SOFTWARE_TREES =
       List.of("/bin", "/sbin", "/usr", "/opt", "/snap", "/var/lib/snapd", "/var/lib/flatpak");
   private static final Set<String> SHELL_BUILTINS =
@@ -29,19 +32,25 @@ public final class ProgramFinder {
   private static final Pattern TEXT =
       Pattern.compile("(?<!\\S)#.*|'[^']*'|\"(?![^\"]*\\$\\()[^\"]*\"");
 
+  private static final Set<String> SHELLS = Set.of("sh", "bash", "dash", "ksh", "zsh");
+  private static final List<String> WRAPPERS =
+      List.of(
+          "env", "flock", "ionice", "mpiexec", "mpirun", "nice", "nohup", "numactl", "srun",
+          "stdbuf", "taskset", "time", "timeout", "xargs");
   private static final String PREFIX =
-      "if|then|else|do|env|exec|time|nice|nohup|srun|mpirun|timeout|\\w+=[^\\s(`]*|[-\\d]\\S*";
+      "if|then|else|do|exec|\\w+=[^\\s(`]*|[-\\d]\\S*|" + String.join("|", WRAPPERS);
   private static final Pattern COMMAND =
       Pattern.compile("(?m)(?:^|[;&|(`])\\h*+(?:(?:" + PREFIX + ") +){0,16}+([\\w./+-]++)(?!=)");
   private static final Pattern SHELL_SCRIPT =
       Pattern.compile("(?!#!)|#!\\s*(\\S*/env +)?\\S*sh\\s");
   private static final int WORDS_MAX = 40;
   private static final int SHEBANG_BYTES_MAX = 255;
-  private static final int DEPTH_MAX = 8;
+  private static final int FILES_MAX = 60;
   private static final int PROGRAMS_MAX = 12;
 
   private final Path cwd;
   private final String searchPath;
+  private int fileCount;
   private final Set<String> programs = new LinkedHashSet<>();
 
   private ProgramFinder(Path cwd, String searchPath) {
@@ -58,18 +67,58 @@ public final class ProgramFinder {
       List<String> command, @Nullable String script, Path cwd, String searchPath) {
     ProgramFinder finder = new ProgramFinder(cwd, searchPath);
     if (script != null) {
-      finder.addInterpreter(script, 0);
-      if (SHELL_SCRIPT.matcher(script).lookingAt()) {
-        finder.addShellCode(script);
-      }
+      finder.addScript(script);
     } else {
-      finder.addCommand(command.getFirst(), 0);
-      int codeIndex = command.indexOf("-c") + 1;
-      if (command.getFirst().endsWith("sh") && codeIndex > 0 && codeIndex < command.size()) {
-        finder.addShellCode(command.get(codeIndex));
-      }
+      finder.addCommandLine(command);
     }
     return finder.programs.stream().limit(PROGRAMS_MAX).toList();
+  }
+
+  /** Follows wrappers such as {@code timeout 5} to the first argument that is a program. */
+  private void addCommandLine(List<String> words) {
+    for (int i = 0; i < Math.min(words.size(), WORDS_MAX); i++) {
+      String name = words.get(i).substring(words.get(i).lastIndexOf('/') + 1);
+      boolean isProgram = addCommand(words.get(i));
+      if (isProgram && SHELLS.contains(name)) {
+        addShellArguments(words.subList(i + 1, words.size()));
+      }
+      if ((isProgram || i == 0) && !WRAPPERS.contains(name)) {
+        return;
+      }
+    }
+  }
+
+  private void addShellArguments(List<String> arguments) {
+    List<String> options = arguments.stream().takeWhile(word -> word.startsWith("-")).toList();
+    if (options.size() == arguments.size()) {
+      return;
+    }
+    String operand = arguments.get(options.size());
+    if (options.stream().anyMatch(option -> option.matches("-[a-z]*c[a-z]*"))) {
+      addShellCode(operand);
+      return;
+    }
+    try {
+      Path file = UserPath.of(cwd.resolve(operand));
+      if (Files.isRegularFile(file)) {
+        addShellCode(readStart(file, SCRIPT_BYTES_MAX));
+      }
+    } catch (IOException | InvalidPathException unreadable) {
+      // The shell reports the error.
+    }
+  }
+
+  private void addScript(String text) {
+    addInterpreter(text);
+    if (SHELL_SCRIPT.matcher(text).lookingAt()) {
+      addShellCode(text);
+    }
+  }
+
+  private static String readStart(Path file, int bytes) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      return new String(in.readNBytes(bytes), UTF_8);
+    }
   }
 
   private void addShellCode(String code) {
@@ -80,25 +129,27 @@ public final class ProgramFinder {
         .distinct()
         .filter(name -> !SHELL_BUILTINS.contains(name))
         .limit(WORDS_MAX)
-        .forEach(name -> addCommand(name, 0));
+        .forEach(name -> addCommand(name));
   }
 
-  private void addCommand(String name, int depth) {
+  /** Returns false if there is no such program. */
+  private boolean addCommand(String name) {
     for (String directory : name.contains("/") ? new String[] {""} : searchPath.split(":", -1)) {
       try {
         Path file = UserPath.of(cwd.resolve(directory).resolve(name));
         if (Files.isRegularFile(file) && Files.isExecutable(file)) {
-          addFile(file, depth);
-          return;
+          addFile(file);
+          return true;
         }
       } catch (IOException | InvalidPathException unreadable) {
-        return; // The job reports the error when it starts.
+        return true; // The job reports the error when it starts.
       }
     }
+    return false;
   }
 
-  private void addFile(Path file, int depth) throws IOException {
-    if (depth > DEPTH_MAX) {
+  private void addFile(Path file) throws IOException {
+    if (++fileCount > FILES_MAX) {
       return;
     }
     String path = file.normalize().toString();
@@ -106,20 +157,24 @@ public final class ProgramFinder {
       programs.add(path);
     } else if (Files.isSymbolicLink(file)) {
       // The python of a venv is such a link.
-      addFile(file.resolveSibling(Files.readSymbolicLink(file)), depth + 1);
+      addFile(file.resolveSibling(Files.readSymbolicLink(file)));
       return;
     }
-    try (InputStream in = Files.newInputStream(file)) {
-      addInterpreter(new String(in.readNBytes(SHEBANG_BYTES_MAX), UTF_8), depth + 1);
+    String start = readStart(file, SHEBANG_BYTES_MAX);
+    // Installed scripts name many programs that they rarely run.
+    if (start.startsWith("#!") && !programs.contains(path)) {
+      addScript(readStart(file, SCRIPT_BYTES_MAX));
+    } else {
+      addInterpreter(start);
     }
   }
 
-  private void addInterpreter(String text, int depth) {
+  private void addInterpreter(String text) {
     if (text.startsWith("#!")) {
       Stream.of(text.lines().findFirst().orElseThrow().substring(2).strip().split("\\s+"))
           .filter(word -> !word.endsWith("/env") && !word.startsWith("-") && !word.contains("="))
           .findFirst()
-          .ifPresent(name -> addCommand(name, depth));
+          .ifPresent(name -> addCommand(name));
     }
   }
 }

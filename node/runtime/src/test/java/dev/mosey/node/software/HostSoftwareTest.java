@@ -52,4 +52,19 @@ class HostSoftwareTest {
         .contains("beta, gamma", "--system home");
     assertThat(log.noteOf(8, false)).isNull();
   }
+
+  @Test
+  void findsProgramsBehindWrappersAndInTheUsersScripts() throws IOException {
+    Files.setAttribute(
+        Files.writeString(root.resolve("job"), "#!/bin/sh\nX=1 nice -n 5 cat ls\n./job\n"),
+        "unix:mode",
+        0755);
+    for (String command :
+        List.of("timeout 5 env A=1 cat ls", "./job", "sh -e job", "nice sh -ec cat")) {
+      assertThat(ProgramFinder.find(List.of(command.split(" ")), null, root, "/bin:/usr/bin"))
+          .as(command)
+          .contains("/bin/cat")
+          .doesNotContain("/bin/ls");
+    }
+  }
 }

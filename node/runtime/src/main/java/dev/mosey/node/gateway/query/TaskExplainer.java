@@ -234,6 +234,9 @@ public final class TaskExplainer {
     if (nodes.stream().anyMatch(Candidate::could)) {
       return "a node has free capacity";
     }
+    if (PlacementObstacles.areAllCopying(nodes)) {
+      return "no suitable node has copied the job's software yet";
+    }
     if (PlacementObstacles.areAllClosed(nodes)) {
       return "no suitable node is accepting tasks";
     }

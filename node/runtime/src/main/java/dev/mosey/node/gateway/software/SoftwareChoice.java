@@ -42,7 +42,6 @@ import org.jspecify.annotations.Nullable;
  * it.
  */
 public final class SoftwareChoice {
-  private static final int SCRIPT_BYTES_MAX = 64 << 10;
 
   /** A program on a stalled mount does not delay the submission further. */
   private static final long SEARCH_SECONDS = 1;
@@ -214,7 +213,9 @@ public final class SoftwareChoice {
     }
     try {
       String script =
-          spec.script() == null ? null : blobs.readStart(spec.script(), SCRIPT_BYTES_MAX);
+          spec.script() == null
+              ? null
+              : blobs.readStart(spec.script(), ProgramFinder.SCRIPT_BYTES_MAX);
       List<String> exports = ExportRules.toMount(spec.exports(), /* sharesDirectory= */ false);
       return users
           .callAs(

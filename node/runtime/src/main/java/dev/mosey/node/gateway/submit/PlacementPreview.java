@@ -62,6 +62,9 @@ final class PlacementPreview {
   }
 
   private static String describeWait(List<Candidate> nodes) {
+    if (PlacementObstacles.areAllCopying(nodes)) {
+      return "no suitable node has copied the job's software yet";
+    }
     return PlacementObstacles.areAllClosed(nodes)
         ? "no suitable node is accepting tasks; 'mosctl status' shows which are blocked or drained"
         : "no node has free capacity";

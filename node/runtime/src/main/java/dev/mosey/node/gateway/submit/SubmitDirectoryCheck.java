@@ -157,7 +157,12 @@ public final class SubmitDirectoryCheck {
         origin != null
             && origin.isExported()
             && spec.on().stream().allMatch(host -> origin.exclusionOf(host) == null);
-    if (!spec.on().isEmpty() && isDefault && !servesNamedNodes) {
+    // A snapshot would cover the named nodes' own directory.
+    boolean isCovered =
+        origin != null
+            && spec.options().usesHomeSystem()
+            && ExportRules.isWithinAny(path, List.of("/opt", "/usr"));
+    if (!spec.on().isEmpty() && isDefault && !servesNamedNodes && !isCovered) {
       return new Result(
           spec, DirectoryRules.namedNodesWarning(spec, path, verdicts, origin).orElse(null));
     }

@@ -7,6 +7,7 @@ import dev.mosey.policy.software.SnapshotRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -82,7 +83,9 @@ public final class LocalSystem implements AutoCloseable {
     Scan scan;
     try (Manifest.Writer writer = new Manifest.Writer(listing)) {
       List<String> excluded =
-          Stream.of(KERNEL_PATHS, exclusions, networkMounts()).flatMap(List::stream).toList();
+          Stream.of(KERNEL_PATHS, exclusions, resolvedExclusions(), networkMounts())
+              .flatMap(List::stream)
+              .toList();
       scan =
           new Scan(new SystemScan(root, watch, writer).run(name, paths, excluded), listing, watch);
     } catch (IOException | RuntimeException e) {
@@ -91,6 +94,19 @@ public final class LocalSystem implements AutoCloseable {
     }
     last = scan;
     return scan;
+  }
+
+  /** The scan follows no links, so it meets {@code /bin/tool} as {@code /usr/bin/tool}. */
+  private List<String> resolvedExclusions() {
+    List<String> realPaths = new ArrayList<>();
+    for (String path : exclusions) {
+      try {
+        realPaths.add("/" + root.relativize(root.resolve(path.substring(1)).toRealPath()));
+      } catch (IOException missingOrPrivate) {
+        // The scan cannot reach it either.
+      }
+    }
+    return realPaths;
   }
 
   private static List<String> networkMounts() throws IOException {

@@ -5,7 +5,6 @@ import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.software.store.Manifest.Item;
-import dev.mosey.node.software.store.Manifest.Type;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -115,7 +114,7 @@ public final class SnapshotCapture {
         Manifest.Reader known = new Manifest.Reader(previous);
         Manifest.Writer result = new Manifest.Writer(manifest)) {
       for (Item item = items.next(); item != null; item = items.next()) {
-        Item stored = item.type() == Type.FILE ? known.find(item.path()) : item;
+        Item stored = item.type() == Manifest.Type.FILE ? known.find(item.path()) : item;
         if (stored == null
             || !item.isUnchangedFrom(stored)
             || !(kept.get(items.count() - 1) || tree.addIfKnown(stored))) {

@@ -3,7 +3,6 @@ package dev.mosey.node.software.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mosey.node.files.wire.FileNames;
-import dev.mosey.node.software.store.Manifest.Type;
 import dev.mosey.node.stream.BlobConnectionPool.Duplex;
 import dev.mosey.node.stream.BlobServer;
 import java.io.DataInputStream;
@@ -82,7 +81,7 @@ public final class SnapshotTransfer {
       Manifest.forEach(
           store.manifestOf(words[1]),
           (item, index) -> {
-            if (wanted.get(index) && item.type() == Type.FILE) {
+            if (wanted.get(index) && item.type() == Manifest.Type.FILE) {
               Files.copy(
                   Objects.requireNonNullElse(
                       store.content().find(item),

@@ -6,7 +6,6 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.software.store.Manifest.Item;
-import dev.mosey.node.software.store.Manifest.Type;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.software.SnapshotRules;
 import dev.mosey.policy.software.StorePolicy;
@@ -74,7 +73,7 @@ final class SystemScan {
               SnapshotRules.TOP_LEVEL.contains(path) ? file : file.toRealPath(),
               raw,
               /* isRoot= */ true)
-          == Type.DIRECTORY) {
+          == Manifest.Type.DIRECTORY) {
         roots.add(path);
       }
     }
@@ -98,7 +97,7 @@ final class SystemScan {
         id);
   }
 
-  private @Nullable Type visit(Path file, String path, boolean isRoot) throws IOException {
+  private Manifest.@Nullable Type visit(Path file, String path, boolean isRoot) throws IOException {
     Item item =
         excluded.contains(path) || SnapshotRules.belongsToDriver(path)
             ? null
@@ -110,10 +109,10 @@ final class SystemScan {
     digest.update(
         (path + '\0' + item.version() + '\0' + item.content() + '\0')
             .getBytes(StandardCharsets.ISO_8859_1));
-    if (item.type() == Type.FILE) {
+    if (item.type() == Manifest.Type.FILE) {
       files++;
       bytesByGroup.merge(StorePolicy.groupOf(path), ContentStore.onDisk(item.size()), Long::sum);
-    } else if (item.type() == Type.DIRECTORY) {
+    } else if (item.type() == Manifest.Type.DIRECTORY) {
       directories++;
       watch.add(file, path, isRoot);
       for (Path child : list(file)) {
@@ -144,12 +143,13 @@ final class SystemScan {
         return null;
       }
       return switch (format) {
-        case Flags.S_IFDIR -> new Item(Type.DIRECTORY, path, 0, modified, 0, 0, "");
+        case Flags.S_IFDIR -> new Item(Manifest.Type.DIRECTORY, path, 0, modified, 0, 0, "");
         case Flags.S_IFLNK ->
-            new Item(Type.LINK, path, 0, 0, 0, 0, RawPaths.of(Files.readSymbolicLink(file)));
+            new Item(
+                Manifest.Type.LINK, path, 0, 0, 0, 0, RawPaths.of(Files.readSymbolicLink(file)));
         case Flags.S_IFREG ->
             new Item(
-                Type.FILE,
+                Manifest.Type.FILE,
                 path,
                 SnapshotRules.modeOfCopy(mode),
                 modified,

@@ -4,7 +4,6 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.software.store.Manifest.Item;
-import dev.mosey.node.software.store.Manifest.Type;
 import dev.mosey.protocol.id.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
@@ -64,11 +63,11 @@ final class TreeWriter {
 
   /** Adds an item, unless it is a file whose content the store lacks. */
   boolean addIfKnown(Item item) throws IOException {
-    if (item.type() == Type.DIRECTORY) {
+    if (item.type() == Manifest.Type.DIRECTORY) {
       addDirectory(item.path());
       return true;
     }
-    if (item.type() == Type.LINK) {
+    if (item.type() == Manifest.Type.LINK) {
       Files.createSymbolicLink(place(item.path()), RawPaths.toPath(item.content()));
       return true;
     }

@@ -2,7 +2,6 @@ package dev.mosey.node.software.store;
 
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.software.store.Manifest.Item;
-import dev.mosey.node.software.store.Manifest.Type;
 import dev.mosey.protocol.image.Trees;
 import java.io.Closeable;
 import java.io.IOException;
@@ -58,7 +57,7 @@ final class UnfinishedCopy implements Closeable {
               kept.set(wanted.count() - 1);
               doneBytes += ContentStore.onDisk(item.size());
             } else {
-              removed.set(index, item.type() == Type.FILE);
+              removed.set(index, item.type() == Manifest.Type.FILE);
               Trees.delete(RawPaths.below(root(), item.path()));
             }
           });
@@ -92,7 +91,7 @@ final class UnfinishedCopy implements Closeable {
     Manifest.forEach(
         manifest(),
         (item, _) -> {
-          if (item.type() == Type.DIRECTORY) {
+          if (item.type() == Manifest.Type.DIRECTORY) {
             Path path = tree.place(item.path());
             if (!Files.getLastModifiedTime(path).equals(item.modified())) {
               Files.setLastModifiedTime(path, item.modified());

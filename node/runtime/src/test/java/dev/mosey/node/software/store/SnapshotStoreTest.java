@@ -50,7 +50,11 @@ class SnapshotStoreTest {
     host = store("host", 1 << 30);
     local =
         new LocalSystem(
-            system, "alpha", List.of("/usr", "/etc", "/opt"), List.of("/usr/licensed"), home);
+            system,
+            "alpha",
+            List.of("/usr", "/etc", "/opt"),
+            List.of("/usr/licensed", "/bin/paid"),
+            home);
   }
 
   @AfterEach
@@ -154,8 +158,9 @@ class SnapshotStoreTest {
   void omitsPrivateExcludedAndSpecialFilesAndDropsPrivileges() throws IOException {
     Snapshot snapshot =
         capture(
-            "cd usr; mkdir -m 711 private; mkdir licensed; mkfifo pipe; touch private/a licensed/a"
-                + " secret su ../etc/hosts lib/libcuda.so.1; chmod 640 secret; chmod 6777 su");
+            "cd usr; touch bin/paid; mkdir -m 711 private; mkdir licensed; mkfifo pipe; touch"
+                + " private/a licensed/a secret su ../etc/hosts lib/libcuda.so.1; chmod 640 secret;"
+                + " chmod 6777 su");
     assertThat(run(home.rootOf(snapshot.id()), "find . ! -type d ! -type l -printf '%p %m'"))
         .isEqualTo("./usr/su 755");
     assertThat(snapshot.excluded()).contains("/usr/licensed");

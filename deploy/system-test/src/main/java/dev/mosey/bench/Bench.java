@@ -113,6 +113,7 @@ public final class Bench {
         "typed", (quick, report) -> CommandLatencyBench.run(startCluster(), quick, report));
     benchmarks.put("pipe", (quick, report) -> report.addAll(PipeBench.run(distribution, quick)));
     benchmarks.put("files", (quick, report) -> FilesBench.run(distribution, quick, report));
+    benchmarks.put("system", (quick, report) -> SystemBench.run(distribution, quick, report));
     benchmarks.put(
         "throughput", (quick, report) -> ThroughputBench.run(distribution, quick, report));
     benchmarks.put(

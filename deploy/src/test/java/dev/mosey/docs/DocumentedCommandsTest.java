@@ -85,7 +85,8 @@ class DocumentedCommandsTest {
   @ParameterizedTest
   @ValueSource(strings = {"docs/for-mosix-users.md", "docs/for-slurm-users.md", "README.md"})
   void inlineCommandsParse(String document) throws IOException {
-    Matcher span = CODE_SPAN.matcher(Files.readString(ROOT.resolve(document)));
+    Matcher span =
+        CODE_SPAN.matcher(Files.readString(ROOT.resolve(document)).replaceAll("(?s)```.*?```", ""));
     while (span.find()) {
       String text = span.group(1);
       boolean isCommand =

@@ -107,7 +107,7 @@ class HomeSystemIT {
 
   @Test
   void setuidProgramStaysAtHome() {
-    assertThat(run("mosq submit --follow -a 1-20 admin 2>&1"))
+    assertThat(run("mosq submit --wait -a 1-20 admin 2>&1; mosq logs last"))
         .contains("is setuid", "pc-alpha")
         .doesNotContain("pc-beta");
   }

@@ -138,10 +138,10 @@ class RunAsIT {
   void usersShareSnapshotThatNoneCanChange() {
     String view =
         "mosq submit --follow --system home --on beta -- sh -c 'id -un; ls /etc/profile"
-            + " /etc/shadow; touch /etc/profile; ssh -G x | grep -c ^hostname' 2>&1";
+            + " /etc/shadow; findmnt -no OPTIONS /etc; ssh -G x | grep -c ^hostname' 2>&1";
     for (String user : List.of(ANN, BOB)) {
       assertThat(outputAs(user, view))
-          .contains(user, "/etc/profile\n", "shadow': No such file", "Read-only file system");
+          .contains(user, "/etc/profile\n", "shadow': No such file", "ro,nosuid");
     }
     String root =
         mosey

@@ -11,7 +11,10 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -238,5 +241,16 @@ class SnapshotStoreTest {
     run(system, "echo newer >usr/a; touch usr/b");
     assertThat(captureAs(id).capturedId()).isNotEqualTo(id);
     assertThat(run(home.rootOf(id), LISTING)).isEqualTo(run(system, LISTING));
+  }
+
+  @Test
+  void noticesPackageManagerByItsLock() throws IOException {
+    run(system, "mkdir -p var/lib/dpkg; touch var/lib/dpkg/lock");
+    assertThat(local.isInstalling()).isFalse();
+    try (FileChannel file =
+            FileChannel.open(system.resolve("var/lib/dpkg/lock"), StandardOpenOption.WRITE);
+        FileLock _ = file.lock()) {
+      assertThat(local.isInstalling()).isTrue();
+    }
   }
 }

@@ -1677,11 +1677,23 @@ class _Node:
         self._urls = [_address(url.strip()) for url in found or [_USUAL] if url.strip()]
         if not self._urls:
             raise Error(f"no node address in {urls!r}: expected a URL such as {_USUAL}")
+        self._machine = socket.gethostname()
         self._mine = threading.local()
         self._kept: dict[str, float] = {}
         self._said = False
         self._timeout = float(os.environ.get("MOSEY_TIMEOUT") or 30)
         self._home = self.json("GET", "status", patient=False)["node"]
+
+    def _follow_migration(self) -> None:
+        """Switches to the node of a live job's new host, which lacks the uploaded blobs."""
+        machine = socket.gethostname()
+        if self.named or machine == self._machine:
+            return
+        self._pass = None
+        found = self._running_here() or self._known_here()
+        if found:
+            self._urls, self._kept = [_address(url) for url in found], {}
+            self._machine = machine
 
     def _running_here(self) -> list[str]:
         """Nodes leave a note in the folder of their key."""
@@ -1807,6 +1819,7 @@ class _Node:
         """Asks until somebody answers: each request may come twice."""
         begun = time.monotonic()
         while True:
+            self._follow_migration()
             failures = []
             for address in self._urls:
                 try:
@@ -1838,6 +1851,7 @@ class _Node:
     def keep(self, content: bytes) -> dict[str, Any]:
         """Brings this to the node, unless it is there; what names it in a submit."""
         name = hashlib.sha256(content).hexdigest()
+        self._follow_migration()
         if self._kept.get(name, 0) < time.time():
             self.ask("PUT", "blobs", content)
             self._kept[name] = time.time() + _BLOB_SECONDS

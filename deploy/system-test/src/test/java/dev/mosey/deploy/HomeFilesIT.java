@@ -441,4 +441,29 @@ class HomeFilesIT {
     runInProject("mosq submit --wait -a 1-600 --not alpha -- sh -c 'echo 1 >$MOSEY_TASK'").ok();
     assertThat(runInProject("cat *").out()).isEqualTo("1\n".repeat(600));
   }
+
+  @Test
+  void executorFollowsItsLiveJobToAnotherHost() throws IOException {
+    Prerequisites.assumeInstalled("python3");
+    mosey.assumeLiveMigration();
+    Files.writeString(
+        file("job.py"),
+        """
+        import mosey, socket, time
+        with mosey.Executor() as pool:
+            pool.submit(abs, -1).result()
+            open("ready", "w").close()
+            while socket.gethostname() == "pc-beta":
+                time.sleep(0.1)
+            print(pool.submit(abs, -2).result(), pool._node.json("GET", "status")["node"])
+        """);
+    String script =
+        """
+        id=$(PYTHONPATH=%s/share/python mosq submit --move live --on beta python3 job.py)
+        until [ -e ready ] && migrate $id gamma; do sleep 0.2; done
+        mosq wait $id; mosq logs $id
+        """;
+    assertThat(runInProject(script.formatted(SeparateMachines.DISTRIBUTION)).ok().out())
+        .endsWith("2 gamma\n");
+  }
 }

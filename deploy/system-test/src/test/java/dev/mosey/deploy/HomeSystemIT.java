@@ -48,7 +48,7 @@ class HomeSystemIT {
                 + """
                 cp /usr/share/zoneinfo/Asia/Tokyo etc/localtime
                 mkdir -m 777 opt/data; echo mine >opt/own
-                install -m 4755 usr/bin/hostname usr/bin/admin
+                install -m 4755 usr/bin/id usr/bin/admin
                 """);
     Path beta = SmallSystem.create(systems.resolve("beta"), "v=beta;" + DRIVER + OLDER_GLIBC);
     lab =
@@ -106,10 +106,15 @@ class HomeSystemIT {
   }
 
   @Test
-  void setuidProgramStaysAtHome() {
-    assertThat(run("mosq submit --wait -a 1-20 admin 2>&1; mosq logs last"))
-        .contains("is setuid", "pc-alpha")
-        .doesNotContain("pc-beta");
+  void setuidProgramStaysAtHomeAndWorksThere() {
+    try {
+      assertThat(
+              run("tune --set move=live; mosq submit --wait -a 1-20 -- timeout 60 admin -u 2>&1"))
+          .contains("is setuid");
+      assertThat(run("mosq logs last")).isEqualTo("0\n".repeat(20));
+    } finally {
+      run("tune --set move=never");
+    }
   }
 
   @Test

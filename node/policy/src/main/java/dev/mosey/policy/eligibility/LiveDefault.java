@@ -67,7 +67,8 @@ public final class LiveDefault {
     return SUPPORT.fits(total);
   }
 
-  private static JobSpec notLive(JobSpec spec, String reason) {
+  /** Returns the job without migration, and records the reason. */
+  public static JobSpec notLive(JobSpec spec, String reason) {
     return spec.toBuilder()
         .move(MoveMode.NEVER)
         .options(spec.options().withLiveObstacle(reason))

@@ -15,6 +15,7 @@ import dev.mosey.node.software.store.LocalSystem;
 import dev.mosey.node.software.store.Snapshot;
 import dev.mosey.node.software.store.SnapshotStore;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.software.SnapshotRules;
@@ -124,9 +125,12 @@ public final class SoftwareChoice {
     try {
       String obstacle = findObstacle(programs, service.settings().exclude());
       if (obstacle != null) {
+        // A live job's user namespace would disable setuid on the home too.
+        JobSpec plain =
+            spec.options().liveIfPossible() ? LiveDefault.notLive(spec, obstacle) : spec;
         return result(
-            spec,
-            spec.options().keptHome(self, obstacle),
+            plain,
+            plain.options().keptHome(self, obstacle),
             NodeReasons.keptHome(self.value(), obstacle).text());
       }
       Result result = withSnapshot(spec, environment, service);

@@ -2,6 +2,7 @@ package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.keeper.Keepers;
+import dev.mosey.node.software.ProgramFinder;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.protocol.api.SubmitRequest;
@@ -86,6 +87,14 @@ final class OutsidePathCheck {
     used.add(Path.of(spec.cwd()));
     for (String program : OutsidePaths.programs(spec.command().getFirst(), texts)) {
       used.addProgram(program, environment.getOrDefault("PATH", ""));
+    }
+    if (spec.script() == null) {
+      ProgramFinder.find(
+              spec.command(),
+              /* script= */ null,
+              Path.of(spec.cwd()),
+              environment.getOrDefault("PATH", ""))
+          .forEach(program -> used.add(Path.of(program)));
     }
     OutsidePaths.candidates(texts, environment).forEach(word -> used.add(Path.of(word)));
     if (!ExportRules.isSystemDirectory(spec.cwd())) {

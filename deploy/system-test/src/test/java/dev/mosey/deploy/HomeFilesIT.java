@@ -462,8 +462,8 @@ class HomeFilesIT {
         id=$(PYTHONPATH=%s/share/python mosq submit --move live --on beta python3 job.py)
         until [ -e ready ] && migrate $id gamma; do sleep 0.2; done
         mosq wait $id; mosq logs $id
-        """;
-    assertThat(runInProject(script.formatted(SeparateMachines.DISTRIBUTION)).ok().out())
-        .endsWith("2 gamma\n");
+        """
+            .formatted(SeparateMachines.DISTRIBUTION);
+    assertThat(runInProject(script).ok().out()).endsWith("2 gamma\n");
   }
 }

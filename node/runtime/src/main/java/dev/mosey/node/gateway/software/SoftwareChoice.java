@@ -171,7 +171,7 @@ public final class SoftwareChoice {
     if (snapshots.store().use(snapshot.id()) == null) {
       snapshots.store().checkSize(snapshot);
       String failure = snapshots.queue().failureOf(snapshot.id());
-      warning = failure == null ? null : "the job can only run on " + self + " for now: " + failure;
+      warning = failure == null ? null : "only " + self + " has the job's software: " + failure;
     }
     return result(spec, spec.options().withSnapshot(self, snapshot.id()), warning);
   }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  *
  * <pre>
- *   ID/root/       the tree that tasks see
+ *   ID/root        the tree that tasks see
  *   ID/manifest    its files
  *   ID/summary     its {@link Snapshot}
  *   content/       see {@link ContentStore}

@@ -28,5 +28,11 @@ public record ShareView(
    * @param memoryMb the maximum total requested memory of running tasks
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
-  public record Limits(Integer running, Integer waiting, Double cores, Long memoryMb) {}
+  public record Limits(
+      Integer running, Integer waiting, Double cores, Long memoryMb, Double timeSeconds) {
+    /** Creates limits that allow any run time. */
+    public Limits(Integer running, Integer waiting, Double cores, Long memoryMb) {
+      this(running, waiting, cores, memoryMb, /* timeSeconds= */ null);
+    }
+  }
 }

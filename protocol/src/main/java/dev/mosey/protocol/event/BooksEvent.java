@@ -146,8 +146,7 @@ public sealed interface BooksEvent {
   record Ordered(long job, int priority, long rank) implements BooksEvent {}
 
   /**
-   * A user changed the job. Placed tasks keep their resources, time limit and nodes until they are
-   * requeued.
+   * A user changed the job. Placed tasks keep their resources and nodes until they are requeued.
    */
   record Updated(long job, JobSpec spec, long at) implements BooksEvent {}
 

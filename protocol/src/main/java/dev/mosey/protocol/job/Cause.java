@@ -42,6 +42,8 @@ public enum Cause {
   NOT_EXECUTABLE,
   /** A dependency of the job can no longer be satisfied. */
   DEPENDENCY_FAILED,
+  /** Too many other tasks of the array have failed. */
+  FAILURE_LIMIT,
 
   // Why an attempt was interrupted.
 

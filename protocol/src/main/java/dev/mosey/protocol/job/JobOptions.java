@@ -27,6 +27,9 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** The key of {@link #programs}. */
   public static final String PROGRAMS = "programs";
 
+  /** The key of {@link #failuresMax}. */
+  public static final String MAX_FAILURES = "max_failures";
+
   /** A job without such options. */
   public static final JobOptions NONE = new JobOptions(Map.of());
 
@@ -35,7 +38,7 @@ public record JobOptions(@JsonValue Map<String, String> values) {
    * returns.
    */
   private static final Map<String, Consumer<String>> CHECKS =
-      Map.of(SYSTEM, JobOptions::checkSystem);
+      Map.of(SYSTEM, JobOptions::checkSystem, MAX_FAILURES, JobOptions::checkFailures);
 
   private static final String CHECKPOINT_LEASE = "checkpoint_lease_ms";
   private static final String UNEXPORTED = "unexported";
@@ -121,6 +124,23 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** Returns a copy with this number of {@link #blockedTasks}. */
   public JobOptions withBlockedTasks(long count) {
     return with(BLOCKED_TASKS, Long.toString(count));
+  }
+
+  /** Returns after how many failed tasks an array starts no more, or 0 for no limit. */
+  public int failuresMax() {
+    return Integer.parseInt(values.getOrDefault(MAX_FAILURES, "0"));
+  }
+
+  /** Returns a copy with this {@link #failuresMax}. */
+  public JobOptions withFailuresMax(int count) {
+    return with(MAX_FAILURES, count == 0 ? null : Integer.toString(count));
+  }
+
+  private static void checkFailures(String value) {
+    if (!value.matches("\\d{1,9}")) {
+      throw new IllegalArgumentException(
+          "invalid max_failures '" + value + "': expected a number of tasks");
+    }
   }
 
   private static void checkSystem(String value) {

@@ -53,6 +53,9 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
   /** Marks nodes that understand {@link Placeholders}. Works like a label, but is not displayed. */
   public static final String PLACEHOLDER_SUPPORT = "node:placeholders";
 
+  /** Marks nodes of version 0.3 or later. Works like a label, but is not displayed. */
+  public static final String VERSION_0_3 = "node:snapshots";
+
   private static final String GPU_TYPE_PREFIX = GPU + ":";
 
   /** Names that users choose never contain a colon. */

@@ -52,7 +52,8 @@ public record Orders(
     @JsonSubTypes.Type(value = Order.Signal.class, name = "signal"),
     @JsonSubTypes.Type(value = Order.SignalSteps.class, name = "signal-steps"),
     @JsonSubTypes.Type(value = Order.Freeze.class, name = "freeze"),
-    @JsonSubTypes.Type(value = Order.Save.class, name = "save")
+    @JsonSubTypes.Type(value = Order.Save.class, name = "save"),
+    @JsonSubTypes.Type(value = Order.TimeLimit.class, name = "time-limit")
   })
   public sealed interface Order {
     /** Returns the task's id. */
@@ -238,5 +239,12 @@ public record Orders(
      * @param request a unique request id, so that a repeated order takes only one checkpoint
      */
     record Save(ProcessId id, int incarnation, String request) implements Order {}
+
+    /**
+     * Replaces the attempt's time limit. Sent with every reply once the job has been updated.
+     *
+     * @param limitMillis the limit on the whole run time, or 0 for none
+     */
+    record TimeLimit(ProcessId id, int incarnation, long limitMillis) implements Order {}
   }
 }

@@ -108,8 +108,12 @@ final class JobControlCommands {
   }
 
   static int update(CommandContext context) {
-    return applyToOperands(
-        context, Action.UPDATE, context.arguments().operands(), UpdateOptions.changes(context));
+    JsonValue changes = UpdateOptions.changes(context);
+    if (changes.members().isEmpty()) {
+      throw Failure.usage(
+          "nothing to change", "add an option, e.g. mosq update alpha.17 --time-limit 2h");
+    }
+    return applyToOperands(context, Action.UPDATE, context.arguments().operands(), changes);
   }
 
   static int signal(CommandContext context) {

@@ -190,11 +190,12 @@ public final class Mosq {
   }
 
   private static Command<CommandContext> update() {
-    return commandWithJobIds("update", "Change the options of pending jobs")
+    return commandWithJobIds("update", "Change the options of unfinished jobs")
         .details(
-            "Options that you omit keep their values. --name, --priority and --max-running can be"
-                + " changed until the job finishes. The others apply to pending tasks; running"
-                + " tasks of an array keep their values.",
+            "Options that you omit keep their values. --name, --priority, --time-limit, --retries,"
+                + " --max-failures and --max-running can be changed until the job finishes. The"
+                + " others apply to pending tasks. The time limit counts from a task's start; for"
+                + " running array tasks, it can only be extended.",
             "A list such as --on or --after replaces the previous list.")
         .options(UpdateOptions.all())
         .options(JobControlCommands.YES)
@@ -215,9 +216,14 @@ public final class Mosq {
             RetryCommand.FAILED,
             RetryCommand.RUNNING,
             RetryCommand.DEPENDENTS,
+            RetryCommand.HOLD,
             JobControlCommands.YES)
+        .optionGroup(
+            "Changes, as with 'mosq update'; dependents are not changed", UpdateOptions.all())
         .examples(
-            "mosq retry alpha.17", "mosq retry alpha.18 --failed", "mosq retry sim --dependents")
+            "mosq retry alpha.17 -t 4h -m 16G",
+            "mosq retry alpha.18 --failed",
+            "mosq retry sim --dependents")
         .does(RetryCommand::run);
   }
 

@@ -9,6 +9,7 @@ import dev.mosey.tools.json.JsonValue;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -16,12 +17,16 @@ import java.util.function.Predicate;
 /** Implements {@code mosq retry}. */
 final class RetryCommand {
   static final Option FAILED =
-      Option.flag("--failed", "Retry only the array tasks that failed or were lost.");
+      Option.flag(
+          "--failed",
+          "Retry only the array tasks that failed, were lost or were stopped by --max-failures.");
   static final Option RUNNING = Option.flag("--running", "Also kill and restart running tasks.");
   static final Option DEPENDENTS =
       Option.flag(
           "--followers, --dependents",
           "Also retry jobs that were cancelled because they depended on these.");
+
+  static final Option HOLD = Option.flag("--hold", "Hold the tasks until 'mosq release'.");
 
   private final CommandContext context;
 
@@ -34,26 +39,34 @@ final class RetryCommand {
 
   static int run(CommandContext context) {
     RetryCommand command = new RetryCommand(context);
+    JsonValue changes = UpdateOptions.changes(context);
     List<String> operands = context.arguments().operands();
     List<String> ids =
         JobIds.resolve(context, operands, /* keepTaskRanges= */ true, command::select);
     if (operands.contains("all")) {
       JobControlCommands.confirm(context, "retry all your jobs?");
     }
+    Set<String> namedIds = Set.copyOf(ids);
     if (context.arguments().has(DEPENDENTS)) {
       ids.addAll(CancelledDependents.find(context, ids));
     }
     int status =
         JobControlCommands.applyToJobs(
-            context, ids, "retry", command::body, /* lookupFailures= */ List.of());
+            context,
+            ids,
+            "retry",
+            id -> command.body(id, namedIds.contains(id) ? changes.members() : Map.of()),
+            /* lookupFailures= */ List.of());
     if (!context.arguments().has(DEPENDENTS) && context.format().isHumanReadable()) {
       CancelledDependents.printHint(context, ids);
     }
     return status;
   }
 
-  private JsonValue body(String id) {
-    return new JsonValue.Members()
+  private JsonValue body(String id, Map<String, JsonValue> changes) {
+    JsonValue.Members body = new JsonValue.Members();
+    body.entries().putAll(changes);
+    return body.put("hold", context.arguments().has(HOLD) ? true : null)
         .put("failed_only", context.arguments().has(FAILED) || unfinishedArrayIds.contains(id))
         .put("running", context.arguments().has(RUNNING) ? true : null); // older nodes lack it
   }

@@ -76,6 +76,9 @@ final class ShareCommand {
         parts.add(limits.text(state) + " " + state);
       }
     }
+    if (limits.has("time_seconds")) {
+      parts.add(Units.formatDuration(limits.number("time_seconds")) + " per task");
+    }
     return String.join(", ", parts);
   }
 

@@ -1,6 +1,5 @@
 package dev.mosey.tools.queue;
 
-import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.command.CommandContext;
@@ -9,7 +8,7 @@ import dev.mosey.tools.submit.SubmitCommand;
 import dev.mosey.tools.submit.SubmitOptions;
 import java.util.List;
 
-/** The options of {@code mosq update}, most of which it shares with {@code mosq submit}. */
+/** The options with which {@code mosq update} and {@code mosq retry} change a job. */
 final class UpdateOptions {
   private static final List<String> DEPENDENCY_FIELDS =
       List.of("after", "after_any", "after_not_ok", "after_start");
@@ -40,6 +39,7 @@ final class UpdateOptions {
       SubmitOptions.GPU_TYPE,
       SubmitOptions.EXCLUSIVE,
       SubmitOptions.RETRIES,
+      SubmitOptions.MAX_FAILURES,
       SubmitOptions.BEGIN,
       SubmitOptions.ON,
       SubmitOptions.NOT,
@@ -61,10 +61,6 @@ final class UpdateOptions {
     context.arguments().all(CLEAR).forEach(field -> clear(body, field));
     SubmitCommand.updatableFields(context).entries().forEach(body::put);
     body.put("max_running", context.arguments().number(MAX_RUNNING, 0, Integer.MAX_VALUE));
-    if (body.entries().isEmpty()) {
-      throw Failure.usage(
-          "nothing to change", "add an option, e.g. mosq update alpha.17 --time-limit 2h");
-    }
     return body;
   }
 

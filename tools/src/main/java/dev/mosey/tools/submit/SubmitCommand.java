@@ -7,6 +7,7 @@ import static dev.mosey.tools.submit.SubmitOptions.EXCLUSIVE;
 import static dev.mosey.tools.submit.SubmitOptions.GPU_TYPE;
 import static dev.mosey.tools.submit.SubmitOptions.SINGLETON;
 
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parsed;
@@ -307,6 +308,11 @@ public final class SubmitCommand {
         "after_each",
         arguments.has(AFTER_EACH) ? JobIds.resolveOne(context, arguments.text(AFTER_EACH)) : null);
     body.put("begin", context.beginTime(BEGIN));
+    Long failuresMax = arguments.number(SubmitOptions.MAX_FAILURES, 0, 1_000_000);
+    if (failuresMax != null) {
+      body.put(
+          "options", new JsonValue.Members().put(JobOptions.MAX_FAILURES, failuresMax.toString()));
+    }
     return body;
   }
 

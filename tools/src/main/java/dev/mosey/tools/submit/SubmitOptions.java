@@ -89,6 +89,11 @@ public final class SubmitOptions {
           "Kill and fail a task that neither uses CPU nor writes output for this long.");
   public static final Option RETRIES =
       Option.value("--retries", "N", "Retry a failed task up to N times.");
+  public static final Option MAX_FAILURES =
+      Option.value(
+          "--max-failures",
+          "N",
+          "Cancel an array's pending tasks once N tasks have failed; 0 means no limit.");
   static final Option RETRY_MEMORY =
       Option.value(
           "--retry-memory", "xN", "Multiply the memory request by N on each retry, e.g. x2.");
@@ -231,7 +236,7 @@ public final class SubmitOptions {
     return submit
         .optionGroup(
             "Common options", NAME, CORES, MEMORY, TIME_LIMIT, NEED, AFTER, SCRIPT, WAIT, FOLLOW)
-        .optionGroup("Job arrays", ARRAY, EACH_LINE, NULL, EACH, CHUNK)
+        .optionGroup("Job arrays", ARRAY, EACH_LINE, NULL, EACH, CHUNK, MAX_FAILURES)
         .optionGroup(
             "When and where to start",
             PRIORITY,

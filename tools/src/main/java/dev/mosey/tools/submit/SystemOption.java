@@ -37,6 +37,8 @@ public final class SystemOption {
               + ": expected home or host",
           /* hint= */ null);
     }
-    body.put("options", new JsonValue.Members().put(JobOptions.SYSTEM, value));
+    JsonValue.Members options = new JsonValue.Members().put(JobOptions.SYSTEM, value);
+    options.entries().putAll(body.get("options").members());
+    body.put("options", options);
   }
 }

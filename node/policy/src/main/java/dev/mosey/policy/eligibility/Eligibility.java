@@ -106,7 +106,7 @@ public final class Eligibility {
     if (options.snapshot() == null) {
       return NodeReasons.keptHome(home, options.keptHomeReason());
     }
-    if (node.totalAmount(CopyStatus.SUPPORT) == 0) {
+    if (node.totalAmount(Resources.VERSION_0_3) == 0) {
       return NodeReasons.NO_SNAPSHOTS;
     }
     List<CopyStatus> copies = node.copies();

@@ -49,6 +49,7 @@ final class CommandBatch {
   private final Set<NodeName> reportingNodes = new LinkedHashSet<>();
   private final Map<HostId, Set<ProcessId>> changedTasksByHost = new LinkedHashMap<>();
   private final Set<TaskKey> poisonSuspects = new LinkedHashSet<>();
+  private final Set<Job> jobsWithFailures = new LinkedHashSet<>();
   private boolean queueChanged;
   private final Set<NodeName> unreachableHosts = new TreeSet<>();
 
@@ -82,6 +83,10 @@ final class CommandBatch {
     if (!(decision.reply() instanceof BooksReply.Refused)) {
       updateTransientState(command);
     }
+    for (Job job : jobsWithFailures) {
+      FailureLimit.enforce(job, now).forEach(this::apply);
+    }
+    jobsWithFailures.clear();
   }
 
   /** Cancels the tasks that users cancelled on the host, even if they have moved on since. */
@@ -253,7 +258,10 @@ final class CommandBatch {
       }
       case BooksEvent.Opened e -> {}
       case BooksEvent.Submitted e -> onQueued(e.spec());
-      case BooksEvent.Updated e -> onQueued(e.spec());
+      case BooksEvent.Updated e -> {
+        onQueued(e.spec());
+        markTasksChanged(e.job(), /* tasks= */ null);
+      }
       case BooksEvent.SingletonChecked e -> queueChanged = true;
       case BooksEvent.Held e -> {
         queueChanged = true;
@@ -320,6 +328,8 @@ final class CommandBatch {
     Job job = books.job(e.job());
     if (job == null || job.isEnded()) {
       links.onJobFinished(e.job());
+    } else if (FailureLimit.isFailure(e.outcome())) {
+      jobsWithFailures.add(job);
     }
   }
 

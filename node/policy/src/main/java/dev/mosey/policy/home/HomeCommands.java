@@ -32,7 +32,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * Computes the events and the reply for a command. Reads the job records and the host state without
@@ -73,7 +72,9 @@ final class HomeCommands {
           ifUnfinished(release.job(), job -> Holds.release(job, release.tasks(), now));
       case BooksCommand.Update update ->
           ifUnfinished(
-              update.job(), job -> new UpdateAdmission(books, links, now).decide(job, update));
+              update.job(),
+              job ->
+                  new UpdateAdmission(books, links, now).decide(job, update, /* isRetry= */ false));
       case BooksCommand.SingletonClaims answer ->
           new SingletonResolver(books, links).decide(answer);
       case BooksCommand.Prioritise(long jobNumber, int priority) ->
@@ -87,7 +88,7 @@ final class HomeCommands {
               jobNumber,
               job -> new BooksEvent.Ordered(jobNumber, job.priority(), books.lastRank() + 1));
       case BooksCommand.RunNow(long jobNumber) -> ifUnfinished(jobNumber, this::runNow);
-      case BooksCommand.Retry retry -> retry(retry);
+      case BooksCommand.Retry retry -> new Retries(books, links, now).decide(retry);
       case BooksCommand.Signal signal -> signal(signal);
       case BooksCommand.Freeze(long jobNumber, var tasks) ->
           freezeOrders().freeze(jobNumber, tasks);
@@ -279,59 +280,6 @@ final class HomeCommands {
                     /* startedAt= */ 0,
                     now.epochMillis())));
     return events;
-  }
-
-  private Decision retry(BooksCommand.Retry retry) {
-    Job job = books.job(retry.job());
-    if (job == null) {
-      return notFound(retry.job());
-    }
-    if (job.spec().attached() != null) {
-      return Decision.refused(
-          "not-attached",
-          "cannot retry " + books.home() + "." + job.number() + ": the job was started by mosrun",
-          "run the mosrun command again");
-    }
-    Predicate<Outcome> shouldRetry =
-        outcome -> !retry.failedOnly() || outcome == Outcome.FAILED || outcome == Outcome.LOST;
-    List<Run> selection = selection(job, retry.tasks());
-    TaskRangeSet tasksToRetry = new TaskRangeSet();
-    job.tasksByExit()
-        .forEach(
-            (exit, ranges) -> {
-              if (shouldRetry.test(exit.outcome())) {
-                selection.forEach(range -> ranges.within(range).forEach(tasksToRetry::add));
-              }
-            });
-    for (TaskState taskState : job.taskStates()) {
-      boolean isSelected =
-          selection.stream().anyMatch(range -> contains(range, taskState.position()));
-      boolean isRetryable =
-          taskState.ending() != null && shouldRetry.test(taskState.ending().outcome());
-      if (isSelected
-          && (isRetryable
-              || retry.includeRunning() && taskState.isPlaced() && !taskState.again())) {
-        tasksToRetry.add(taskState.position());
-      }
-    }
-    if (tasksToRetry.isEmpty()) {
-      return Decision.done(0, List.of());
-    }
-    if (books.liveTasks() + tasksToRetry.size() > books.limits().tasksMax()) {
-      return Decision.refused(
-          "too-many",
-          "the queue of " + books.home() + " is full: " + books.liveTasks() + " tasks",
-          "wait until some tasks have finished");
-    }
-    return Decision.done(
-        tasksToRetry.size(),
-        List.of(
-            new BooksEvent.Retried(
-                job.number(),
-                tasksToRetry.ranges(),
-                now.epochMillis(),
-                retry.includeRunning() ? true : null,
-                retry.attempts())));
   }
 
   private Decision signal(BooksCommand.Signal signal) {
@@ -546,6 +494,9 @@ final class HomeCommands {
   }
 
   static Decision alreadyFinished(Books books, long jobNumber) {
-    return Decision.refused("ended", books.home() + "." + jobNumber + " has already finished");
+    return Decision.refused(
+        "ended",
+        books.home() + "." + jobNumber + " has already finished",
+        "'mosq retry' runs it again, and accepts changed options");
   }
 }

@@ -259,7 +259,13 @@ final class OrdersWriter {
       return;
     }
     addFreezeOrder(taskState, guest, orders);
-    if (!hasStarted && books.job(task.job()).runsNow()) {
+    Job job = books.job(task.job());
+    if (job.wasUpdatedSincePlacement(task.position())) {
+      orders.add(
+          new Order.TimeLimit(
+              guest.id(), guest.incarnation(), job.specOf(task.position()).timeLimitMillis()));
+    }
+    if (!hasStarted && job.runsNow()) {
       // The task may have been prefetched before its job was promoted to an immediate start.
       orders.add(startOrder(task, taskState, guest.id(), link));
       return;

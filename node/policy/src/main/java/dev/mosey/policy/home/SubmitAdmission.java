@@ -28,10 +28,11 @@ final class SubmitAdmission {
   }
 
   Decision decide(BooksCommand.Submit submit) {
+    JobSpec spec = new UserQuota(books, links).withDefaultTimeLimit(submit.spec());
     JobId existingId = books.jobOfKey(submit.key());
     if (existingId != null) {
       Job existingJob = books.job(existingId.number());
-      if (existingJob != null && !existingJob.submittedSpec().asksTheSameAs(submit.spec())) {
+      if (existingJob != null && !existingJob.submittedSpec().asksTheSameAs(spec)) {
         return Decision.refused(
             "key-used",
             "this idempotency key was already used for a different job: " + existingId,
@@ -39,9 +40,9 @@ final class SubmitAdmission {
       }
       return new Decision(List.of(), new BooksReply.Accepted(existingId, /* isDuplicate= */ true));
     }
-    Decision refusal = validate(submit.spec());
+    Decision refusal = validate(spec);
     if (refusal == null) {
-      refusal = new UserQuota(books, links).checkSubmission(submit.spec());
+      refusal = new UserQuota(books, links).checkSubmission(spec);
     }
     if (refusal != null) {
       return refusal;
@@ -50,7 +51,7 @@ final class SubmitAdmission {
     return new Decision(
         List.of(
             new BooksEvent.Submitted(
-                jobNumber, submit.spec(), submit.key(), submit.held(), now.epochMillis())),
+                jobNumber, spec, submit.key(), submit.held(), now.epochMillis())),
         new BooksReply.Accepted(new JobId(books.home(), jobNumber), /* isDuplicate= */ false));
   }
 

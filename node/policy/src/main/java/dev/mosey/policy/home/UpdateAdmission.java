@@ -2,9 +2,11 @@ package dev.mosey.policy.home;
 
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.After;
@@ -34,10 +36,11 @@ final class UpdateAdmission {
     this.now = now;
   }
 
-  Decision decide(Job job, BooksCommand.Update update) {
+  /** Decides an update, which is part of a retry if that makes tasks pending again. */
+  Decision decide(Job job, BooksCommand.Update update, boolean isRetry) {
     List<BooksEvent> events = new ArrayList<>();
     if (!update.spec().equals(job.spec())) {
-      Decision refusal = validate(job, update);
+      Decision refusal = validate(job, update, isRetry);
       if (refusal != null) {
         return refusal;
       }
@@ -85,20 +88,30 @@ final class UpdateAdmission {
         .replaceAll(match -> match.group().equals("%x") ? literal : "%%");
   }
 
-  private Decision validate(Job job, BooksCommand.Update update) {
+  private Decision validate(Job job, BooksCommand.Update update, boolean isRetry) {
     JobId id = new JobId(books.home(), job.number());
     if (!update.base().equals(job.spec())) {
       return Decision.refused(
           "conflict", id + " was changed by another request at the same time", "try again");
     }
+    boolean isAllStarted = !isRetry && job.waiting().isEmpty();
+    if (update.spec().timeLimitMillis() != job.spec().timeLimitMillis()) {
+      Decision refusal = new UserQuota(books, links).checkTimeLimit(update.spec());
+      if (refusal == null && isAllStarted) {
+        refusal = checkRunningLimit(job, id, update.spec().timeLimitMillis());
+      }
+      if (refusal != null) {
+        return refusal;
+      }
+    }
     if (!update.needsPendingTasks()) {
       return null;
     }
-    if (job.waiting().isEmpty()) {
+    if (isAllStarted) {
       return Decision.refused(
           "not-pending",
           id + " has started, and this change applies only to pending tasks",
-          "a running job can change only its name, priority, array limit and comment");
+          "restart the job with the change: mosq retry --running " + id + " OPTION...");
     }
     Decision refusal = new SubmitAdmission(books, links, now).validateDependencies(update.spec());
     if (refusal != null) {
@@ -109,6 +122,27 @@ final class UpdateAdmission {
           "bad-request", "circular dependency: " + id + " would wait for itself");
     }
     return new UserQuota(books, links).checkTaskSize(update.spec());
+  }
+
+  private Decision checkRunningLimit(Job job, JobId id, long limitMillis) {
+    List<TaskState> tasks = HomeCommands.placedTasks(job, /* tasks= */ null);
+    if (tasks.stream()
+        .noneMatch(task -> Job.acceptsTimeLimit(job.specOf(task.position()), limitMillis))) {
+      return Decision.refused(
+          "not-pending",
+          id + " has no pending tasks, and the limit of running array tasks can only be extended");
+    }
+    boolean hasPassed =
+        job.spec().array() == null
+            && limitMillis > 0
+            && (job.spec().timeLimitMillis() == 0 || limitMillis < job.spec().timeLimitMillis())
+            && limitMillis <= new BooksView(books, links).runMillis(job, 0, now);
+    return hasPassed
+        ? Decision.refused(
+            "not-pending",
+            id + " has already run for more than " + ExitReasons.formatLimit(limitMillis),
+            "the limit counts from the start; to stop the job now, cancel it")
+        : null;
   }
 
   /** True if the specification depends on the job, directly or through other jobs of this home. */

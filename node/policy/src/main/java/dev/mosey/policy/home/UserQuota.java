@@ -6,6 +6,7 @@ import dev.mosey.policy.home.books.UserLimits;
 import dev.mosey.policy.home.books.UserLimits.Limit;
 import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.load.Loads;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.UserLoad;
@@ -118,12 +119,37 @@ final class UserQuota {
             "request fewer resources; run 'mosq share' to see the limits");
   }
 
+  /** Gives a job without a time limit the longest that its user may have. */
+  JobSpec withDefaultTimeLimit(JobSpec spec) {
+    long millisMax = spec.user() == null ? 0 : limits.limitFor(spec.user()).timeMillis();
+    return millisMax > 0 && spec.timeLimitMillis() == 0
+        ? spec.toBuilder().timeLimitMillis(millisMax).build()
+        : spec;
+  }
+
+  /** Returns a refusal if the time limit exceeds the user's, otherwise null. */
+  Decision checkTimeLimit(JobSpec spec) {
+    long millisMax = limits.limitFor(spec.user()).timeMillis();
+    return millisMax == 0 || (spec.timeLimitMillis() > 0 && spec.timeLimitMillis() <= millisMax)
+        ? null
+        : Decision.refused(
+            "user-limit",
+            "tasks of "
+                + spec.user()
+                + " may run for at most "
+                + ExitReasons.formatLimit(millisMax),
+            "request less time, or ask an administrator to raise mosd.books.each-user.time");
+  }
+
   /** Returns a refusal if the submission exceeds the user's limits, otherwise null. */
   Decision checkSubmission(JobSpec spec) {
     if (limits.isDisabled()) {
       return null;
     }
     Decision refusal = checkTaskSize(spec);
+    if (refusal == null) {
+      refusal = checkTimeLimit(spec);
+    }
     if (refusal != null) {
       return refusal;
     }

@@ -80,6 +80,9 @@ public sealed interface HostEffect {
   record SuspendWorkload(ProcessId id, int incarnation, boolean isSuspended)
       implements HostEffect {}
 
+  /** Replaces the workload's time limit; 0 removes it. */
+  record SetTimeLimit(ProcessId id, int incarnation, long limitMillis) implements HostEffect {}
+
   /** Resumes a paused workload. */
   record ResumeWorkload(ProcessId id, int incarnation) implements HostEffect {}
 

@@ -116,6 +116,22 @@ final class OrdersHandler {
       case Order.Freeze freeze ->
           new GuestFreezing(transition).onFreezeOrder(guest, freeze.frozen());
       case Order.Save save -> onCheckpoint(save, guest);
+      case Order.TimeLimit limit -> setTimeLimit(guest, limit.limitMillis());
+    }
+  }
+
+  private void setTimeLimit(Guest guest, long limitMillis) {
+    if (guest == null
+        || guest.spec() == null
+        || guest.phase().isTerminal()
+        || guest.spec().timeLimitMillis() == limitMillis) {
+      return;
+    }
+    transition.put(
+        guest.toBuilder().spec(guest.spec().toBuilder().timeLimitMillis(limitMillis).build()));
+    if (guest.bodyThere()) {
+      transition.addEffect(
+          new HostEffect.SetTimeLimit(guest.id(), guest.incarnation(), limitMillis));
     }
   }
 

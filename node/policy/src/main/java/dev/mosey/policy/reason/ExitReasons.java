@@ -38,15 +38,20 @@ public final class ExitReasons {
 
   /** The task ran longer than this limit. */
   public static Reason timeLimit(long limitMillis) {
-    String limit;
-    if (limitMillis % 3_600_000 == 0) {
-      limit = limitMillis / 3_600_000 + " h";
-    } else if (limitMillis % 60_000 == 0) {
-      limit = limitMillis / 60_000 + " min";
-    } else {
-      limit = BigDecimal.valueOf(limitMillis, 3).stripTrailingZeros().toPlainString() + " s";
-    }
+    String limit = formatLimit(limitMillis);
     return new Reason(Cause.TIME_LIMIT, "time limit of " + limit + " exceeded");
+  }
+
+  /** Formats a time limit in the largest unit that is exact. */
+  public static String formatLimit(long limitMillis) {
+
+    if (limitMillis % 3_600_000 == 0) {
+      return limitMillis / 3_600_000 + " h";
+    } else if (limitMillis % 60_000 == 0) {
+      return limitMillis / 60_000 + " min";
+    } else {
+      return BigDecimal.valueOf(limitMillis, 3).stripTrailingZeros().toPlainString() + " s";
+    }
   }
 
   /** The host measured more memory than the job requested. */
@@ -237,5 +242,10 @@ public final class ExitReasons {
   /** The job of a dependency has no task with this index. */
   public static Reason dependencyTaskUnknown(ProcessId task) {
     return new Reason(Cause.DEPENDENCY_FAILED, JobView.IN_VAIN + task + ", which does not exist");
+  }
+
+  /** Too many other tasks of the array have failed. */
+  public static Reason failureLimit(int limit) {
+    return new Reason(Cause.FAILURE_LIMIT, "the array reached --max-failures " + limit);
   }
 }

@@ -16,9 +16,6 @@ import java.util.stream.Stream;
  * @param percent the progress of a copy that is under way
  */
 public record CopyStatus(String home, String snapshot, State state, int percent) {
-  /** The resource of members that can run jobs in a snapshot. */
-  public static final String SUPPORT = "node:snapshots";
-
   private static final String PREFIX = "snapshot:";
 
   /** Nodes exchange these names. */

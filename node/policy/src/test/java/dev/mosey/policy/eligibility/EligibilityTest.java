@@ -74,7 +74,7 @@ class EligibilityTest {
           .isEqualTo(NodeReasons.NO_SNAPSHOTS);
       assertThat(
               Eligibility.of(spec)
-                  .allows(host.withTotalResources(Resources.NONE.with(CopyStatus.SUPPORT, 1))))
+                  .allows(host.withTotalResources(Resources.NONE.with(Resources.VERSION_0_3, 1))))
           .isEqualTo(state == CopyStatus.State.READY);
     }
     assertThat(

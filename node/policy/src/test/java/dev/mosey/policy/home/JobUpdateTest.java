@@ -16,10 +16,12 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.JobSpecBuilder;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.job.SlurmSpec;
+import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Report;
 import java.util.List;
 import java.util.Map;
@@ -128,5 +130,63 @@ class JobUpdateTest {
     home.place(job, BETA, 0);
     update(job, spec -> spec.name("new"));
     assertThat(job(job).spec().stdoutFile()).isEqualTo("/a_5%%-%%x-%j");
+  }
+
+  private BooksReply setLimit(long job, long millis) {
+    JobSpec base = job(job).spec();
+    return home.run(
+        new BooksCommand.Update(
+            job, base, base.toBuilder().timeLimitMillis(millis).build(), null, false));
+  }
+
+  @Test
+  void runningArrayTasksLimitOnlyGrowsAndIsResentAfterRestart() {
+    long job =
+        home.submit(
+            JobFixtures.job().array("1-2").spec().toBuilder().timeLimitMillis(60_000).build());
+    ProcessId id = new ProcessId(HOME, job, 1);
+    home.place(job, BETA, 0);
+    setLimit(job, 90_000);
+    setLimit(job, 70_000);
+    home.restart();
+    home.report(BETA, Report.Guest.of(id, 1, new Report.GuestState.Running(1, null)));
+    assertThat(home.effects())
+        .filteredOn(HomeEffect.SendOrders.class::isInstance)
+        .flatMap(effect -> ((HomeEffect.SendOrders) effect).orders().orders())
+        .contains(new Orders.Order.TimeLimit(id, 1, 90_000));
+    assertThat(job(job).specOf(1).timeLimitMillis()).isEqualTo(70_000);
+    home.place(job, BETA, 1);
+    assertThat(codeOf(setLimit(job, 1_000))).isEqualTo("not-pending");
+  }
+
+  @Test
+  void refusedChangeDoesNotRetry() {
+    long job = home.submit(JobFixtures.job().spec());
+    home.run(new BooksCommand.Cancel(job, null, "ann"));
+    JobSpec base = job(job).spec();
+    JobSpec cyclic = base.toBuilder().after(List.of(After.parse(After.Kind.OK, "alpha.1"))).build();
+    BooksCommand.Update change = new BooksCommand.Update(job, base, cyclic, null, true);
+    assertThat(
+            codeOf(home.run(new BooksCommand.Retry(job, null, false, false, null, change, false))))
+        .isEqualTo("bad-request");
+    assertThat(job(job).isEnded()).isTrue();
+  }
+
+  @Test
+  void failureLimitCancelsOnlyPendingTasksAndRetryRestoresThem() {
+    long job =
+        home.submit(
+            JobFixtures.job().array("1-9").spec().toBuilder()
+                .options(JobOptions.NONE.withFailuresMax(2))
+                .build());
+    List.of(0, 1, 2).forEach(position -> home.place(job, BETA, position));
+    home.report(BETA, Report.Guest.of(new ProcessId(HOME, job, 1), 1, exited(1)));
+    assertThat(job(job).waiting().size()).isEqualTo(6);
+    home.report(BETA, Report.Guest.of(new ProcessId(HOME, job, 2), 1, exited(2)));
+    assertThat(job(job).waiting().size()).isZero();
+    assertThat(job(job).taskState(2).cancelled()).isFalse();
+    home.restart();
+    home.run(new BooksCommand.Retry(job, null, true));
+    assertThat(job(job).waiting().size()).isEqualTo(8);
   }
 }

@@ -5,7 +5,6 @@ import dev.mosey.node.config.MachineSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.load.LinuxMachine;
 import dev.mosey.policy.host.Capacity;
-import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.job.Resources;
 import java.util.Map;
 import java.util.Set;
@@ -52,7 +51,7 @@ final class NodeCapacity {
                 cores,
                 Resources.PLACEHOLDER_SUPPORT,
                 Resources.PLENTY,
-                CopyStatus.SUPPORT,
+                Resources.VERSION_0_3,
                 Resources.PLENTY));
   }
 

@@ -76,7 +76,8 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, HostPolicySett
         section.integer("running"),
         section.integer("waiting"),
         section.number("cores"),
-        memory / MEGABYTE);
+        memory / MEGABYTE,
+        section.millis("time"));
   }
 
   private static BooksLimits.StartNow readStartNow(ConfigSection section) {

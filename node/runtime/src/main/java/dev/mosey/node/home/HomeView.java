@@ -42,6 +42,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -588,5 +589,14 @@ public final class HomeView {
 
   private static boolean isCancelled(TaskState task) {
     return task.cancelled() && !task.again();
+  }
+
+  /** Returns the nodes on which tasks of a job are placed. */
+  public Set<NodeName> hostsOf(long jobNumber) {
+    return Stream.ofNullable(books.job(jobNumber))
+        .flatMap(job -> job.taskStates().stream())
+        .filter(TaskState::isPlaced)
+        .map(task -> task.host().node())
+        .collect(Collectors.toSet());
   }
 }

@@ -86,6 +86,7 @@ final class OrderPages {
       case Order.Moved moved -> ORDER_BYTES;
       case Order.Drop drop -> ORDER_BYTES;
       case Order.Freeze freeze -> ORDER_BYTES;
+      case Order.TimeLimit limit -> ORDER_BYTES;
       case Order.Save save -> ORDER_BYTES + textBytes(save.request());
     };
   }

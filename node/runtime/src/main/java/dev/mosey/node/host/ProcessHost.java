@@ -541,6 +541,8 @@ public final class ProcessHost {
           sendToGuest(id, incarnation, new ProcessCommand.Checkpoint());
       case HostEffect.SuspendWorkload(var id, var incarnation, var suspended) ->
           sendToGuest(id, incarnation, new ProcessCommand.SetSuspended(suspended));
+      case HostEffect.SetTimeLimit(var id, var incarnation, var limitMillis) ->
+          sendToGuest(id, incarnation, new ProcessCommand.SetTimeLimit(limitMillis));
       case HostEffect.ResumeWorkload resume ->
           sendToGuest(resume.id(), resume.incarnation(), new ProcessCommand.Resume());
       case HostEffect.StopWorkload stop ->

@@ -231,6 +231,7 @@ final class HostNode {
           return checkpoint(e, now);
         }
       }
+      case HostEffect.SetTimeLimit e -> {}
       case HostEffect.ResumeWorkload e -> {
         ModelWorkload workload = findWorkload(e.id(), e.incarnation());
         if (workload != null) {

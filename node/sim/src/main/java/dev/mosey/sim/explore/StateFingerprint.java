@@ -403,6 +403,7 @@ final class StateFingerprint {
       case Orders.Order.SignalSteps signal -> add(8);
       case Orders.Order.Freeze freeze -> add(freeze.frozen() ? 9 : 10);
       case Orders.Order.Save save -> add(11);
+      case Orders.Order.TimeLimit limit -> add(12);
     }
   }
 

@@ -37,7 +37,7 @@ public final class JobUpdate {
   public static final String HELP =
       "'update JobId=ID KEY=VALUE...' changes a job, or all pending tasks of an array. JobName,"
           + " Comment, Account, QOS, Nice, Requeue and ArrayTaskThrottle can change at any time,"
-          + " and Priority=0 holds the job. A pending job also takes TimeLimit (with += and -=),"
+          + " as can TimeLimit (with += and -=). Priority=0 holds the job. A pending job takes"
           + " StartTime, Dependency, Partition, Features, ReqNodeList, ExcNodeList, NumCPUs,"
           + " MinCPUsNode, NumTasks, CPUsPerTask, MinMemoryNode, MinMemoryCPU, Gres and"
           + " OverSubscribe. An empty value clears a list.";

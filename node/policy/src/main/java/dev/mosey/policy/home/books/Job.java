@@ -230,6 +230,15 @@ public final class Job implements ListSortKey {
         replacedSpecs.byPlacedTask().putIfAbsent(task.position(), spec);
       }
     }
+    if (newSpec.timeLimitMillis() != spec.timeLimitMillis()) {
+      replacedSpecs
+          .byPlacedTask()
+          .replaceAll(
+              (_, placed) ->
+                  acceptsTimeLimit(placed, newSpec.timeLimitMillis())
+                      ? placed.toBuilder().timeLimitMillis(newSpec.timeLimitMillis()).build()
+                      : placed);
+    }
     List<TaskRangeSet> previous = List.copyOf(satisfiedByDependency);
     satisfiedByDependency.clear();
     for (After dependency : newSpec.after()) {
@@ -242,6 +251,18 @@ public final class Job implements ListSortKey {
     }
     spec = newSpec;
     refreshReady();
+  }
+
+  /** True if a new time limit applies to a placed task. An array task's limit only grows. */
+  public static boolean acceptsTimeLimit(JobSpec placed, long limitMillis) {
+    return placed.array() == null
+        || limitMillis == 0
+        || (placed.timeLimitMillis() != 0 && limitMillis >= placed.timeLimitMillis());
+  }
+
+  /** True if the task's host may have an outdated specification. */
+  public boolean wasUpdatedSincePlacement(int position) {
+    return replacedSpecs != null && replacedSpecs.byPlacedTask().containsKey(position);
   }
 
   /** True for a singleton job whose turn has not come. */

@@ -31,10 +31,16 @@ public record UserLimits(Limit defaultLimit, Map<String, Limit> users) {
    * @param waiting the maximum number of pending tasks
    * @param cores the maximum total cores of running tasks
    * @param memoryMb the maximum total memory requested by running tasks
+   * @param timeMillis the longest time limit, which is also the default
    */
-  public record Limit(int running, int waiting, double cores, long memoryMb) {
+  public record Limit(int running, int waiting, double cores, long memoryMb, long timeMillis) {
     /** No limits. */
     public static final Limit NONE = new Limit(0, 0, 0, 0);
+
+    /** Creates limits that allow any run time. */
+    public Limit(int running, int waiting, double cores, long memoryMb) {
+      this(running, waiting, cores, memoryMb, 0);
+    }
 
     /** Returns how many more tasks of this size may start, given the user's current load. */
     public int allowedTasks(Resources request, UserLoad load) {
@@ -56,7 +62,8 @@ public record UserLimits(Limit defaultLimit, Map<String, Limit> users) {
               running == 0 ? null : running,
               waiting == 0 ? null : waiting,
               cores == 0 ? null : cores,
-              memoryMb == 0 ? null : memoryMb);
+              memoryMb == 0 ? null : memoryMb,
+              timeMillis == 0 ? null : timeMillis / 1000.0);
     }
 
     private static double tasksThatFit(double free, double perTask) {

@@ -125,17 +125,28 @@ public sealed interface BooksCommand {
    * @param failedOnly true to requeue only failed and lost tasks
    * @param includeRunning true to also terminate and requeue running tasks
    * @param attempts the attempts so far if a single finished task is selected, otherwise null
+   * @param update a change to the job that takes effect together with the retry, or null
+   * @param held true to hold the requeued tasks
    */
   record Retry(
       long job,
       List<Run> tasks,
       boolean failedOnly,
       boolean includeRunning,
-      List<PastAttempt> attempts)
+      List<PastAttempt> attempts,
+      Update update,
+      boolean held)
       implements BooksCommand {
     /** Creates a retry that keeps no earlier attempts. */
     public Retry(long job, List<Run> tasks, boolean failedOnly, boolean includeRunning) {
-      this(job, tasks, failedOnly, includeRunning, /* attempts= */ null);
+      this(
+          job,
+          tasks,
+          failedOnly,
+          includeRunning,
+          /* attempts= */ null,
+          /* update= */ null,
+          /* held= */ false);
     }
 
     /** Creates a retry that leaves running tasks alone. */

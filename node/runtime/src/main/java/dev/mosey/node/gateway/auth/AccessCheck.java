@@ -217,7 +217,7 @@ public final class AccessCheck {
       Requester requester, Route route, ApiRequest request, String id) {
     Principal principal = requester.principal();
     Permission permission = route.permission();
-    if (route.accessRule() == AccessRule.PRIORITY) {
+    if (route.accessRule() == AccessRule.PRIORITY && request.body().length > 0) {
       Integer priority = request.parseBody(JobsApi.RequestBody.Priority.class).priority();
       AccessPolicy.checkPriority(principal, priority).ifPresent(AccessCheck::deny);
     }

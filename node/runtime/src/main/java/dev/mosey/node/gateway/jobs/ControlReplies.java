@@ -32,7 +32,7 @@ public final class ControlReplies {
   }
 
   /** Adds a warning, which may be null, to a successful response. */
-  static ApiResponse withWarning(ApiResponse response, String warning) {
+  public static ApiResponse withWarning(ApiResponse response, String warning) {
     return warning == null
         ? response
         : ApiResponse.ok(Json.parse(response.body(), ObjectNode.class).put("warning", warning));
@@ -62,7 +62,7 @@ public final class ControlReplies {
         : "released " + tasks(count, "") + remainingObstacle(job);
   }
 
-  static String retried(int count, JobView job, boolean failedOnly) {
+  public static String retried(int count, JobView job, boolean failedOnly) {
     if (count == 0) {
       return failedOnly ? "no failed tasks to retry" : "no finished tasks to retry";
     }

@@ -15,17 +15,13 @@ import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.gateway.spec.SpecFields;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.TaskFilter;
-import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.policy.right.Permission;
 import dev.mosey.protocol.api.JobView;
-import dev.mosey.protocol.event.BooksEvent.PastAttempt;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
-import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.SignalTarget;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -38,8 +34,8 @@ import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Serves the routes that cancel, hold, reorder, retry and signal jobs. */
-final class JobControlApi {
+/** Serves the routes that cancel, hold, reorder and signal jobs. */
+public final class JobControlApi {
   private static final int SIGNAL_MAX = 64;
 
   private static final String FILTER_PROPERTIES =
@@ -69,18 +65,6 @@ final class JobControlApi {
            "additionalProperties": false}
           """);
 
-  private static final Schema RETRY_REQUEST =
-      new Schema(
-          """
-          {"type": "object",
-           "properties": {
-             "failed_only": {
-               "description": "For a job array, retry only the tasks that did not succeed",
-               "type": "boolean"},
-             "running": {"description": "Also kill and retry running tasks", "type": "boolean"}},
-           "additionalProperties": false}
-          """);
-
   private static final Schema SIGNAL_REQUEST =
       new Schema(
           """
@@ -102,8 +86,6 @@ final class JobControlApi {
   record CancelRequest(Boolean waitingOnly, String state, String host) {}
 
   record PriorityRequest(Integer priority) {}
-
-  record RetryRequest(Boolean failedOnly, Boolean running) {}
 
   record SignalRequest(
       Integer signal,
@@ -172,7 +154,7 @@ final class JobControlApi {
         action("priority", OWNER, this::prioritise)
             .request(PRIORITY_REQUEST)
             .accessRule(AccessRule.PRIORITY));
-    api.add(action("retry", OWNER, this::retry).request(RETRY_REQUEST));
+
     api.add(action("signal", OWNER, this::signal).request(SIGNAL_REQUEST));
   }
 
@@ -251,65 +233,6 @@ final class JobControlApi {
         .thenApply(response -> ControlReplies.withWarning(response, warning));
   }
 
-  private CompletableFuture<ApiResponse> retry(ApiRequest request, TaskSelection id) {
-    RetryRequest body =
-        request.body().length > 0
-            ? request.parseBody(RetryRequest.class)
-            : new RetryRequest(/* failedOnly= */ false, /* running= */ false);
-    boolean failedOnly = Boolean.TRUE.equals(body.failedOnly());
-    boolean includeRunning = Boolean.TRUE.equals(body.running());
-    return reader
-        .find(id.job(), id.first())
-        .thenCompose(
-            before -> {
-              List<PastAttempt> attempts =
-                  before
-                      .filter(task -> id.first() == id.last())
-                      .map(JobControlApi::attemptsOf)
-                      .orElse(null);
-              return execute(
-                  id,
-                  (job, tasks) ->
-                      new BooksCommand.Retry(job, tasks, failedOnly, includeRunning, attempts),
-                  (count, job) -> ControlReplies.retried(count, job, failedOnly));
-            });
-  }
-
-  /** Returns all attempts of a finished task, or null for an array or an unfinished task. */
-  private static List<PastAttempt> attemptsOf(JobView task) {
-    if (task.array() != null || task.ended() == null) {
-      return null;
-    }
-    List<PastAttempt> attempts = new ArrayList<>();
-    for (JobView.Attempt past :
-        Objects.requireNonNullElse(task.attempts(), List.<JobView.Attempt>of())) {
-      attempts.add(
-          new PastAttempt(
-              NodeName.of(past.host()),
-              past.incarnation(),
-              past.started().toEpochMilli(),
-              past.ended().toEpochMilli(),
-              past.reason(),
-              past.cause()));
-    }
-    if (task.host() != null && task.started() != null && task.exit() != null) {
-      NodeName host = NodeName.of(task.host());
-      Reason reason =
-          JobView.State.of(task.state()) == JobView.State.DONE
-              ? InterruptionReasons.RESTART_REQUESTED
-              : InterruptionReasons.failed(host, task.exit());
-      attempts.add(
-          new PastAttempt(
-              host,
-              task.incarnation(),
-              task.started().toEpochMilli(),
-              task.ended().toEpochMilli(),
-              reason.text(),
-              reason.cause()));
-    }
-    return attempts;
-  }
-
   private CompletableFuture<ApiResponse> signal(ApiRequest request, TaskSelection id) {
     SignalRequest body = request.parseBody(SignalRequest.class);
     int signal = requireInRange(body.signal(), "signal", 1, SIGNAL_MAX);
@@ -368,7 +291,7 @@ final class JobControlApi {
    * @param command builds the command from the job's number and the selected positions
    * @param message describes the result, given the number of changed tasks and the job afterwards
    */
-  private CompletableFuture<ApiResponse> execute(
+  public CompletableFuture<ApiResponse> execute(
       TaskSelection id,
       BiFunction<Long, List<Run>, BooksCommand> command,
       BiFunction<Integer, JobView, String> message) {

@@ -142,14 +142,7 @@ public final class JobsApi {
     migrationExplainer.register(api);
     fileAccessExplainer.register(api);
     registerListings(api);
-    new JobControlApi(
-            this,
-            reader,
-            new StepLookup(clusterQueries),
-            new OlderHostSignals(
-                () -> clusterQueries.nodes(),
-                query -> reader.list(query, /* historyOnly= */ false)))
-        .register(api);
+    control().register(api);
     registerLookups(api);
   }
 
@@ -498,6 +491,16 @@ public final class JobsApi {
             part -> part.isEmpty() || query.hasUpdate(part.get(), isFinished(part.get().state())),
             deadline)
         .thenApply(part -> ApiResponse.ok(part.orElseThrow(() -> noSuchJob(id))));
+  }
+
+  /** Returns the part that runs commands on the local home's jobs. */
+  public JobControlApi control() {
+    return new JobControlApi(
+        this,
+        reader,
+        new StepLookup(clusterQueries),
+        new OlderHostSignals(
+            () -> clusterQueries.nodes(), query -> reader.list(query, /* historyOnly= */ false)));
   }
 
   /** The request bodies of job actions. */

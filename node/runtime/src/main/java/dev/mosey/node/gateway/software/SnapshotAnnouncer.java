@@ -11,7 +11,6 @@ import dev.mosey.node.home.HomeView;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.software.store.Snapshot;
 import dev.mosey.policy.partner.Partners;
-import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
@@ -160,7 +159,7 @@ final class SnapshotAnnouncer {
   private boolean isHost(MembershipView.Node node) {
     return node.reachable()
         && !cluster.isSelf(node.name())
-        && node.resources().get(CopyStatus.SUPPORT) > 0
+        && node.resources().get(Resources.VERSION_0_3) > 0
         && node.resources().get(Resources.NODE_CORES) > 0;
   }
 }

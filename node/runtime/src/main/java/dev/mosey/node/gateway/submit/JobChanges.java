@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.gateway.spec.SpecFields;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.job.ArraySpec;
@@ -30,9 +29,11 @@ final class JobChanges {
       List.of(
           "name",
           "priority",
+          "time_limit_seconds",
           MAX_RUNNING,
           "retries",
           "node_loss",
+          "options.max_failures",
           "slurm.comment",
           "slurm.account",
           "slurm.qos",
@@ -42,7 +43,6 @@ final class JobChanges {
   /** The fields that take effect only when a task starts. */
   private static final List<String> PENDING_FIELDS =
       List.of(
-          "time_limit_seconds",
           "resources",
           "exclusive",
           "gpu_type",
@@ -95,26 +95,26 @@ final class JobChanges {
             "'" + prefix + field.getKey() + "' must not be null",
             "use 0, false or an empty value to remove a setting");
       }
-      if (field.getKey().equals(SLURM)) {
-        addFields(field.getValue(), SLURM + ".");
+      if (field.getKey().equals(SLURM) || field.getKey().equals("options")) {
+        addFields(field.getValue(), field.getKey() + ".");
       } else {
         fields.add(prefix + field.getKey());
       }
     }
   }
 
-  static Schema schema() {
+  static ObjectNode schema() {
     ObjectNode schema =
         Json.MAPPER.createObjectNode().put("type", "object").put("additionalProperties", false);
     ObjectNode properties = schema.putObject("properties");
     Stream.concat(ANYTIME_FIELDS.stream(), PENDING_FIELDS.stream())
-        .map(field -> field.startsWith(SLURM + ".") ? SLURM : field)
+        .map(field -> field.replaceFirst("[.].*", ""))
         .forEach(field -> properties.putObject(field).put("description", "As in a submission"));
     properties
         .putObject(MAX_RUNNING)
         .put("type", "integer")
         .put("description", "How many tasks of an array may run at once; 0 for no limit");
-    return new Schema(schema.toString());
+    return schema;
   }
 
   /** Returns the names of the fields in the request. */
@@ -133,6 +133,13 @@ final class JobChanges {
   /** Returns the changed specification, or throws an {@link ApiException} for an invalid value. */
   JobSpec applyTo(JobSpec spec, Instant now) {
     JobSpecBuilder builder = SpecFields.update(spec, values, now).toBuilder();
+    if (values.options().hasClientOptions()) {
+      builder.options(
+          spec.options()
+              .withFailuresMax(
+                  SubmitRules.validateOptions(values.options(), spec.array() != null)
+                      .failuresMax()));
+    }
     if (maxRunning != null) {
       builder.array(withLimit(spec.array()));
     }

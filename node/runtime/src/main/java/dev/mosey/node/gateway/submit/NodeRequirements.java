@@ -4,7 +4,6 @@ import dev.mosey.node.cluster.MembershipView.Node;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.NodeProfile;
-import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
@@ -12,6 +11,7 @@ import dev.mosey.protocol.text.Nearest;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Checks a job against the names, sizes and versions of the cluster's nodes. */
@@ -73,7 +73,8 @@ final class NodeRequirements {
             || spec.after().stream().anyMatch(dependency -> dependency.task() != null);
     boolean isTooOld =
         (usesNewerFields && home.resources().get(Resources.PLACEHOLDER_SUPPORT) == 0)
-            || (spec.options().usesHomeSystem() && home.resources().get(CopyStatus.SUPPORT) == 0);
+            || ((spec.options().usesHomeSystem() || spec.options().failuresMax() > 0)
+                && home.resources().get(Resources.VERSION_0_3) == 0);
     if (home.member() && isTooOld) {
       throw ApiException.refused(
           "the home node "
@@ -81,5 +82,24 @@ final class NodeRequirements {
               + " runs an older Mosey that does not support all options of this job",
           "upgrade " + home.name() + ", or submit the job on a home node");
     }
+  }
+
+  /** Warns of a host that cannot apply a new time limit, or refuses if that leaves no effect. */
+  static Optional<String> checkTimeLimitChange(JobSpec spec, List<Node> hosts) {
+    for (Node host : hosts) {
+      if (!host.reachable()) {
+        return Optional.of(
+            host.name() + " is unreachable, and enforces the earlier time limit until it is back");
+      }
+      if (host.resources().get(Resources.VERSION_0_3) == 0) {
+        String text =
+            "the older Mosey on " + host.name() + " cannot change the time limit of a running task";
+        if (spec.array() == null) {
+          throw ApiException.refused(text, "upgrade that node, which keeps its jobs running");
+        }
+        return Optional.of(text);
+      }
+    }
+    return Optional.empty();
   }
 }

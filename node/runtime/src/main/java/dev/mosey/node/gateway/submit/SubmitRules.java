@@ -129,7 +129,7 @@ public record SubmitRules(
             /* placeholders= */ null,
             expiryAction(request, leaseMode),
             /* submittedAtMillis= */ null,
-            validateOptions(request.options()));
+            validateOptions(request.options(), request.array() != null || entries != null));
     return withCheckpointLease(request, withLiveDefault(request, spec));
   }
 
@@ -181,9 +181,13 @@ public record SubmitRules(
     }
   }
 
-  private static JobOptions validateOptions(JobOptions options) {
+  static JobOptions validateOptions(JobOptions options, boolean isArray) {
     try {
       options.validate();
+      if (!isArray && options.failuresMax() > 0) {
+        throw ApiException.refused(
+            "--max-failures applies only to job arrays", "use --retries N for a single task");
+      }
       return options;
     } catch (IllegalArgumentException e) {
       throw ApiException.refused(e.getMessage(), "correct the option, or upgrade this node");

@@ -14,6 +14,8 @@ import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobId;
@@ -60,9 +62,10 @@ public final class UpdateApi {
   public void register(Api api) {
     api.add(
         Route.post("jobs/{id}/update", OWNER, this::route)
-            .request(JobChanges.schema())
+            .request(new Schema(JobChanges.schema().toString()))
             .response(ControlReplies.SCHEMA)
             .accessRule(AccessRule.PRIORITY));
+    new RetryApi(jobs, this).register(api);
   }
 
   private CompletableFuture<ApiResponse> route(ApiRequest request, List<String> captures) {
@@ -101,26 +104,37 @@ public final class UpdateApi {
           "single array tasks cannot be updated",
           "specify the whole job to update its pending tasks: " + id.job());
     }
+    List<String> fields = new JobChanges(request).fields();
+    return prepare(request, id)
+        .thenCompose(
+            update -> checkHosts(update).thenCompose(note -> apply(id, update, fields, note)));
+  }
+
+  /** Validates the changes in a request, and returns the command for the home. */
+  CompletableFuture<BooksCommand.Update> prepare(ApiRequest request, TaskSelection id) {
     return numbers
         .resolveDependencies(request, SubmitApi.dependencies(new JobChanges(request).values()))
         .orElseGet(() -> CompletableFuture.completedFuture(request))
         .thenCompose(
             resolved ->
-                currentSpec(id).thenCompose(base -> update(id, base, new JobChanges(resolved))));
+                currentSpec(id).thenCompose(base -> toCommand(id, base, new JobChanges(resolved))));
   }
 
   private CompletableFuture<JobSpec> currentSpec(TaskSelection id) {
-    return jobs.requireJob(id)
+    return jobs.requireJob(new TaskSelection(id.job(), ProcessId.SINGLE, ProcessId.SINGLE))
         .thenCompose(job -> queries.queryHome(view -> view.spec(id.job().number())))
         .thenApply(
             spec ->
                 spec.orElseThrow(
                     () ->
                         new ApiException(
-                            409, "ended", id.job() + " has already finished", /* hint= */ null)));
+                            409,
+                            "ended",
+                            id.job() + " has already finished",
+                            "submit the job again")));
   }
 
-  private CompletableFuture<ApiResponse> update(
+  private CompletableFuture<BooksCommand.Update> toCommand(
       TaskSelection id, JobSpec base, JobChanges changes) {
     JobSpec spec = changes.applyTo(base, clock.instant());
     if (changes.needsPendingTasks()) {
@@ -131,15 +145,41 @@ public final class UpdateApi {
             .filter(dependency -> !base.after().contains(dependency))
             .map(After::job)
             .toList();
-    BooksCommand command =
+    BooksCommand.Update command =
         new BooksCommand.Update(
             id.job().number(),
             base,
             spec,
             changes.values().priority(),
             changes.needsPendingTasks());
-    return checkDependencies(id.job(), added)
-        .thenCompose(ignored -> jobs.askHome(command))
+    return checkDependencies(id.job(), added).thenApply(_ -> command);
+  }
+
+  /** Returns a warning about the running tasks that keep their earlier time limit. */
+  private CompletableFuture<Optional<String>> checkHosts(BooksCommand.Update update) {
+    long limitMillis = update.spec().timeLimitMillis();
+    if (limitMillis == update.base().timeLimitMillis()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return queries
+        .queryHome(view -> view.hostsOf(update.job()))
+        .thenApply(
+            hosts ->
+                hosts.isEmpty() || Job.acceptsTimeLimit(update.base(), limitMillis)
+                    ? NodeRequirements.checkTimeLimitChange(
+                        update.spec(),
+                        clusterQueries.nodes().stream()
+                            .filter(node -> hosts.contains(node.name()))
+                            .toList())
+                    : Optional.of("running tasks with a longer time limit keep it"));
+  }
+
+  private CompletableFuture<ApiResponse> apply(
+      TaskSelection id,
+      BooksCommand.Update update,
+      List<String> fields,
+      Optional<String> hostWarning) {
+    return jobs.askHome(update)
         .thenApply(ControlReplies::changedTasks)
         .thenCompose(
             count ->
@@ -150,9 +190,10 @@ public final class UpdateApi {
                                 job,
                                 count,
                                 ControlReplies.updated(
-                                    count, job, changes.fields(), changes.needsPendingTasks()))))
+                                    count, job, fields, update.needsPendingTasks()))))
         .thenCombine(
-            warning(base, spec),
+            warning(update.base(), update.spec())
+                .thenApply(warning -> hostWarning.or(() -> warning)),
             (body, warning) ->
                 ApiResponse.ok(warning.map(text -> body.put("warning", text)).orElse(body)));
   }
@@ -199,7 +240,7 @@ public final class UpdateApi {
                     checkCycle(job, views.stream().flatMap(Optional::stream).toList(), visited));
   }
 
-  private CompletableFuture<Optional<String>> warning(JobSpec base, JobSpec spec) {
+  CompletableFuture<Optional<String>> warning(JobSpec base, JobSpec spec) {
     // A job that names its nodes may have been accepted without the directory check.
     boolean hasUncheckedNodes =
         spec.origin() == null

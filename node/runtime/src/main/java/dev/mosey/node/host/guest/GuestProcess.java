@@ -113,6 +113,7 @@ public final class GuestProcess {
   private final TerminationTracker termination;
   private Workload workload;
   private long deadlineBootMillis;
+  private long limitMillis;
   private int stopCount;
   private long cpuMillis;
   private long rssBytes;
@@ -147,6 +148,7 @@ public final class GuestProcess {
     this.id = start.id();
     this.incarnation = start.incarnation();
     this.deadlineBootMillis = start.deadlineBootMillis();
+    this.limitMillis = start.spec() == null ? 0 : start.spec().timeLimitMillis();
     this.startOffsets = startOffsets;
     this.outbox =
         new Outbox(
@@ -282,6 +284,7 @@ public final class GuestProcess {
         message ->
             switch (message) {
               case ProcessCommand.Ready ready -> startWorkload(ready);
+              case ProcessCommand.SetTimeLimit limit -> setTimeLimit(limit.limitMillis());
               case ProcessCommand.SetLease lease -> {
                 deadlineBootMillis = lease.deadlineBootMillis();
                 yield Behaviors.same();
@@ -374,6 +377,7 @@ public final class GuestProcess {
                 yield Behaviors.same();
               }
               case LeaseDeadline ignored -> watchLease();
+              case ProcessCommand.SetTimeLimit limit -> setTimeLimit(limit.limitMillis());
               case ProcessCommand.Signal signal -> signal(signal);
               case ProcessCommand.Checkpoint ignored -> {
                 workload.checkpoint();
@@ -518,7 +522,9 @@ public final class GuestProcess {
 
   /** Schedules the time limit and its warning, unless the task is suspended or has not started. */
   private void scheduleTimeLimit() {
-    long limitMillis = start.spec().timeLimitMillis();
+    timers.cancel(new TimeLimit());
+    timers.cancel(new TimeLimitWarning(start.spec().slurm()));
+
     if (limitMillis > 0
         && !suspension.isSuspended()
         && startMonotonicMillis != 0
@@ -527,6 +533,14 @@ public final class GuestProcess {
       timers.startSingleTimer(new TimeLimit(), Duration.ofMillis(Math.max(1, remainingMillis)));
       scheduleWarning(start.spec().slurm(), remainingMillis);
     }
+  }
+
+  private Behavior<ProcessCommand> setTimeLimit(long newLimitMillis) {
+    // A program that was warned of the earlier limit needs a warning of the later one too.
+    isWarningSent &= newLimitMillis != 0 && newLimitMillis < limitMillis;
+    limitMillis = newLimitMillis;
+    scheduleTimeLimit();
+    return Behaviors.same();
   }
 
   private long runMillis() {
@@ -548,8 +562,7 @@ public final class GuestProcess {
 
   private void setObstacle(Obstacle obstacle, boolean isPresent) {
     if (suspension.set(obstacle, isPresent, monotonicMillis())) {
-      timers.cancel(new TimeLimit());
-      timers.cancel(new TimeLimitWarning(start.spec().slurm()));
+
       scheduleTimeLimit();
     }
   }
@@ -723,6 +736,7 @@ public final class GuestProcess {
               case ProcessCommand.Resume ignored -> Behaviors.same();
               case ProcessCommand.Stop ignored -> Behaviors.same();
               case ProcessCommand.SetLease ignored -> Behaviors.same();
+              case ProcessCommand.SetTimeLimit ignored -> Behaviors.same();
               case ProcessCommand.Signal ignored -> Behaviors.same();
               case ProcessCommand.ConfirmLease ignored -> Behaviors.same();
               case ProcessCommand.Checkpoint ignored -> Behaviors.same();

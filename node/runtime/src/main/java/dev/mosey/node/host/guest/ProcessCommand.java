@@ -63,6 +63,9 @@ public sealed interface ProcessCommand {
   /** Sets the lease deadline on the boot clock; {@link Long#MAX_VALUE} means no lease. */
   record SetLease(long deadlineBootMillis) implements ProcessCommand {}
 
+  /** Replaces the time limit; 0 removes it. */
+  record SetTimeLimit(long limitMillis) implements ProcessCommand {}
+
   /** Asks for proof that the keeper has the latest deadline. */
   record ConfirmLease(long shortLeaseId) implements ProcessCommand {}
 

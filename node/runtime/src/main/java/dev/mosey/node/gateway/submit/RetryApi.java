@@ -1,0 +1,151 @@
+package dev.mosey.node.gateway.submit;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mosey.node.gateway.jobs.ControlReplies;
+import dev.mosey.node.gateway.jobs.JobsApi;
+import dev.mosey.node.gateway.query.TaskSelection;
+import dev.mosey.node.gateway.route.AccessRule;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.reason.InterruptionReasons;
+import dev.mosey.policy.right.Permission;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.event.BooksEvent.PastAttempt;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.json.Json;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves the route that runs tasks again. Its body may also have the fields of an update. */
+final class RetryApi {
+  private static final Map<String, String> FLAGS =
+      new TreeMap<>(
+          Map.of(
+              "failed_only",
+              "For a job array, retry only the tasks that did not succeed",
+              "running",
+              "Also kill and retry running tasks",
+              "hold",
+              "Hold the requeued tasks"));
+
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record RetryRequest(Boolean failedOnly, Boolean running, Boolean hold) {}
+
+  private final JobsApi jobs;
+  private final UpdateApi updates;
+
+  RetryApi(JobsApi jobs, UpdateApi updates) {
+    this.jobs = jobs;
+    this.updates = updates;
+  }
+
+  void register(Api api) {
+    ObjectNode schema = JobChanges.schema();
+    FLAGS.forEach(
+        (name, text) ->
+            schema
+                .withObjectProperty("properties")
+                .putObject(name)
+                .put("description", text)
+                .put("type", "boolean"));
+    api.add(
+        Route.post("jobs/{id}/retry", Permission.OWNER, jobs.routeToHome(this::handle))
+            .request(new Schema(schema.toString()))
+            .response(ControlReplies.SCHEMA)
+            .accessRule(AccessRule.PRIORITY));
+  }
+
+  private CompletableFuture<ApiResponse> handle(ApiRequest original, TaskSelection id) {
+    ApiRequest request =
+        original.body().length > 0 ? original : original.withBody(Json.bytes(Map.of()));
+    RetryRequest flags = request.parseBody(RetryRequest.class);
+    ObjectNode changes = request.parseBody(ObjectNode.class).remove(FLAGS.keySet());
+    if (changes.isEmpty()) {
+      return retry(id, flags, /* update= */ null);
+    }
+    return updates
+        .prepare(request.withBody(Json.bytes(changes)), id)
+        .thenCompose(
+            update ->
+                retry(id, flags, update)
+                    .thenCombine(
+                        updates.warning(update.base(), update.spec()),
+                        (response, warning) ->
+                            ControlReplies.withWarning(
+                                response,
+                                warning.orElse(
+                                    id.isWholeJob()
+                                        ? null
+                                        : "the changes apply to all later starts of tasks of "
+                                            + id.job()))));
+  }
+
+  private CompletableFuture<ApiResponse> retry(
+      TaskSelection id, RetryRequest flags, BooksCommand.Update update) {
+    boolean failedOnly = Boolean.TRUE.equals(flags.failedOnly());
+    return jobs.find(id.job().process(id.first()))
+        .thenApply(
+            before ->
+                before.filter(_ -> id.first() == id.last()).map(RetryApi::attemptsOf).orElse(null))
+        .thenCompose(
+            attempts ->
+                jobs.control()
+                    .execute(
+                        id,
+                        (job, tasks) ->
+                            new BooksCommand.Retry(
+                                job,
+                                tasks,
+                                failedOnly,
+                                Boolean.TRUE.equals(flags.running()),
+                                attempts,
+                                update,
+                                Boolean.TRUE.equals(flags.hold())),
+                        (count, job) -> ControlReplies.retried(count, job, failedOnly)));
+  }
+
+  /** Returns all attempts of a finished task, or null for an array or an unfinished task. */
+  private static List<PastAttempt> attemptsOf(JobView task) {
+    if (task.array() != null || task.ended() == null) {
+      return null;
+    }
+    List<PastAttempt> attempts = new ArrayList<>();
+    for (JobView.Attempt past :
+        Objects.requireNonNullElse(task.attempts(), List.<JobView.Attempt>of())) {
+      attempts.add(
+          new PastAttempt(
+              NodeName.of(past.host()),
+              past.incarnation(),
+              past.started().toEpochMilli(),
+              past.ended().toEpochMilli(),
+              past.reason(),
+              past.cause()));
+    }
+    if (task.host() != null && task.started() != null && task.exit() != null) {
+      NodeName host = NodeName.of(task.host());
+      Reason reason =
+          JobView.State.of(task.state()) == JobView.State.DONE
+              ? InterruptionReasons.RESTART_REQUESTED
+              : InterruptionReasons.failed(host, task.exit());
+      attempts.add(
+          new PastAttempt(
+              host,
+              task.incarnation(),
+              task.started().toEpochMilli(),
+              task.ended().toEpochMilli(),
+              reason.text(),
+              reason.cause()));
+    }
+    return attempts;
+  }
+}

@@ -51,6 +51,7 @@ import java.util.Map;
  *     after migrations that did not pay off. Only for the responding node
  * @param allocated the cores, memory and named resources that tasks hold
  * @param copying the progress in percent of the snapshots that the node is copying, by home
+ * @param gpus the measured GPUs
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record NodeView(
@@ -86,8 +87,9 @@ public record NodeView(
     String closed,
     Double caution,
     Map<String, Double> allocated,
-    Map<String, Integer> copying) {
-  /** Creates the view as an older node sends it, without {@code copying}. */
+    Map<String, Integer> copying,
+    List<GpuView> gpus) {
+  /** Creates the view as an older node sends it, without {@code copying} and {@code gpus}. */
   public NodeView(
       String name,
       String state,
@@ -154,7 +156,8 @@ public record NodeView(
         closed,
         caution,
         allocated,
-        /* copying= */ null);
+        /* copying= */ null,
+        /* gpus= */ null);
   }
 
   /** Creates the view as an older node sends it, without {@code allocated}. */

@@ -30,6 +30,9 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** The key of {@link #failuresMax}. */
   public static final String MAX_FAILURES = "max_failures";
 
+  /** In a task's view, the indices of its GPUs, separated by commas. */
+  public static final String GPUS = "gpus";
+
   /** A job without such options. */
   public static final JobOptions NONE = new JobOptions(Map.of());
 
@@ -141,6 +144,18 @@ public record JobOptions(@JsonValue Map<String, String> values) {
       throw new IllegalArgumentException(
           "invalid max_failures '" + value + "': expected a number of tasks");
     }
+  }
+
+  /** Returns a copy with these {@link #GPUS}. */
+  public JobOptions withGpus(String indices) {
+    return with(GPUS, indices);
+  }
+
+  /** Returns a copy with the other's values added. */
+  public JobOptions plus(JobOptions other) {
+    Map<String, String> all = new TreeMap<>(values);
+    all.putAll(other.values);
+    return new JobOptions(all);
   }
 
   private static void checkSystem(String value) {

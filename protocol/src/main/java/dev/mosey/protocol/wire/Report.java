@@ -87,6 +87,7 @@ public record Report(
    *     host's clock; 0 if none
    * @param checkpointFailure the attempt's last failed checkpoint, or null
    * @param shortLease the ID of the {@link ShortLease} that the keeper enforces, or 0
+   * @param gpus the indices of the assigned GPUs, separated by commas, or null
    */
   public record Guest(
       ProcessId id,
@@ -97,7 +98,8 @@ public record Report(
       String progress,
       long wroteAtMillis,
       @JsonInclude(JsonInclude.Include.NON_NULL) CheckpointFailure checkpointFailure,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long shortLease) {
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long shortLease,
+      @JsonInclude(JsonInclude.Include.NON_NULL) String gpus) {
     /** Creates a guest with its job's full lease. */
     public Guest(
         ProcessId id,
@@ -117,7 +119,8 @@ public record Report(
           progress,
           wroteAtMillis,
           checkpointFailure,
-          /* shortLease= */ 0);
+          /* shortLease= */ 0,
+          /* gpus= */ null);
     }
 
     /** Creates a guest without failed checkpoints. */
@@ -151,7 +154,8 @@ public record Report(
           progress,
           wroteAtMillis,
           checkpointFailure,
-          shortLease);
+          shortLease,
+          gpus);
     }
 
     /** Creates a guest that has written no output. */

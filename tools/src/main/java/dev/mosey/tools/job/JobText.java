@@ -184,6 +184,11 @@ public record JobText(JsonValue json) {
     return command().isEmpty() ? name : name + ": " + command();
   }
 
+  /** Returns the indices of the task's GPUs, separated by commas, or null. */
+  public String gpus() {
+    return json.get(JobKey.OPTIONS).text(JobOptions.GPUS);
+  }
+
   /** Formats the requested memory like {@code 200M}. */
   public String memory() {
     double megabytes = json.get(JobKey.RESOURCES).number("memory_mb");

@@ -2,6 +2,7 @@ package dev.mosey.tools.mon;
 
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.json.NodeKey;
+import dev.mosey.tools.output.NodeText;
 import dev.mosey.tools.output.Units;
 import java.util.List;
 
@@ -82,8 +83,7 @@ final class Bars {
       case MEMORY ->
           memoryBar(node.number(NodeKey.MEMORY_TOTAL_MB), node.number(NodeKey.MEMORY_FREE_MB));
       case SWAP -> memoryBar(node.number(NodeKey.SWAP_TOTAL_MB), node.number(NodeKey.SWAP_FREE_MB));
-      case SLOTS ->
-          percentBar(node.number(NodeKey.RUNNING) / node.number(NodeKey.SLOTS), Style.USED);
+      case SLOTS -> percentBar(NodeText.usedSlots(node) / node.number(NodeKey.SLOTS), Style.USED);
       case USABLE -> percentBar(1 - node.get(NodeKey.PRESSURE).number("memory") / 100, Style.USED);
       case SPEED -> {
         double speed = node.number(NodeKey.SPEED);
@@ -124,7 +124,7 @@ final class Bars {
   static void drawSlots(Screen.LineBuilder line, JsonValue node, int columns) {
     drawCompact(
         line,
-        percentBar(node.number(NodeKey.RUNNING) / node.number(NodeKey.SLOTS), Style.USED),
+        percentBar(NodeText.usedSlots(node) / node.number(NodeKey.SLOTS), Style.USED),
         columns);
   }
 

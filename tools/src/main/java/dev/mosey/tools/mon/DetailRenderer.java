@@ -40,6 +40,30 @@ final class DetailRenderer {
     return Units.formatDuration(Math.max(0, Units.secondsSince(time, now)));
   }
 
+  private void addResources(List<Screen.Line> lines, JobText job) {
+    JsonValue request = job.json().get(JobKey.RESOURCES);
+    lines.add(
+        fieldLine(
+            "requested",
+            request.text("cores", "-")
+                + " cores, memory "
+                + job.memory()
+                + (request.has("gpu") ? ", GPUs " + request.text("gpu") : "")));
+    if (job.gpus() != null) {
+      lines.add(
+          fieldLine(
+              "GPU",
+              cluster.nodes().stream()
+                  .filter(
+                      node ->
+                          job.isOnHost()
+                              && node.text(NodeKey.NAME).equals(job.json().text(JobKey.HOST)))
+                  .findAny()
+                  .map(node -> NodeText.gpus(node, job.gpus()))
+                  .orElse(job.gpus())));
+    }
+  }
+
   private Screen.Line fieldLine(String label, String value) {
     return new Screen.LineBuilder(width)
         .put("  ")
@@ -83,6 +107,7 @@ final class DetailRenderer {
       Bars.draw(line, metric, cluster, node, scale, Math.min(60, line.remainingColumns()));
       lines.add(line.build());
     }
+    node.get(NodeKey.GPUS).items().forEach(gpu -> lines.add(fieldLine("GPU", NodeText.gpu(gpu))));
     JsonValue pressure = node.get(NodeKey.PRESSURE);
     lines.add(
         fieldLine(
@@ -171,10 +196,7 @@ final class DetailRenderer {
                     task.text(JobKey.HOST, "-"),
                     task.text(JobKey.HOME, "-"),
                     task.text(JobKey.INCARNATION, "-"))));
-    lines.add(
-        fieldLine(
-            "requested",
-            task.get(JobKey.RESOURCES).text("cores", "-") + " cores, memory " + job.memory()));
+    addResources(lines, job);
     lines.add(
         fieldLine(
             "usage",

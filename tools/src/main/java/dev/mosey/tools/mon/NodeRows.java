@@ -124,11 +124,7 @@ final class NodeRows {
       Bars.drawSlots(line, node, barWidths.get(2));
     }
     line.putCell(Units.formatHundredths(node.number(NodeKey.SPEED)), 5, Align.RIGHT, Style.PLAIN);
-    String runningText =
-        node.has(NodeKey.RUNNING)
-            ? node.text(NodeKey.RUNNING) + "/" + node.text(NodeKey.SLOTS)
-            : null;
-    line.putCell(runningText, 7, Align.RIGHT, Style.PLAIN)
+    line.putCell(NodeText.slots(node), 7, Align.RIGHT, Style.PLAIN)
         .putCell(node.text(NodeKey.WAITING), 5, Align.RIGHT, Style.PLAIN);
     double ageSeconds = cluster.ageSeconds(node, now);
     return line.putCell(

@@ -114,10 +114,7 @@ final class NodeSubcommands {
       cells.add(Units.formatHundredths(node.number(NodeKey.LOAD)));
       cells.add(Units.formatHundredths(node.number(NodeKey.SPEED)));
       cells.add(node.text(NodeKey.CORES));
-      cells.add(
-          node.has(NodeKey.RUNNING)
-              ? node.text(NodeKey.RUNNING) + "/" + node.text(NodeKey.SLOTS, "-")
-              : null);
+      cells.add(NodeText.slots(node));
       cells.add(node.text(NodeKey.WAITING));
       cells.add(Units.formatSize(node.number(NodeKey.MEMORY_FREE_MB)));
       cells.add(Units.formatSize(node.number(NodeKey.MEMORY_TOTAL_MB)));
@@ -149,6 +146,12 @@ final class NodeSubcommands {
     }
     if (isWide) {
       nodes.forEach(node -> printLoadReportAges(context, node));
+      for (JsonValue node : nodes) {
+        node.get(NodeKey.GPUS)
+            .items()
+            .forEach(
+                gpu -> context.printNote(node.text(NodeKey.NAME) + ": GPU " + NodeText.gpu(gpu)));
+      }
     }
   }
 

@@ -3,12 +3,14 @@ package dev.mosey.tools.queue;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.ExitKey;
 import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.NodeText;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
@@ -131,6 +133,8 @@ final class ShowCommand {
                     "short lease",
                     formatDuration(Long.parseLong(value.asText()) / 1e3)
                         + ", while there is a recent checkpoint");
+              } else if (name.equals(JobOptions.GPUS)) {
+                printField(context, "gpus", describeGpus(context, new JobText(json)));
               } else if (!name.equals(JobOptions.PROGRAMS)) {
                 printField(context, Table.printable(name.replace('_', ' ')), value.asText());
               }
@@ -138,6 +142,15 @@ final class ShowCommand {
     printField(context, "begin", context.localizeTimes(json.text(JobKey.BEGIN)));
     printField(context, "stdout", json.text(JobKey.STDOUT_FILE));
     printField(context, "stderr", json.text(JobKey.STDERR_FILE));
+  }
+
+  private static String describeGpus(CommandContext context, JobText task) {
+    if (!task.isOnHost()) {
+      return task.gpus();
+    }
+    Response host =
+        context.client().execute(Request.get("/nodes/" + task.json().text(JobKey.HOST)));
+    return host.isOk() ? NodeText.gpus(host.json(), task.gpus()) : task.gpus();
   }
 
   private static void printField(CommandContext context, String label, String value) {

@@ -110,6 +110,8 @@ public final class Mosrun {
             Operand.any(
                 "COMMAND", Values.COMMAND, "Program to run and its arguments, passed unchanged."))
         .options(RunOptions.all())
+        .hint("--gres, --gpus, --gpu", "use --need gpu=N")
+        .hint("--cores, --cpus, --cpus-per-task", "use -P N")
         .takesCommandLine()
         .exits(
             "0-255:the program's exit status, or 128+N if it was killed by signal N; with -S, the"

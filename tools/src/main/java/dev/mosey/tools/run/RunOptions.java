@@ -2,6 +2,7 @@ package dev.mosey.tools.run;
 
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
+import dev.mosey.tools.submit.SubmitOptions;
 import dev.mosey.tools.submit.SystemOption;
 import dev.mosey.tools.submit.WorkingDirectory;
 import java.util.List;
@@ -171,6 +172,8 @@ final class RunOptions {
                 JOB,
                 COMMAND_FILE,
                 MEMORY,
+                SubmitOptions.NEED,
+                SubmitOptions.GPU_TYPE,
                 NATIVE,
                 BATCH,
                 ARGUMENT_0,

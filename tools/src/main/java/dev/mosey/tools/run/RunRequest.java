@@ -17,6 +17,7 @@ import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.Units;
 import dev.mosey.tools.submit.ExportedEnvironment;
 import dev.mosey.tools.submit.ShellSyntaxCheck;
+import dev.mosey.tools.submit.SubmitCommand;
 import dev.mosey.tools.submit.SubmitOptions;
 import dev.mosey.tools.submit.SystemOption;
 import dev.mosey.tools.submit.WorkingDirectory;
@@ -73,6 +74,7 @@ final class RunRequest {
     body.put("name", valueOrInherited(JOB));
     body.put("priority", priority());
     body.put("resources", resources());
+    body.put("gpu_type", arguments.text(SubmitOptions.GPU_TYPE));
     String targetTaskId =
         arguments.has(BESIDE) ? JobIds.resolveOne(context, arguments.text(BESIDE)) : null;
     body.put("env", targetTaskId == null ? environment() : terminalEnvironment());
@@ -96,7 +98,10 @@ final class RunRequest {
     List<String> allowedNodes =
         targetTaskId == null ? allowedNodes() : List.of(hostOf(targetTaskId));
     body.put("on", allowedNodes.isEmpty() ? null : allowedNodes);
-    JsonValue.Members attached = new JsonValue.Members().put("now", !queued);
+    // Unlike cores, a device cannot be overbooked.
+    boolean needsDevice =
+        arguments.has(SubmitOptions.NEED) || arguments.has(SubmitOptions.GPU_TYPE);
+    JsonValue.Members attached = new JsonValue.Members().put("now", !queued && !needsDevice);
     attached
         .put("terminal", terminal)
         .put("pipes", terminal == null && !isMigratable ? pipes() : null);
@@ -225,7 +230,7 @@ final class RunRequest {
   }
 
   private JsonValue.Members resources() {
-    JsonValue.Members resources = new JsonValue.Members();
+    JsonValue.Members resources = SubmitCommand.needs(context);
     Long cores = arguments.number(PARALLEL, 1, 1_000_000);
     resources.put("cores", cores);
     String memory = valueOrInherited(MEMORY);

@@ -418,6 +418,18 @@ public final class SubmitCommand {
       resources.put("memory_mb", memory);
       context.printNoteIfAny(Units.smallSizeWarning("--memory", arguments.text(MEMORY)));
     }
+    addNeeds(resources, allowsZero);
+    return resources.entries().isEmpty() ? null : resources;
+  }
+
+  /** Returns the amounts of {@code --need}, which {@code mosrun} shares. */
+  public static JsonValue.Members needs(CommandContext context) {
+    JsonValue.Members resources = new JsonValue.Members();
+    new SubmitCommand(context).addNeeds(resources, /* allowsZero= */ false);
+    return resources;
+  }
+
+  private void addNeeds(JsonValue.Members resources, boolean allowsZero) {
     for (String need : commaSeparated(NEED)) {
       int equalsIndex = need.indexOf('=');
       String name = equalsIndex < 0 ? need : need.substring(0, equalsIndex);
@@ -437,7 +449,6 @@ public final class SubmitCommand {
       }
       resources.put(name, amount);
     }
-    return resources.entries().isEmpty() ? null : resources;
   }
 
   /** Parses a number, returning NaN if the text is invalid. */

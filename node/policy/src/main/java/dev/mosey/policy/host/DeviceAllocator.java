@@ -87,6 +87,38 @@ final class DeviceAllocator {
     return Resources.of(amounts);
   }
 
+  static boolean isGpu(String resource) {
+    return resource.equals(Resources.GPU) || Resources.gpuTypeIn(resource) != null;
+  }
+
+  static Map<String, List<String>> withoutGpus(
+      Map<String, List<String>> devices, Set<String> gpus) {
+    Map<String, List<String>> rest = new HashMap<>(devices);
+    rest.replaceAll(
+        (resource, ids) ->
+            isGpu(resource) ? ids.stream().filter(id -> !gpus.contains(id)).toList() : ids);
+    return rest;
+  }
+
+  /** Counts how much of these GPUs no guest holds, in total and by type. */
+  static Resources unassignedPart(
+      Map<String, List<String>> devices, Set<String> gpus, Collection<Guest> guests) {
+    Map<String, Double> usage = usageByDevice(Resources.GPU, guests);
+    Map<String, Double> amounts = new HashMap<>();
+    devices.forEach(
+        (resource, ids) -> {
+          if (isGpu(resource)) {
+            amounts.put(
+                resource,
+                ids.stream()
+                    .filter(gpus::contains)
+                    .mapToDouble(id -> 1 - usage.getOrDefault(id, 0.0))
+                    .sum());
+          }
+        });
+    return Resources.of(amounts);
+  }
+
   private static Map<String, Double> usageByDevice(String resource, Collection<Guest> guests) {
     Map<String, Double> usageByDevice = new HashMap<>();
     for (Guest guest : guests) {

@@ -50,6 +50,7 @@ final class GuestTable {
   final Set<NodeName> unreachableHomes = new HashSet<>();
 
   final BlockedGuests blocked = new BlockedGuests();
+  final GpuOccupancy gpus = new GpuOccupancy();
 
   /** Guests that were accepted before a slot was free. */
   final PrefetchQueue prefetchQueue;
@@ -113,6 +114,7 @@ final class GuestTable {
     copy.capacity = capacity;
     copy.mode = mode;
     copy.blocked.copyFrom(blocked);
+    copy.gpus.copyFrom(gpus);
     copy.unreachableHomes.addAll(unreachableHomes);
     copy.extensionLog = extensionLog == null ? null : extensionLog.copy();
     copy.isOwnerActive = isOwnerActive;
@@ -167,7 +169,19 @@ final class GuestTable {
   Map<String, List<String>> freeDevices(Resources request) {
     return capacity.devices().isEmpty()
         ? Map.of()
-        : DeviceAllocator.allocate(capacity.devices(), request, allGuests(), awaitedRequests());
+        : DeviceAllocator.allocate(
+            DeviceAllocator.withoutGpus(capacity.devices(), gpus.occupied()),
+            request,
+            allGuests(),
+            awaitedRequests());
+  }
+
+  /** True if another program has taken a GPU that an accepted request counted on. */
+  boolean lacksUnoccupiedGpus(Resources request) {
+    Resources free = freeResources();
+    return !gpus.occupied().isEmpty()
+        && request.amounts().keySet().stream()
+            .anyMatch(name -> DeviceAllocator.isGpu(name) && free.get(name) < 0);
   }
 
   /** Returns the requests that will need devices next. */
@@ -272,7 +286,9 @@ final class GuestTable {
     Resources free = capacity.resources().minus(blocked.subtractFrom(allocatedResources));
     return capacity.devices().isEmpty()
         ? free
-        : free.minus(DeviceAllocator.unrequestedTypes(capacity.devices(), allGuests()));
+        : free.minus(DeviceAllocator.unrequestedTypes(capacity.devices(), allGuests()))
+            .minus(
+                DeviceAllocator.unassignedPart(capacity.devices(), gpus.occupied(), allGuests()));
   }
 
   int freeSlots() {

@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.load.GpuLoads;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
@@ -17,6 +18,7 @@ import java.util.Map;
  * @param placedByHome the number of attempts accepted from each home in this session; see {@code
  *     Invitation}
  * @param diskFull true if the host accepts no tasks because its disk is full
+ * @param gpus the use of the GPUs
  */
 public record Guests(
     List<GuestView> guests,
@@ -24,7 +26,8 @@ public record Guests(
     int freeSlots,
     int prefetchSlots,
     Map<NodeName, Long> placedByHome,
-    boolean diskFull) {
+    boolean diskFull,
+    GpuUse gpus) {
   /** Creates a snapshot of a host whose disk is not full. */
   public Guests(
       List<GuestView> guests,
@@ -32,7 +35,7 @@ public record Guests(
       int freeSlots,
       int prefetchSlots,
       Map<NodeName, Long> placedByHome) {
-    this(guests, free, freeSlots, prefetchSlots, placedByHome, false);
+    this(guests, free, freeSlots, prefetchSlots, placedByHome, false, GpuUse.NONE);
   }
 
   /** Returns the number of occupied slots. */
@@ -40,13 +43,18 @@ public record Guests(
     return (int) guests.stream().filter(guest -> guest.phase().usesSlot()).count();
   }
 
-  /** Returns the free resources for a load report, with {@link Loads#UNDECLARED}. */
+  /**
+   * Returns the free resources for a load report, with {@link Loads#UNDECLARED} and {@link
+   * GpuLoads}.
+   */
   public Resources reportedFree() {
     double cores =
         guests.stream()
             .filter(guest -> guest.phase().usesSlot())
             .mapToDouble(guest -> guest.demand() - Loads.demand(guest.spec().resources()))
             .sum();
-    return cores == 0 ? free : free.with(Loads.UNDECLARED, cores);
+    Resources reported =
+        gpus.measured().isEmpty() ? free : free.plus(GpuLoads.toResources(gpus.measured()));
+    return cores == 0 ? reported : reported.with(Loads.UNDECLARED, cores);
   }
 }

@@ -19,6 +19,7 @@ import dev.mosey.protocol.wire.TakeImage;
 import dev.mosey.protocol.wire.WitnessReply;
 import dev.mosey.protocol.wire.WitnessRequest;
 import java.util.Locale;
+import java.util.Map;
 
 /** An input to a {@link HostMachine}. Workloads are identified by task and attempt number. */
 public sealed interface HostInput {
@@ -180,6 +181,17 @@ public sealed interface HostInput {
    * the guest cannot be checkpointed now.
    */
   record Freeze(ProcessId id, FrozenBy frozenBy) implements HostInput {}
+
+  /** Announces {@link GpusSampled}. No GPU is assigned until then. */
+  record GpuSampleAwaited() implements HostInput {}
+
+  /**
+   * A measurement that began after the previous one had been sent.
+   *
+   * @param readings by device name; a GPU that could not be measured is absent, and is assigned
+   * @param shareMax the share of a GPU above which other programs occupy it
+   */
+  record GpusSampled(Map<String, GpuReading> readings, double shareMax) implements HostInput {}
 
   /** Sets the host's capacity and admission mode. */
   record CapacityChanged(Capacity capacity, Mode mode) implements HostInput {}

@@ -136,11 +136,10 @@ public final class HostMachine {
       case HostInput.OutputAcknowledged e ->
           new WorkloadEventHandler(transition).onOutputAcknowledged(e);
       case HostInput.UsageSampled e -> new WorkloadEventHandler(transition).onUsageSampled(e);
-      case HostInput.CapacityChanged(var capacity, var mode) -> {
-        table.capacity = capacity;
-        table.mode = mode;
-        transition.markChanged();
-      }
+      case HostInput.CapacityChanged(var capacity, var mode) ->
+          transition.setCapacity(capacity, mode);
+      case HostInput.GpuSampleAwaited() -> table.gpus.awaitSample(table.capacity, allGuests());
+      case HostInput.GpusSampled sample -> transition.onGpusSampled(sample);
       case HostInput.OwnerActivityChanged(var isActive) ->
           new GuestFreezing(transition).setOwnerActive(isActive);
       case HostInput.ReservationChanged(var reservation) -> table.reservation = reservation;
@@ -224,6 +223,13 @@ public final class HostMachine {
   /** Returns the unallocated resources. Amounts may be negative after the capacity was lowered. */
   public Resources freeResources() {
     return table.freeResources();
+  }
+
+  /** Returns the latest measurements of the GPUs, and their tasks. */
+  public GpuUse gpuUse() {
+    return table.capacity.devices().isEmpty()
+        ? GpuUse.NONE
+        : table.gpus.view(table.capacity, allGuests());
   }
 
   /** Returns the number of free slots, or 0 if the host accepts no tasks. */

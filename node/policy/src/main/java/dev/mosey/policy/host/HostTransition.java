@@ -67,6 +67,17 @@ final class HostTransition {
     hasChanged = true;
   }
 
+  void setCapacity(Capacity capacity, HostInput.Mode mode) {
+    table.capacity = capacity;
+    table.mode = mode;
+    markChanged();
+  }
+
+  void onGpusSampled(HostInput.GpusSampled sample) {
+    table.gpus.onSample(sample, table.allGuests());
+    markChanged();
+  }
+
   void scheduleReport(NodeName home) {
     reportSlackByHome.put(home, 0L);
   }
@@ -151,11 +162,16 @@ final class HostTransition {
       return;
     }
     Map<String, List<String>> devices = table.freeDevices(guest.spec().resources());
+    if (devices == null && !guest.forced() && table.lacksUnoccupiedGpus(guest.spec().resources())) {
+      refuse(guest.toBuilder(), RefusalCode.FULL, table.self.node() + " no longer has a free GPU");
+      return;
+    }
     if (devices == null) {
       return; // Retried when the workloads that hold the devices have exited.
     }
     GuestBuilder builder =
         guest.toBuilder().phase(Guest.Phase.STARTING).bodyThere(true).devices(devices);
+    table.gpus.onAssigned(devices);
     effects.add(HostEffect.StartWorkload.of(put(builder)));
     if (table.isSuspendedForOwner(guest)) {
       effects.add(
@@ -278,7 +294,8 @@ final class HostTransition {
         guest.progress(),
         guest.wroteAtMillis(),
         guest.checkpointFailure(),
-        guest.lease().confirmed() ? guest.lease().shortened().id() : 0);
+        guest.lease().confirmed() ? guest.lease().shortened().id() : 0,
+        table.gpus.indicesOf(guest, table.capacity));
   }
 
   private static GuestState toReportedState(GuestTable table, Guest guest) {

@@ -2,12 +2,14 @@ package dev.mosey.policy.place;
 
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.load.GpuLoads;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -157,7 +159,11 @@ public final class PlacementObstacles {
         free = Math.min(free, capacity.available(name));
       }
       if (amount.getValue() > free) {
-        return NodeReasons.notFree(name, amount.getValue(), free);
+        int occupied = GpuLoads.occupiedCount(state.free());
+        boolean isGpu = name.equals(Resources.GPU) || Resources.gpuTypeIn(name) != null;
+        return isGpu && occupied > 0
+            ? NodeReasons.gpusOccupied(name, amount.getValue(), free, occupied)
+            : NodeReasons.notFree(name, amount.getValue(), free);
       }
     }
     return NodeReasons.NOT_OFFERED;

@@ -134,6 +134,13 @@ public final class NodeReasons {
     return new Reason(Cause.NODE_BUSY, describeShortage(resource, needed, free) + " free");
   }
 
+  /** Too few GPUs are free, and some are in use without having been assigned. */
+  public static Reason gpusOccupied(String resource, double needed, double free, int occupied) {
+    return new Reason(
+        Cause.NODE_BUSY,
+        notFree(resource, needed, free).text() + " (other programs occupy " + occupied + ")");
+  }
+
   private static String describeShortage(String resource, double needed, double available) {
     String gpuType = Resources.gpuTypeIn(resource);
     String plural = needed == 1 ? "" : "s";

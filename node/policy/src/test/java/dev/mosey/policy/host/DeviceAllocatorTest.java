@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.protocol.api.GpuView;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.ProcessId;
@@ -136,5 +137,41 @@ class DeviceAllocatorTest {
         .filter(HostEffect.StartWorkload.class::isInstance)
         .map(effect -> ((HostEffect.StartWorkload) effect).devices())
         .toList();
+  }
+
+  private static HostInput sample(long usedMb, long outsideMb) {
+    return new HostInput.GpusSampled(
+        Map.of("a", new GpuReading(0, 0L, usedMb, 100L, outsideMb)), 0.5);
+  }
+
+  @Test
+  void withholdsGpuOnlyForOtherPrograms() {
+    HostMachine host =
+        new HostMachine(BETA, HostPolicySettings.DEFAULTS, SafetyRules.SAFE, List.of(), List.of());
+    ClockReading now = new ClockReading(1_001_000_000, 1_000_000);
+    Resources totals = Resources.of(Map.of("cores", 4.0, "gpu", 2.0, "gpu:t4", 1.0));
+    host.handle(
+        new HostInput.CapacityChanged(
+            new Capacity(totals, 4, Map.of("gpu", List.of("a", "b"), "gpu:t4", List.of("a"))),
+            HostInput.Mode.OPEN),
+        now);
+    host.handle(new HostInput.GpuSampleAwaited(), now);
+    assertThat(host.freeResources().get("gpu")).isZero();
+    host.handle(sample(90, 0), now);
+    assertThat(host.freeResources().get("gpu:t4")).isZero();
+    assertThat(start(host, now, 1, new ProcessId(HOME, 1, ProcessId.SINGLE)))
+        .containsExactly(Map.of("gpu", List.of("b")));
+    host.handle(sample(20, 20), now);
+    ProcessId id = new ProcessId(HOME, 2, ProcessId.SINGLE);
+    assertThat(start(host, now, 2, id)).containsExactly(Map.of("gpu", List.of("a")));
+    host.handle(sample(90, 60), now);
+    assertThat(host.gpuUse().measured()).singleElement().matches(GpuView::occupied);
+    assertThat(host.freeResources().get("gpu")).as("not subtracted twice").isZero();
+    host.handle(
+        new HostInput.WorkloadExited(id, 1, Exit.code(0), Report.OutputEnds.NONE, 1, true), now);
+    host.handle(sample(90, 0), now);
+    assertThat(host.freeResources().get("gpu")).as("may predate the exit").isOne();
+    host.handle(sample(90, 0), now);
+    assertThat(host.freeResources().get("gpu")).isZero();
   }
 }

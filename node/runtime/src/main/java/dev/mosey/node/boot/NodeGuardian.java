@@ -16,6 +16,7 @@ import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.host.state.DurableHostStateStore;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.load.Calibration;
+import dev.mosey.node.load.GpuMonitor;
 import dev.mosey.node.load.LinuxMachine;
 import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.node.load.LoadStateFiles;
@@ -34,10 +35,12 @@ import dev.mosey.node.stream.BlobFetcher;
 import dev.mosey.node.stream.BlobServer;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.host.Guests;
+import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.json.Json;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -223,6 +226,16 @@ final class NodeGuardian {
   private HostDependencies hostDependencies() {
     NodeStore store = dependencies.store();
     return new HostDependencies(
+        new GpuMonitor(
+            Path.of("/"),
+            dependencies.deputy()
+                ? List.of()
+                : dependencies
+                    .settings()
+                    .machine()
+                    .devices()
+                    .getOrDefault(Resources.GPU, List.of()),
+            HostSettings.from(dependencies.settings().effectiveConfig()).gpus()),
         dependencies.deputy() ? new MutedTransport(transport) : transport,
         store.directory().instanceId(),
         dependencies.keeper(),

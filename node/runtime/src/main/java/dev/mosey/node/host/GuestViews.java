@@ -56,7 +56,8 @@ final class GuestViews {
         machine.freeSlots(),
         machine.freePrefetchSlots(),
         machine.acceptedByHome(),
-        diskFull);
+        diskFull,
+        machine.gpuUse());
   }
 
   /** Returns null for queued and finished guests, which the scheduler ignores. */

@@ -54,8 +54,10 @@ import java.util.function.Supplier;
  * @param software gives tasks their installed software
  * @param mounts the mounts of running tasks; null for a host without any
  * @param rollback asks a task's home to roll its files back; null for a host without mounts
+ * @param gpuSamples measures the GPUs
  */
 public record HostDependencies(
+    GpuSamples gpuSamples,
     Transport transport,
     String machineId,
     Keeper keeper,

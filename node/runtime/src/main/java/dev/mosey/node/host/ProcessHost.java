@@ -321,6 +321,9 @@ public final class ProcessHost {
     dependencies.stateStore().spooledGuests().forEach(this::resumeDraining);
     resumeKeeperIfAllAdopted();
     handle(new HostInput.CapacityChanged(dependencies.capacity(), mode));
+    if (dependencies.gpuSamples().subscribe(guestDependencies.hostInputs())) {
+      handle(new HostInput.GpuSampleAwaited());
+    }
     dependencies.keeper().heartbeat();
     return running(dependencies.capacity());
   }

@@ -6,12 +6,15 @@ import static dev.mosey.node.load.DriverFiles.readText;
 
 import dev.mosey.node.load.GpuProbe.Gpu;
 import dev.mosey.node.load.GpuProbe.Problem;
+import dev.mosey.policy.host.GpuReading;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -36,7 +39,33 @@ final class AmdGpus {
   }
 
   List<Gpu> find() {
-    List<Gpu> gpus = new ArrayList<>();
+    return List.copyOf(deviceDirectories().keySet());
+  }
+
+  /** Returns the readings by UUID or, without one, by index. The driver names no processes. */
+  Map<String, GpuReading> read() {
+    Map<String, GpuReading> readings = new HashMap<>();
+    deviceDirectories()
+        .forEach(
+            (gpu, device) ->
+                readings.put(
+                    Objects.toString(gpu.id(), Integer.toString(gpu.index())),
+                    new GpuReading(
+                        gpu.index(),
+                        DriverFiles.number(readText(device.resolve("gpu_busy_percent"))),
+                        megabytes(device.resolve("mem_info_vram_used")),
+                        megabytes(device.resolve("mem_info_vram_total")),
+                        /* outsideMb= */ 0)));
+    return readings;
+  }
+
+  private static Long megabytes(Path file) {
+    Long bytes = DriverFiles.number(readText(file));
+    return bytes == null ? null : bytes >> 20;
+  }
+
+  private Map<Gpu, Path> deviceDirectories() {
+    Map<Gpu, Path> gpus = new LinkedHashMap<>();
     if (!Files.exists(root.resolve("dev/kfd"))) {
       return gpus;
     }
@@ -55,8 +84,9 @@ final class AmdGpus {
                 productName(device),
                 PLACEHOLDER_NAME.matcher(readText(node.resolve("name"))).replaceAll(""),
                 compilerTarget(number(properties, "gfx_target_version")));
-        gpus.add(
-            new Gpu(index, id == 0 ? null : "GPU-%016x".formatted(id), models, gigabytes(node)));
+        gpus.put(
+            new Gpu(index, id == 0 ? null : "GPU-%016x".formatted(id), models, gigabytes(node)),
+            device);
       }
       index++;
     }

@@ -47,4 +47,9 @@ final class DriverFiles {
       return "";
     }
   }
+
+  /** Returns null for anything but a number, such as {@code [N/A]} or {@code [Not Supported]}. */
+  static Long number(String text) {
+    return text.matches("\\d{1,18}") ? Long.valueOf(text) : null;
+  }
 }

@@ -5,6 +5,7 @@ import dev.mosey.policy.gossip.GossipPolicy;
 import dev.mosey.policy.gossip.UsageTable;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.tune.Tunes;
+import dev.mosey.protocol.api.GpuView;
 import dev.mosey.protocol.api.TuneView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.load.LoadReport;
@@ -84,6 +85,7 @@ public record LoadView(
     metrics.put("mosey_load_own", internalLoad());
     metrics.put("mosey_load_foreign", report.foreign());
     metrics.put("mosey_speed", report.speed());
+    addGpuMetrics(metrics);
     metrics.put("mosey_cores", (double) report.cores());
     metrics.put("mosey_memory_free_mebibytes", (double) report.memoryFreeMb());
     metrics.put("mosey_swap_free_mebibytes", (double) report.swapFreeMb());
@@ -118,5 +120,28 @@ public record LoadView(
                 Math.min(gossipPolicy.windowSize(memberCount), memberCount), memberCount)
             * gossipInterval.toMillis()
             / 1_000;
+  }
+
+  private void addGpuMetrics(Map<String, Double> metrics) {
+    for (GpuView gpu : localLoad.gpuUse().measured()) {
+      String label = "{gpu=\"" + gpu.index() + "\"}";
+      metrics.put("mosey_gpu_occupied" + label, gpu.occupied() ? 1.0 : 0.0);
+      if (gpu.loadPercent() != null) {
+        metrics.put("mosey_gpu_load_ratio" + label, gpu.loadPercent() / 100.0);
+      }
+      if (gpu.memoryUsedMb() != null && gpu.memoryTotalMb() != null) {
+        metrics.put("mosey_gpu_memory_used_bytes" + label, (double) (gpu.memoryUsedMb() << 20));
+        metrics.put("mosey_gpu_memory_size_bytes" + label, (double) (gpu.memoryTotalMb() << 20));
+      }
+    }
+    localLoad
+        .gpuUse()
+        .indicesByTask()
+        .forEach(
+            (task, indices) -> {
+              for (String index : indices.split(",")) {
+                metrics.put("mosey_gpu_task{gpu=\"" + index + "\",task=\"" + task + "\"}", 1.0);
+              }
+            });
   }
 }

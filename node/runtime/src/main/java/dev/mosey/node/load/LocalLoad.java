@@ -1,5 +1,6 @@
 package dev.mosey.node.load;
 
+import dev.mosey.policy.host.GpuUse;
 import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.host.Guests;
@@ -214,5 +215,9 @@ final class LocalLoad {
 
   List<String> readErrors() {
     return sample.readErrors();
+  }
+
+  GpuUse gpuUse() {
+    return guests.gpus();
   }
 }

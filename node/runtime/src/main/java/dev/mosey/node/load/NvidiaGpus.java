@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -48,6 +49,9 @@ final class NvidiaGpus {
   }
 
   List<Gpu> find() {
+    if (Files.exists(root.resolve("dev/dxg"))) {
+      return findOnWsl();
+    }
     List<Gpu> gpus = new ArrayList<>();
     for (Map<String, String> properties : driverEntries()) {
       // A container sees all GPUs in /proc, but can use only those with a device file.
@@ -62,6 +66,17 @@ final class NvidiaGpus {
       }
     }
     return gpus;
+  }
+
+  /** WSL2 has no driver files, because the driver runs in Windows. */
+  private List<Gpu> findOnWsl() {
+    try {
+      Optional<NvidiaSmi> tool = NvidiaSmi.find(root);
+      return tool.isEmpty() ? List.of() : tool.get().list();
+    } catch (IOException e) {
+      LOG.warn("event=gpu-tool-failed tool=nvidia-smi reason=\"{}\"", e.getMessage());
+      return List.of();
+    }
   }
 
   List<Problem> problems() {

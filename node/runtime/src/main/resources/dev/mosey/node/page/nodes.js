@@ -84,6 +84,15 @@ const resources = (node, processes, dense) => Object.entries(node.resources || {
   return meter(name, taken / all, taken + " of " + all, dense);
 });
 
+/** The bar shows the load or the memory use, whichever is higher. */
+function gpuMeter({ index, load_percent: load, memory_used_mb: used, memory_total_mb: total, occupied }, dense) {
+  const parts = [load !== undefined && load + "%", used !== undefined && total && gib(used) + " of " + gib(total) + " GiB"];
+  return [
+    meter("GPU " + index, Math.max(load / 100 || 0, used / total || 0), parts.filter(Boolean).join(", ") || "unknown", dense),
+    occupied && !dense && div({ class: "quiet" }, `other programs occupy GPU ${index}`),
+  ];
+}
+
 /** Full slots are normal; only overload and low memory get the warning colour. */
 export function meters(node, processes, dense) {
   const slots = dense ? 0 : slotsInUse(node, processes), used = (node.memory_total_mb || 0) - (node.memory_free_mb || 0);
@@ -93,6 +102,7 @@ export function meters(node, processes, dense) {
     node.memory_total_mb > 0 && meter("memory", used / node.memory_total_mb,
       gib(used) + " of " + gib(node.memory_total_mb) + " GiB", dense, 0.95),
     node.resources && resources(node, processes, dense),
+    node.gpus?.map((gpu) => gpuMeter(gpu, dense)),
   ];
 }
 

@@ -133,6 +133,7 @@ public final class FakeHost {
       case Order.Freeze freeze ->
           isSameAttempt && setState(freeze.id(), new GuestState.Running(1, null, freeze.frozen()));
       case Order.Save save -> false;
+      case Order.TimeLimit save -> false;
     };
   }
 

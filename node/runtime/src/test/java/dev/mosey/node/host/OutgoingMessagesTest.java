@@ -16,6 +16,7 @@ class OutgoingMessagesTest {
   void addsMachineIdToReport() {
     HostDependencies dependencies =
         new HostDependencies(
+            _ -> false,
             null,
             "this one",
             null,

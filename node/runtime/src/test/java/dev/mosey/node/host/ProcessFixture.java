@@ -98,6 +98,7 @@ public final class ProcessFixture implements AutoCloseable {
             CompletableFuture.failedFuture(new IllegalStateException("blob not found: " + blob));
     this.dependencies =
         new HostDependencies(
+            _ -> false,
             new StubHomeTransport(),
             null,
             keeper,

@@ -87,6 +87,7 @@ final class TwoHostCluster implements AutoCloseable {
     return testKit.spawn(
         ProcessHost.create(
             new HostDependencies(
+                _ -> false,
                 new HostTransport(self),
                 null,
                 keeper,

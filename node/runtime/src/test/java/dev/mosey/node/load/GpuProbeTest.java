@@ -1,11 +1,17 @@
 package dev.mosey.node.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mosey.node.host.workload.HostSettings;
+import dev.mosey.policy.host.GpuReading;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -153,5 +159,64 @@ class GpuProbeTest {
     write("usr/share/libdrm/amdgpu.ids", "744C,\tCC,\tOther", "744C,\tC8,\tAMD Radeon RX 7900 XTX");
     assertThat(GpuProbe.of(root).labels()).contains("AMD-Radeon-RX-7900-XTX");
     assertThat(GpuProbe.of(root).types().get("rocr:0")).contains("rx7900xtx", "gfx1100");
+  }
+
+  private Path writeTool(String script) throws IOException {
+    write("usr/lib/wsl/lib/nvidia-smi", "#!/bin/sh", script);
+    return Files.setAttribute(root.resolve("usr/lib/wsl/lib/nvidia-smi"), "unix:mode", 0755);
+  }
+
+  private GpuMonitor monitor(String... devices) {
+    return new GpuMonitor(
+        root, List.of(devices), new HostSettings.Gpus(Duration.ofSeconds(1), 0.5, false));
+  }
+
+  @Test
+  void findsGpusOfWsl() throws IOException {
+    write("dev/dxg");
+    writeTool("echo " + FIRST_UUID + ", 24564, NVIDIA GeForce RTX 4090");
+    assertThat(GpuProbe.of(root).types().get("cuda:" + FIRST_UUID)).contains("rtx4090");
+  }
+
+  @Test
+  void measuresDespiteMissingValuesAndFaultyGpu() throws IOException {
+    writeTool(
+        """
+        case $1 in
+        --query-gpu*) printf '%s\\n' 'GPU-a1, 0, [N/A], 900, 1000' 'Unable to determine the handle' \\
+          'GPU-b1, 2, 7, [Not Supported], [N/A]'; exit 15;;
+        *) printf 'GPU-%s\\n' 'a1, 1, 300' "a1, $PPID, 500" 'a1, 99999999, 100' 'b1, 1, [N/A]';;
+        esac
+        """);
+    GpuMonitor monitor = monitor("cuda:GPU-a", "1", "2");
+    assertThat(monitor.sample().orElseThrow().readings())
+        .isEqualTo(
+            Map.of(
+                "cuda:GPU-a",
+                new GpuReading(0, null, 900L, 1000L, 300),
+                "2",
+                new GpuReading(2, 7L, null, null, 0)));
+    writeTool("exit 9");
+    for (int i = 0; i < 3; i++) {
+      assertThat(monitor.sample()).isEmpty();
+    }
+    assertThat(monitor.sample().orElseThrow().readings()).isEmpty();
+    assertThat(monitor("0").sample()).as("the host waits for a first result").isPresent();
+  }
+
+  @Test
+  void abandonsHangingTool() throws IOException {
+    NvidiaSmi tool = new NvidiaSmi(writeTool("exec sleep 600"), Duration.ofMillis(100));
+    assertThatThrownBy(tool::list).hasCauseInstanceOf(TimeoutException.class);
+  }
+
+  @Test
+  void measuresAmdGpu() throws IOException {
+    addAmdNode(1, "5", "0", 1L << 30);
+    write("sys/class/kfd/kfd/topology/nodes/1/properties", "drm_render_minor 128");
+    write("sys/class/drm/renderD128/device/gpu_busy_percent", "12");
+    write("sys/class/drm/renderD128/device/mem_info_vram_used", "3145728");
+    assertThat(monitor("rocr:0").sample().orElseThrow().readings())
+        .containsEntry("rocr:0", new GpuReading(0, 12L, 3L, null, 0));
   }
 }

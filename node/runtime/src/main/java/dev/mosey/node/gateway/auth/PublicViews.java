@@ -48,10 +48,11 @@ public final class PublicViews {
   static ObjectNode redactJob(ObjectNode job) {
     String program = job.path("command").path(0).asText();
     boolean hasProgram = !job.path("kind").asText().equals("java") && !job.has("class_name");
-    JsonNode blockedTasks = job.path("options").get(JobOptions.BLOCKED_TASKS);
+    JsonNode options = job.path("options");
     job.retain(JOB_FIELDS);
-    if (blockedTasks != null) {
-      job.putObject("options").set(JobOptions.BLOCKED_TASKS, blockedTasks);
+    if (options instanceof ObjectNode fields
+        && !fields.retain(JobOptions.BLOCKED_TASKS, JobOptions.GPUS).isEmpty()) {
+      job.set("options", fields);
     }
     if (hasProgram && !program.isEmpty()) {
       job.putArray("command").add(program.substring(program.lastIndexOf('/') + 1));

@@ -14,6 +14,7 @@ import dev.mosey.node.home.HomeView;
 import dev.mosey.node.load.LoadView;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.load.GpuLoads;
 import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.api.FeaturesView;
 import dev.mosey.protocol.api.NodeView;
@@ -232,7 +233,8 @@ public final class NodesApi {
         isUp && report != null ? Mode.explain(report.mode()) : null,
         isSelf ? localState.marginFactor() : null,
         isUp && report != null ? allocated(report, resources) : null,
-        isUp && report != null ? copying(report) : null);
+        isUp && report != null ? copying(report) : null,
+        isUp && report != null ? GpuLoads.listIn(report.free()) : null);
   }
 
   private static Map<String, Integer> copying(LoadReport report) {
@@ -246,6 +248,8 @@ public final class NodesApi {
     amounts.putIfAbsent(Resources.CORES, (double) report.slots());
     amounts.putIfAbsent(Resources.MEMORY_MB, (double) report.memoryTotalMb());
     amounts.replaceAll((name, total) -> total - report.free().get(name));
+    amounts.computeIfPresent(
+        Resources.GPU, (_, amount) -> amount - GpuLoads.occupiedCount(report.free()));
     amounts.values().removeIf(amount -> amount <= 0 || report.running() == 0);
     return amounts;
   }

@@ -221,6 +221,10 @@ final class JobViewAssembler {
 
   JobViewAssembler guest(Report.Guest guest) {
     if (guest != null) {
+      if (guest.gpus() != null) {
+        fields.options(
+            Objects.requireNonNullElse(fields.options(), JobOptions.NONE).withGpus(guest.gpus()));
+      }
       fields.cpuSeconds(guest.cpuMillis() / MILLIS_PER_SECOND);
       fields.rssBytes(guest.rssBytes());
       fields.progress(guest.progress());

@@ -337,6 +337,7 @@ public final class JobViews {
         .stdoutFile(fileName(job.stdoutFile(), task, job))
         .stderrFile(fileName(job.stderrFile(), task, job))
         .completing(null)
+        .options(job.options().plus(task.options()))
         .build();
   }
 

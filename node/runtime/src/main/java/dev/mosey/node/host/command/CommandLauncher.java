@@ -5,6 +5,7 @@ import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.step.StepEnvironment;
 import dev.mosey.node.host.workload.CommandLine;
+import dev.mosey.node.host.workload.DeviceVariables;
 import dev.mosey.node.host.workload.MountedFiles;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadRequest;
@@ -130,6 +131,9 @@ final class CommandLauncher {
     Map<String, String> environment =
         CommandLine.environment(request, services.node().toString(), checkpointDirectory, account);
     StepEnvironment.addTo(environment, request, services.files().stepSocket());
+    if (services.settings().gpus().hidesUnrequested()) {
+      DeviceVariables.hideUnrequestedGpus(environment, spec);
+    }
     if (checkpointer != null) {
       checkpointer.addEnvironmentDefaults(environment);
     }

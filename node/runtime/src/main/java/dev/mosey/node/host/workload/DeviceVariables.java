@@ -1,5 +1,6 @@
 package dev.mosey.node.host.workload;
 
+import dev.mosey.protocol.job.JobSpec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -9,7 +10,7 @@ import java.util.Map;
  * Builds the environment variables that list a task's assigned devices, such as {@code
  * MOSEY_FPGA=/dev/fpga0}. For GPUs it also sets the vendor's variable, which hides all other GPUs.
  */
-final class DeviceVariables {
+public final class DeviceVariables {
   private static final String GPU = "gpu";
 
   /** The prefix of a GPU's name identifies its vendor; a name without one means NVIDIA. */
@@ -33,6 +34,16 @@ final class DeviceVariables {
       GPU_FILTERS.forEach(environment::remove);
     }
     environment.putAll(of(devices));
+  }
+
+  /** Hides the GPUs from a task that has requested none, unless it shares another task's. */
+  public static void hideUnrequestedGpus(Map<String, String> environment, JobSpec spec) {
+    if (spec.resources().get(GPU) == 0
+        && (spec.attached() == null || spec.attached().beside() == null)) {
+      GPU_FILTERS.forEach(environment::remove);
+      environment.put("CUDA_VISIBLE_DEVICES", "");
+      environment.put("ROCR_VISIBLE_DEVICES", "");
+    }
   }
 
   /** Returns the variables for the given device names, which are keyed by resource. */

@@ -34,7 +34,11 @@ public record HostSettings(
     DirectoryImage.Bounds checkpointBounds,
     int imageInlineBytes,
     Java java,
+    Gpus gpus,
     LiveTools live) {
+  /** The settings under {@code gpu}. An interval of zero turns measurements off. */
+  public record Gpus(Duration interval, double occupiedAbove, boolean hidesUnrequested) {}
+
   /** The maximum amount of output in one message. */
   public static final int OUTPUT_CHUNK_BYTES = 32 * 1024;
 
@@ -90,6 +94,7 @@ public record HostSettings(
   public static HostSettings from(ConfigSection mosd) {
     ConfigSection host = mosd.subsection("processes");
     ConfigSection output = host.subsection("output");
+    ConfigSection gpu = host.subsection("gpu");
     ConfigSection checkpoint = host.subsection("checkpoint");
     int spoolBytes = (int) Math.min(output.bytes("spool-max"), 1 << 30);
     int window = readWindow(output, spoolBytes);
@@ -105,6 +110,7 @@ public record HostSettings(
         new DirectoryImage.Bounds(checkpoint.integer("files-max"), checkpoint.bytes("bytes-max")),
         host.bytesAsInt("image-inline"),
         readJava(host.subsection("java")),
+        new Gpus(gpu.duration("measure-every"), gpu.number("occupied-above"), gpu.flag("hide")),
         LiveTools.locate(
             host.subsection("live").text("criu"), mosd.subsection("users").flag("shared")));
   }

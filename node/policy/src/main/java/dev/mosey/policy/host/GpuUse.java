@@ -1,0 +1,16 @@
+package dev.mosey.policy.host;
+
+import dev.mosey.protocol.api.GpuView;
+import dev.mosey.protocol.id.ProcessId;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A snapshot of a host's GPUs.
+ *
+ * @param indicesByTask the GPUs of each task that has some, separated by commas
+ */
+public record GpuUse(List<GpuView> measured, Map<ProcessId, String> indicesByTask) {
+  /** A host without GPUs. */
+  public static final GpuUse NONE = new GpuUse(List.of(), Map.of());
+}

@@ -1,0 +1,145 @@
+package dev.mosey.node.load;
+
+import static dev.mosey.node.load.DriverFiles.number;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.mosey.node.load.GpuProbe.Gpu;
+import dev.mosey.policy.host.GpuReading;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongPredicate;
+import java.util.stream.Stream;
+
+/**
+ * Queries NVIDIA's GPUs. A separate process is used because a driver call can hang uninterruptibly.
+ * Blocks, and is not thread-safe.
+ */
+final class NvidiaSmi {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final int OUTPUT_BYTES_MAX = 1 << 20;
+
+  private final Path program;
+  private final Duration timeout;
+
+  /** The latest call, or null. It may have survived SIGKILL. */
+  private Process process;
+
+  NvidiaSmi(Path program, Duration timeout) {
+    this.program = program;
+    this.timeout = timeout;
+  }
+
+  /** Searches the PATH and WSL2's driver directory under the root. */
+  static Optional<NvidiaSmi> find(Path root) {
+    return Stream.of((System.getenv("PATH") + ":/usr/bin:/usr/lib/wsl/lib").split(":"))
+        .filter(directory -> directory.startsWith("/"))
+        .map(directory -> Path.of(root + directory, "nvidia-smi"))
+        .filter(Files::isExecutable)
+        .findFirst()
+        .map(file -> new NvidiaSmi(file, TIMEOUT));
+  }
+
+  List<Gpu> list() throws IOException {
+    List<Gpu> gpus = new ArrayList<>();
+    for (List<String> row : query("--query-gpu=uuid,memory.total,name")) {
+      gpus.add(
+          new Gpu(
+              gpus.size(),
+              row.get(0),
+              List.of(row.get(2)),
+              Math.round(Objects.requireNonNullElse(number(row.get(1)), 0L) / 1024.0)));
+    }
+    return gpus;
+  }
+
+  /** Returns the readings by UUID. */
+  Map<String, GpuReading> read(LongPredicate isOutsideProcess) throws IOException {
+    List<List<String>> rows =
+        query("--query-gpu=uuid,index,utilization.gpu,memory.used,memory.total");
+    if (rows.isEmpty()) {
+      throw new IOException("nvidia-smi listed no GPU, and exited with " + process.exitValue());
+    }
+    Map<String, Long> outsideMb = new HashMap<>();
+    for (List<String> row : query("--query-compute-apps=gpu_uuid,pid,used_memory")) {
+      Long pid = number(row.get(1));
+      Long megabytes = number(row.get(2));
+      if (pid != null && megabytes != null && isOutsideProcess.test(pid)) {
+        outsideMb.merge(row.get(0), megabytes, Long::sum);
+      }
+    }
+    Map<String, GpuReading> readings = new HashMap<>();
+    for (List<String> row : rows) {
+      Long index = number(row.get(1));
+      if (index != null) {
+        readings.put(
+            row.get(0),
+            new GpuReading(
+                index.intValue(),
+                number(row.get(2)),
+                number(row.get(3)),
+                number(row.get(4)),
+                outsideMb.getOrDefault(row.get(0), 0L)));
+      }
+    }
+    return readings;
+  }
+
+  /**
+   * Ignores the exit status and error lines, because one faulty GPU leaves the others' rows valid.
+   */
+  private List<List<String>> query(String option) throws IOException {
+    int columns = option.split(",").length;
+    return run(option)
+        .lines()
+        .filter(line -> line.startsWith("GPU-"))
+        .map(line -> List.of(line.strip().split(", *", columns)))
+        .filter(row -> row.size() == columns)
+        .toList();
+  }
+
+  private String run(String option) throws IOException {
+    if (process != null && process.isAlive()) {
+      throw new IOException("an earlier nvidia-smi is still hanging");
+    }
+    Process call =
+        new ProcessBuilder(program.toString(), option, "--format=csv,noheader,nounits")
+            .redirectError(ProcessBuilder.Redirect.DISCARD)
+            .start();
+    process = call;
+    FutureTask<byte[]> output =
+        new FutureTask<>(
+            () -> {
+              try (InputStream in = call.getInputStream()) {
+                byte[] bytes = in.readNBytes(OUTPUT_BYTES_MAX);
+                call.waitFor();
+                return bytes;
+              }
+            });
+    Thread.ofPlatform().daemon().name("nvidia-smi").start(output);
+    try {
+      return new String(output.get(timeout.toMillis(), TimeUnit.MILLISECONDS), UTF_8);
+    } catch (TimeoutException | ExecutionException e) {
+      call.descendants().forEach(ProcessHandle::destroyForcibly);
+      call.toHandle().destroyForcibly();
+      throw new IOException("nvidia-smi did not answer within " + timeout.toSeconds() + " s", e);
+    } catch (InterruptedException e) {
+      call.toHandle().destroyForcibly();
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException();
+    }
+  }
+}

@@ -24,7 +24,7 @@ static const char VERSION[] = "step-1", END[] = "end=";
 
 static bool is_planner_input(const char *variable) {
   return !strncmp(variable, "SLURM", 5) || !strncmp(variable, "SRUN_", 5) || !strncmp(variable, "MOSEY_GPU=", 10) ||
-         !strncmp(variable, "USER=", 5);
+         !strncmp(variable, "USER=", 5) || !strncmp(variable, "GOMAXPROCS=", 11) || strstr(variable, "_THREADS=");
 }
 
 /* Returns the reply, or NULL if it is incomplete. Closes the socket. */

@@ -1039,7 +1039,7 @@ class Executor(concurrent.futures.Executor):
         initargs: Iterable[Any] = (),
         *,
         max_tasks_per_child: int | None = None,
-        cores: float = 1,
+        cores: float | None = None,
         memory: int | str | None = None,
         files: Iterable[str] = (),
         cwd: str | None = None,
@@ -1059,7 +1059,9 @@ class Executor(concurrent.futures.Executor):
         self._batch_max = max_tasks_per_child or sys.maxsize
         self._is_fork = mp_context is None or mp_context.get_start_method() == "fork"
         self._initializer = _Payload((initializer, tuple(initargs)))
-        needs = {"cores": cores, **submit.pop("resources", {})}
+        needs = dict(submit.pop("resources", {}))
+        if cores is not None:
+            needs.setdefault("cores", cores)
         if memory is not None:
             needs["memory_mb"] = _megabytes(memory)
         self._fields = {"resources": needs, **submit}
@@ -1085,7 +1087,7 @@ class Executor(concurrent.futures.Executor):
         self._node = _Node(node, self._stop)
         slots = sum(each.get("slots", 0) for each in self._node.json("GET", "nodes")["items"])
         self._node.close()
-        self._most = max_workers or max(1, int(slots / max(cores, 0.01)))
+        self._most = max_workers or max(1, int(slots / max(1 if cores is None else cores, 0.01)))
         self._folder = tempfile.mkdtemp(prefix="mosey-")
         weakref.finalize(self, shutil.rmtree, self._folder, ignore_errors=True)
         self._lock = threading.Condition()

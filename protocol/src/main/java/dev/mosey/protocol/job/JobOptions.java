@@ -33,6 +33,9 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** In a task's view, the indices of its GPUs, separated by commas. */
   public static final String GPUS = "gpus";
 
+  /** In a task's view, the start of its line or values. */
+  public static final String INPUT = "input";
+
   /** A job without such options. */
   public static final JobOptions NONE = new JobOptions(Map.of());
 
@@ -52,6 +55,7 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   private static final String SNAPSHOT = "snapshot";
   private static final String KEPT_HOME = "kept_home";
   private static final String NOT_LIVE = "not_live";
+  private static final String THREADS = "threads";
 
   /** Copies the values, and sorts them by name. */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
@@ -158,6 +162,21 @@ public record JobOptions(@JsonValue Map<String, String> values) {
     return new JobOptions(all);
   }
 
+  /** True if the job's tasks get {@link ThreadVariables}. */
+  public boolean setsThreads() {
+    return values.containsKey(THREADS);
+  }
+
+  /** Returns a copy with {@link #setsThreads}, which only nodes set. */
+  public JobOptions withThreads() {
+    return with(THREADS, "one per core");
+  }
+
+  /** Returns a copy with this {@link #INPUT}. */
+  public JobOptions withInput(String input) {
+    return with(INPUT, input);
+  }
+
   private static void checkSystem(String value) {
     if (!value.equals("home") && !value.equals("host")) {
       throw new IllegalArgumentException("invalid system '" + value + "': expected home or host");
@@ -227,7 +246,7 @@ public record JobOptions(@JsonValue Map<String, String> values) {
    */
   JobOptions withFindingsOf(JobOptions other) {
     JobOptions result = this;
-    for (String name : List.of(TIME_ZONE, PROGRAMS, SNAPSHOT, KEPT_HOME, UNEXPORTED)) {
+    for (String name : List.of(TIME_ZONE, PROGRAMS, SNAPSHOT, KEPT_HOME, UNEXPORTED, THREADS)) {
       result = result.with(name, other.values.get(name));
     }
     return result;

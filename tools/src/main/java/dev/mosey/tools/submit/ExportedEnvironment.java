@@ -1,5 +1,6 @@
 package dev.mosey.tools.submit;
 
+import dev.mosey.protocol.job.ThreadVariables;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.ProgressPattern;
 import dev.mosey.tools.caller.CallerEnvironment;
@@ -36,6 +37,8 @@ public final class ExportedEnvironment {
   public static Map<String, String> exportable(Map<String, String> callerVariables) {
     Map<String, String> variables = new TreeMap<>(callerVariables);
     variables.keySet().removeAll(NEVER_EXPORTED);
+    // Left to the host, this would also remove an equal value of --env.
+    ThreadVariables.removeDefaults(variables);
     return variables;
   }
 

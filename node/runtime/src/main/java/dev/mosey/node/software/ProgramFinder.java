@@ -43,6 +43,10 @@ public final class ProgramFinder {
       Pattern.compile("(?m)(?:^|[;&|(`])\\h*+(?:(?:" + PREFIX + ") +){0,16}+([\\w./+-]++)(?!=)");
   private static final Pattern SHELL_SCRIPT =
       Pattern.compile("(?!#!)|#!\\s*(\\S*/env +)?\\S*sh\\s");
+  private static final Pattern LAUNCHER =
+      Pattern.compile(
+          "\\b(mpirun|mpiexec|orterun|prterun|torchrun|horovodrun|deepspeed|accelerate launch"
+              + "|torch[.]distributed[.](run|launch))\\b");
   private static final int WORDS_MAX = 40;
   private static final int SHEBANG_BYTES_MAX = 255;
   private static final int FILES_MAX = 60;
@@ -51,6 +55,7 @@ public final class ProgramFinder {
   private final Path cwd;
   private final String searchPath;
   private int fileCount;
+  private boolean namesLauncher;
   private final Set<String> programs = new LinkedHashSet<>();
 
   private ProgramFinder(Path cwd, String searchPath) {
@@ -65,13 +70,25 @@ public final class ProgramFinder {
    */
   public static List<String> find(
       List<String> command, @Nullable String script, Path cwd, String searchPath) {
+    return search(command, script, cwd, searchPath).programs.stream().limit(PROGRAMS_MAX).toList();
+  }
+
+  /** True if the job names a launcher that starts several ranks itself, such as mpirun. */
+  public static boolean startsRanks(
+      List<String> command, @Nullable String script, Path cwd, String searchPath) {
+    return LAUNCHER.matcher(String.join(" ", command)).find()
+        || search(command, script, cwd, searchPath).namesLauncher;
+  }
+
+  private static ProgramFinder search(
+      List<String> command, @Nullable String script, Path cwd, String searchPath) {
     ProgramFinder finder = new ProgramFinder(cwd, searchPath);
     if (script != null) {
       finder.addScript(script);
     } else {
       finder.addCommandLine(command);
     }
-    return finder.programs.stream().limit(PROGRAMS_MAX).toList();
+    return finder;
   }
 
   /** Follows wrappers such as {@code timeout 5} to the first argument that is a program. */
@@ -122,6 +139,7 @@ public final class ProgramFinder {
   }
 
   private void addShellCode(String code) {
+    namesLauncher |= LAUNCHER.matcher(code.replaceAll("(?<!\\S)#.*", "")).find();
     COMMAND
         .matcher(TEXT.matcher(code).replaceAll("''"))
         .results()

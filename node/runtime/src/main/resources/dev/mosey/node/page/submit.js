@@ -47,7 +47,7 @@ export const line = (wish) => "cd " + quoted(wish.cwd) + " && mosq submit"
 /** The same as the node takes it. */
 function request({ command, name, cwd, cores, memory, need, array, out, priority, minutes, move, system }) {
   const needs = words(need).map((word) => word.split("=")).map(([what, amount = 1]) => [what, Number(amount)]);
-  const resources = { ...(cores && { cores }), ...(memory && { memory_mb: Math.round(1024 * memory) }), ...Object.fromEntries(needs) };
+  const resources = { ...(cores && cores !== 1 && { cores }), ...(memory && { memory_mb: Math.round(1024 * memory) }), ...Object.fromEntries(needs) };
   return { command: ["sh", "-c", command], cwd, resources, ...(priority !== "" && { priority }),
     ...(minutes && { time_limit_seconds: limitSeconds(minutes) }), ...(move !== "auto" && { move }), ...(system && { options: { system } }),
     ...(name && { name }), ...(array && { array }), ...(out && { out: words(out) }) };

@@ -1,5 +1,6 @@
 package dev.mosey.tools.slurm.step;
 
+import dev.mosey.protocol.job.ThreadVariables;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.slurm.option.Allocation;
 import dev.mosey.tools.slurm.option.HostList;
@@ -114,12 +115,26 @@ final class StepResources {
             || values.has("cpus-per-gpu");
     long wantedCores = request.cores() * (isExact ? 1 : number("SLURM_CPUS_PER_TASK", 1));
     long cores = values.has("whole") ? jobCores : Math.min(jobCores, wantedCores);
+    addThreads(plan, jobCores);
     plan.put("cpus", cores)
         .put("job_cpus", jobCores)
         .set("SLURM_CPUS_ON_NODE", isExact ? cores : null)
         .set("SLURM_CPUS_PER_TASK", values.has("cpus-per-task") ? request.cpusPerTask() : null)
         .note(
             values.has("verbose") ? "starting a step: tasks=" + tasks() + " cores=" + cores : null);
+  }
+
+  private void addThreads(StepPlan plan, long jobCores) {
+    long jobThreads = ThreadVariables.countIn(job);
+    // A single task may be a launcher, if the job has no default for that reason.
+    boolean hasOwnCount =
+        values.has("cpus-per-task")
+            && (jobThreads > 0 || tasks() > 1 || request.cpusPerTask() < jobCores);
+    long threads =
+        hasOwnCount ? request.cpusPerTask() : Math.min(jobThreads, Math.max(1, jobCores / tasks()));
+    if (threads > 0) {
+      ThreadVariables.defaults(job, threads).forEach(plan::set);
+    }
   }
 
   /** A job without a memory request has no limit that its steps could divide. */

@@ -93,6 +93,7 @@ public final class SubmitApi {
   private final AccountCheck accountCheck;
   private final SoftwareChoice software;
   private final OutsidePathCheck outsidePathCheck;
+  private final ThreadDefault threadDefault;
   private final NestedSubmissions nestedSubmissions;
   private final InstantSource clock;
   private final Executor blockingExecutor;
@@ -124,6 +125,7 @@ public final class SubmitApi {
     this.directoryCheck = directoryCheck;
     this.software = software;
     this.outsidePathCheck = new OutsidePathCheck(directoryCheck, blobs, blockingExecutor);
+    this.threadDefault = new ThreadDefault(directoryCheck.users(), blobs, blockingExecutor);
     this.accountCheck = new AccountCheck(clusterQueries, directoryCheck.users(), blockingExecutor);
     this.nestedSubmissions = new NestedSubmissions(clusterQueries, blobs, blockingExecutor);
     this.clock = clock;
@@ -196,7 +198,7 @@ public final class SubmitApi {
                 Objects.requireNonNullElse(submission.env(), Map.of()),
                 request.flag("dry_run"))
             : new SoftwareChoice.Result(spec, /* warning= */ null);
-    spec = chosen.spec();
+    spec = threadDefault.apply(submission, chosen.spec());
     String outsidePaths =
         result.warning() == null
             ? outsidePathCheck.warning(

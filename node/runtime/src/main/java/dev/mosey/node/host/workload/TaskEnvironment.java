@@ -3,6 +3,7 @@ package dev.mosey.node.host.workload;
 import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.ThreadVariables;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,13 @@ public final class TaskEnvironment {
       Account account,
       Map<String, String> daemonVariables) {
     Map<String, String> variables = new HashMap<>(submitted);
+    if (spec.attached() == null || spec.attached().beside() == null) {
+      ThreadVariables.removeDefaults(variables);
+    }
     variables.putAll(spec.taskVariables());
+    if (spec.options().setsThreads()) {
+      variables.putAll(ThreadVariables.defaults(variables, threadCount(spec)));
+    }
     // The tools always send the umask, and their users choose the variables with --export.
     if (!submitted.containsKey("PATH") && !submitted.containsKey(WorkloadSpec.UMASK)) {
       variables.putIfAbsent("LANG", daemonVariables.getOrDefault("LANG", "C.UTF-8"));
@@ -48,5 +55,14 @@ public final class TaskEnvironment {
     Map<String, String> environment = WorkloadSpec.environmentOf(account, variables);
     environment.putIfAbsent("PATH", CommandLine.PATH_DEFAULT);
     return environment;
+  }
+
+  private static long threadCount(JobSpec spec) {
+    long cores = (long) Math.ceil(spec.resources().cores());
+    return Math.max(
+        1,
+        spec.slurm() == null || spec.slurm().cpusPerTask() == null
+            ? cores
+            : Math.min(cores, spec.slurm().cpusPerTask()));
   }
 }

@@ -1,0 +1,66 @@
+package dev.mosey.node.gateway.submit;
+
+import dev.mosey.node.gateway.query.NodeBlobs;
+import dev.mosey.node.software.ProgramFinder;
+import dev.mosey.node.user.Users;
+import dev.mosey.protocol.api.SubmitRequest;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.job.SlurmSpec;
+import dev.mosey.protocol.job.ThreadVariables;
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/** Decides at submission whether a job's tasks get {@link ThreadVariables}. */
+record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecutor) {
+  /** A script on a stalled mount does not delay the submission further. */
+  private static final long TIMEOUT_SECONDS = 3;
+
+  /** Blocks. */
+  JobSpec apply(SubmitRequest request, JobSpec spec) {
+    Map<String, String> environment = Objects.requireNonNullElse(request.env(), Map.of());
+    SlurmSpec slurm = spec.slurm();
+    boolean isExplicit =
+        slurm == null
+            ? request.resources() != null && request.resources().containsKey(Resources.CORES)
+            : slurm.cpusPerTask() != null;
+    if (!isExplicit || spec.kind() != Kind.COMMAND || ThreadVariables.areOverridden(environment)) {
+      return spec;
+    }
+    // Otherwise each rank of a launcher would get the whole job's count.
+    boolean isCountPerRank = slurm != null && slurm.ntasks() != null && slurm.ntasks() > 1;
+    boolean mayBeDivided =
+        !isCountPerRank
+            && (spec.resources().cores() > 1 || spec.resources().exclusive())
+            && CompletableFuture.supplyAsync(() -> startsRanks(spec, environment), blockingExecutor)
+                .completeOnTimeout(true, TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .join();
+    return mayBeDivided ? spec : spec.toBuilder().options(spec.options().withThreads()).build();
+  }
+
+  private boolean startsRanks(JobSpec spec, Map<String, String> environment) {
+    try {
+      String script =
+          spec.script() == null
+              ? null
+              : blobs.readStart(spec.script(), ProgramFinder.SCRIPT_BYTES_MAX);
+      return users.callAs(
+          spec.user(),
+          () ->
+              ProgramFinder.startsRanks(
+                  spec.command(),
+                  script,
+                  Path.of(spec.cwd()),
+                  environment.getOrDefault("PATH", "")));
+    } catch (IOException | InvalidPathException unusable) {
+      return true; // Without the variables, the job runs as it would outside Mosey.
+    }
+  }
+}

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Reads the fields of a job or task and formats them for display.
@@ -152,8 +153,18 @@ public record JobText(JsonValue json) {
     return finishedCount;
   }
 
-  /** Returns the command on one line, quoted as for a shell. */
+  /** Returns the command, followed by a comment with the task's input if the command lacks it. */
   public String command() {
+    String input = json.get(JobKey.OPTIONS).text(JobOptions.INPUT, "");
+    String words = String.join(" ", json.texts(JobKey.COMMAND));
+    return commandLine()
+        + (Stream.of(input.split(" ")).allMatch(words::contains)
+            ? ""
+            : " # " + Table.printable(input));
+  }
+
+  /** Returns the command on one line, quoted as for a shell. */
+  public String commandLine() {
     List<String> argv = json.texts(JobKey.COMMAND);
     argv.replaceAll(JobText::quote);
     String line = String.join(" ", argv);

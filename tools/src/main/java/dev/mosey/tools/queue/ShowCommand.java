@@ -57,7 +57,7 @@ final class ShowCommand {
     Instant now = Instant.now();
     printField(context, "id", job.id());
     printField(context, "name", json.text(JobKey.NAME));
-    printField(context, json.has(JobKey.CLASS_NAME) ? "program" : "command", job.command());
+    printField(context, json.has(JobKey.CLASS_NAME) ? "program" : "command", job.commandLine());
     printField(context, "directory", json.text(JobKey.CWD));
     printField(
         context,

@@ -54,6 +54,7 @@ import dev.mosey.node.gateway.submit.SubmitApi;
 import dev.mosey.node.gateway.submit.SubmitDirectoryCheck;
 import dev.mosey.node.gateway.submit.SubmitRules;
 import dev.mosey.node.gateway.submit.UpdateApi;
+import dev.mosey.node.home.TaskInputs;
 import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.host.GuestDirectories;
@@ -262,6 +263,7 @@ public final class Gateway {
         queries,
         dependencies.history(),
         dependencies.output(),
+        new TaskInputs(dependencies.blobs().store()),
         software::withNote,
         blockingExecutor);
   }

@@ -39,6 +39,7 @@ final class HistoryProjection implements AutoCloseable {
 
   private final Supplier<HistoryStore> storeSupplier;
   private final OutputCopies copies;
+  private final TaskInputs inputs;
   private final LongConsumer onProjected;
   private final Consumer<String> onFatalError;
   private final BlockingQueue<Batch> queue = new LinkedBlockingQueue<>();
@@ -59,6 +60,7 @@ final class HistoryProjection implements AutoCloseable {
     this.copies =
         new OutputCopies(
             dependencies.storage().output(), dependencies.blobs(), dependencies.users());
+    this.inputs = new TaskInputs(dependencies.blobs());
     this.onProjected = onProjected;
     this.onFatalError = dependencies.onFatalError();
     this.store = storeSupplier.get();
@@ -108,7 +110,8 @@ final class HistoryProjection implements AutoCloseable {
     boolean hasWaiters = false;
     for (Batch batch : group) {
       for (HistoryRow row : batch.rows) {
-        HistoryStore.Entry entry = copies.copy(row).toEntry();
+        HistoryStore.Entry entry =
+            copies.copy(row.withView(inputs.addTo(row.view(), row.spec()))).toEntry();
         entries.add(entry);
         hasWaiters |= entry.open() || row.hasWaiters();
       }

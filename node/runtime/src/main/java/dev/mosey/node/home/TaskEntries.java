@@ -108,19 +108,25 @@ final class TaskEntries {
     return window.entries().get(position - window.firstPosition());
   }
 
-  private Window readWindow(String blob, int firstPosition) {
+  /** Windows have fixed bounds, because tasks finish and are listed in any order. */
+  private Window readWindow(String blob, int wantedPosition) {
     List<Entry> entries = new ArrayList<>();
     try (InputStream in = blobs.open(blob);
         JsonParser parser = Json.MAPPER.createParser(in)) {
-      int position = 0;
+      int firstPosition = 0;
       long characters = 0;
       parser.nextToken();
-      while (parser.nextToken() != JsonToken.END_ARRAY && characters < WINDOW_CHARS_MAX) {
-        Entry entry = readEntry(parser);
-        if (position++ >= firstPosition) {
-          entries.add(entry);
-          characters += entry.length();
+      while (parser.nextToken() != JsonToken.END_ARRAY) {
+        if (characters >= WINDOW_CHARS_MAX) {
+          if (firstPosition + entries.size() > wantedPosition) {
+            break;
+          }
+          firstPosition += entries.size();
+          entries.clear();
+          characters = 0;
         }
+        entries.add(readEntry(parser));
+        characters += entries.getLast().length();
       }
       // The checksum is verified only at the end of the blob.
       in.transferTo(OutputStream.nullOutputStream());

@@ -43,11 +43,14 @@ const COLUMNS = [
   { title: "Last output", style: "prose wide", value: (task) => task.lastLine && code(task.lastLine) },
 ];
 
+const INPUT = { title: "Input", style: "prose", value: (task) => task.options?.input && code(task.options.input) };
+
 /** @param {{job: Job, tasks: Job[]}} properties */
 export function Failures({ job, tasks }) {
   const total = countTasks(job, FAILED);
   return total > 0 && tasks.length > 0 && section({ class: "errors" },
     div({ class: "heading" }, h2("Failed tasks"),
       total > tasks.length && span({ class: "quiet" }, "first " + tasks.length + " of " + total.toLocaleString("en"))),
-    h(Table, { name: "Failed tasks", columns: COLUMNS, rows: tasks }));
+    h(Table, { name: "Failed tasks", rows: tasks,
+      columns: tasks.some((task) => task.options?.input) ? [ID, INPUT, ...COLUMNS.slice(1)] : COLUMNS }));
 }

@@ -3,6 +3,7 @@ package dev.mosey.node.gateway.query;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.OutputPart;
 import dev.mosey.node.home.HomeView;
+import dev.mosey.node.home.TaskInputs;
 import dev.mosey.node.home.history.HistoryRow;
 import dev.mosey.node.home.history.HistoryTotals;
 import dev.mosey.node.home.history.HomeQuery;
@@ -28,6 +29,7 @@ import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +50,7 @@ public final class HomeReader implements JobReader {
   private final QueueOutlook outlook;
   private final JobHistory history;
   private final OutputStore output;
+  private final TaskInputs inputs;
   private final UnaryOperator<JobView> addNote;
   private final Executor blockingExecutor;
 
@@ -55,12 +58,14 @@ public final class HomeReader implements JobReader {
       ActorQueries queries,
       JobHistory history,
       OutputStore output,
+      TaskInputs inputs,
       UnaryOperator<JobView> addNote,
       Executor blockingExecutor) {
     this.queries = queries;
     this.outlook = new QueueOutlook(queries);
     this.history = history;
     this.output = output;
+    this.inputs = inputs;
     this.addNote = addNote;
     this.blockingExecutor = blockingExecutor;
   }
@@ -92,7 +97,26 @@ public final class HomeReader implements JobReader {
                 found.isPresent()
                     ? CompletableFuture.completedFuture(found)
                     : queries.queryHome(view -> view.find(job.number(), taskIndex)))
-        .thenCompose(outlook::correct);
+        .thenCompose(found -> withInputs(found.stream().toList()))
+        .thenCompose(found -> outlook.correct(found.stream().findFirst()));
+  }
+
+  private CompletableFuture<List<JobView>> withInputs(List<JobView> views) {
+    List<String> jobs =
+        views.stream().filter(TaskInputs::mayBeMissing).map(JobView::job).distinct().toList();
+    if (jobs.isEmpty()) {
+      return CompletableFuture.completedFuture(views);
+    }
+    return queries
+        .queryHome(
+            home -> {
+              Map<String, JobSpec> specs = new HashMap<>();
+              jobs.forEach(id -> specs.put(id, home.spec(JobId.parse(id).number()).orElse(null)));
+              return specs;
+            })
+        .thenApplyAsync(
+            specs -> views.stream().map(view -> inputs.addTo(view, specs.get(view.job()))).toList(),
+            blockingExecutor);
   }
 
   /**
@@ -169,6 +193,7 @@ public final class HomeReader implements JobReader {
   @Override
   public CompletableFuture<Page<JobView>> list(HomeQuery query, boolean historyOnly) {
     return listRows(query, historyOnly)
+        .thenCompose(page -> withInputs(page.items()).thenApply(page::withItems))
         .thenApplyAsync(
             page -> page.withItems(page.items().stream().map(history::withTotals).toList()),
             blockingExecutor);

@@ -18,6 +18,7 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.load.LoadReport;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -77,6 +78,8 @@ public final class TaskExplainer {
         pendingReason
             .map(reason -> describePending(job, reason, nodes, statistics))
             .orElseGet(() -> describeTask(job, loss));
+    String input = job.options().values().get(JobOptions.INPUT);
+    summary += input == null ? "" : "; input: " + input;
     return new WhyView(
         job.id(),
         job.state(),

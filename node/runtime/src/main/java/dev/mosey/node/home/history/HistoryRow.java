@@ -1,5 +1,6 @@
 package dev.mosey.node.home.history;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -8,6 +9,7 @@ import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 
@@ -25,6 +27,7 @@ import java.io.IOException;
  *     copied
  * @param user the owner of an array task, whose view omits it; null for other rows and in snapshots
  *     of earlier releases
+ * @param spec the source of the task's own command and input, or null; snapshots omit it
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record HistoryRow(
@@ -35,7 +38,8 @@ public record HistoryRow(
     String stderrFile,
     String filesTo,
     Blob env,
-    String user) {
+    String user,
+    @JsonIgnore JobSpec spec) {
   private static final CBORFactory FORMAT = new CBORFactory();
   private static final ObjectMapper MAPPER = Json.mapper(FORMAT);
 
@@ -49,16 +53,20 @@ public record HistoryRow(
         /* stderrFile= */ null,
         /* filesTo= */ null,
         /* env= */ null,
-        /* user= */ null);
+        /* user= */ null,
+        /* spec= */ null);
   }
 
   /**
    * Returns a copy with the given error note, undelivered result files and pending notification.
    */
   public HistoryRow withPending(String note, Blob files, String notice) {
-    JobView updatedView = view.left(note, files, notice);
+    return withView(view.left(note, files, notice));
+  }
+
+  public HistoryRow withView(JobView updatedView) {
     return new HistoryRow(
-        id, endedAtMillis, updatedView, stdoutFile, stderrFile, filesTo, env, user);
+        id, endedAtMillis, updatedView, stdoutFile, stderrFile, filesTo, env, user, spec);
   }
 
   /** True if output or result files must be copied to a destination that the user chose. */

@@ -89,7 +89,10 @@ public final class HistoryRowWriter {
                     : TaskPlaceholders.indexedFile(job.spec(), job.spec().stderrFile(), id.task()),
                 isDelivered || endedEvent.files() == null ? null : job.spec().cwd(),
                 needsCopy ? job.spec().env() : null,
-                id.isElement() ? job.spec().user() : null));
+                id.isElement() ? job.spec().user() : null,
+                job.spec().entries() == null && job.spec().placeholders() == null
+                    ? null
+                    : job.spec()));
       }
     }
     if (job.spec().array() != null && job.endedCount() + newlyFinished >= job.size()) {

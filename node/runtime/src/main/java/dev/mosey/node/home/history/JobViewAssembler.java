@@ -24,6 +24,7 @@ import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.NodeLoss;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.TaskNumber;
+import dev.mosey.protocol.text.CommandTemplate;
 import dev.mosey.protocol.wire.Report;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -91,7 +92,11 @@ final class JobViewAssembler {
     builder.fields.cpuSeconds(guest.cpuMillis() / MILLIS_PER_SECOND);
     builder.fields.rssBytes(guest.rssBytes());
     builder.fields.progress(guest.progress());
-    return builder.specFields(taskId.home(), taskId.job(), guest.spec());
+    builder.specFields(taskId.home(), taskId.job(), guest.spec());
+    if (guest.entry() != null) {
+      builder.fields.command(new CommandTemplate(guest.spec().command()).with(guest.entry()));
+    }
+    return builder;
   }
 
   private JobViewAssembler jobFields(NodeName homeName, Job jobRecord, JobSpec spec) {

@@ -337,6 +337,8 @@ public final class JobViews {
         .stdoutFile(fileName(job.stdoutFile(), task, job))
         .stderrFile(fileName(job.stderrFile(), task, job))
         .completing(null)
+        .command(
+            task.command() == null || task.command().isEmpty() ? job.command() : task.command())
         .options(job.options().plus(task.options()))
         .build();
   }

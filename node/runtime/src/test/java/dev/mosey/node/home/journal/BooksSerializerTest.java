@@ -237,7 +237,8 @@ class BooksSerializerTest {
             new HomeSnapshot.UnprojectedRows(
                 9,
                 List.of(
-                    new HistoryRow(id, 13, view, "/home/ann/out.%t", null, null, null, null)))));
+                    new HistoryRow(
+                        id, 13, view, "/home/ann/out.%t", null, null, null, null, null)))));
   }
 
   @Test

@@ -1,22 +1,14 @@
 package dev.mosey.tools.client;
 
+import dev.mosey.protocol.attach.TcpSocket;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /** Looks up in {@code /proc/net} which user listens on a local TCP port. */
 final class PortOwner {
-  private static final List<Path> SOCKET_TABLES =
-      List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
-
-  /** Matches 127.0.0.1, its IPv4-mapped IPv6 form and the wildcard address. */
-  private static final Pattern LOCAL_ADDRESS = Pattern.compile("([0F]*0100007F|0+):.*");
-
-  private static final String STATE_LISTEN = "0A";
-  private static final int STATE_FIELD = 3;
-  private static final int UID_FIELD = 7;
 
   /** Lower UIDs belong to root and system accounts. */
   private static final long FIRST_REGULAR_UID = 1000;
@@ -33,7 +25,7 @@ final class PortOwner {
   static boolean isOwnedByOtherUser(int port) {
     try {
       long callerUid = ((Number) Files.getAttribute(Path.of("/proc/self"), "unix:uid")).longValue();
-      return isOwnedByOtherUser(port, callerUid, SOCKET_TABLES);
+      return isOwnedByOtherUser(port, callerUid, TcpSocket.TABLES);
     } catch (IOException e) {
       return false;
     }
@@ -41,17 +33,14 @@ final class PortOwner {
 
   static boolean isOwnedByOtherUser(int port, long callerUid, List<Path> tables)
       throws IOException {
-    String portSuffix = ":%04X".formatted(port);
-    for (Path table : tables) {
-      for (String line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
-        String[] fields = line.strip().split("\\s+");
-        if (fields.length > UID_FIELD
-            && fields[STATE_FIELD].equals(STATE_LISTEN)
-            && LOCAL_ADDRESS.matcher(fields[1]).matches()
-            && fields[1].endsWith(portSuffix)) {
-          long ownerUid = Long.parseLong(fields[UID_FIELD]);
-          return ownerUid != callerUid && ownerUid >= FIRST_REGULAR_UID && ownerUid != OVERFLOW_UID;
-        }
+    for (TcpSocket socket : TcpSocket.read(tables)) {
+      InetAddress address = socket.local().getAddress();
+      if (socket.listens()
+          && socket.local().getPort() == port
+          && (address.isAnyLocalAddress() || address.getHostAddress().equals("127.0.0.1"))) {
+        return socket.uid() != callerUid
+            && socket.uid() >= FIRST_REGULAR_UID
+            && socket.uid() != OVERFLOW_UID;
       }
     }
     return false;

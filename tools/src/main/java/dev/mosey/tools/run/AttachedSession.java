@@ -187,7 +187,7 @@ final class AttachedSession {
           retriesSameNode = shouldRetrySameNode(e, hostFrameCount.get() > frameCount);
           checkReconnectTimeout(e.getMessage());
         } catch (Failure failure) {
-          if (!TRANSIENT_ERRORS.contains(failure.code())) {
+          if (!isTransient(failure)) {
             throw failure;
           }
           checkReconnectTimeout(failure.getMessage());
@@ -571,5 +571,9 @@ final class AttachedSession {
       }
     }
     inputSender.sendSignal(signalNumber);
+  }
+
+  static boolean isTransient(Failure failure) {
+    return TRANSIENT_ERRORS.contains(failure.code());
   }
 }

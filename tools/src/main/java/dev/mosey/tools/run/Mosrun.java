@@ -124,6 +124,7 @@ public final class Mosrun {
             name + " -m 2G ./simulate --steps 1000",
             "tar c . | " + name + " xz | ssh backup 'cat >home.tar.xz'",
             "make SHELL=" + name,
+            name + " --need gpu --forward auto jupyter lab --no-browser",
             name + " -S8 commands,failed");
   }
 
@@ -188,6 +189,7 @@ public final class Mosrun {
 
   private static int run(CommandContext context, boolean queued) {
     printIgnoredOptions(context);
+    List<PortForward> forwards = PortForward.requested(context);
     for (Option option : List.of(RESUME, INSPECT)) {
       if (context.arguments().has(option)) {
         return resumeOrInspect(context, option);
@@ -218,6 +220,16 @@ public final class Mosrun {
     if (isCheckpointed) {
       return checkpointedRun.start(new RunRequest(context, queued));
     }
+    try {
+      return runAttached(context, queued, forwards);
+    } finally {
+      forwards.forEach(PortForward::close);
+    }
+  }
+
+  private static int runAttached(
+      CommandContext context, boolean queued, List<PortForward> forwards) {
+    boolean isReattach = context.arguments().has(ATTACH);
     // Install the handler before submitting, or a signal could kill this process but not the
     // program.
     CompletableFuture<AttachedSession> sessionFuture = forwardSignals(context);
@@ -242,6 +254,7 @@ public final class Mosrun {
       context.printNote(id);
       context.caller().err().flush();
     }
+    session.setStartListener(() -> forwards.forEach(forward -> forward.start(id)));
     sessionFuture.complete(session);
     boolean waitsInQueue =
         queued || context.arguments().has(QUEUE) || context.arguments().has(QUEUE_ALIAS);

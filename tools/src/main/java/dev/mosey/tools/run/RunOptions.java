@@ -62,6 +62,14 @@ final class RunOptions {
               "Set the migration mode: live migrates the running program along with its streams,"
                   + " unless it has a terminal (default: $MOSEY_MOVE, or the tune move).")
           .of(Values.words("live", "never"));
+  static final Option FORWARD =
+      Option.value(
+              "--forward",
+              "PORT",
+              "Make a TCP port of the program available to you at 127.0.0.1. With auto as PORT, use"
+                  + " the first port on which the program listens. LOCAL:PORT chooses the local"
+                  + " number.")
+          .many();
   static final Option DETACH =
       Option.flag("--detach", "Keep the program running if mosrun is killed or disconnected.");
   static final Option ATTACH =
@@ -129,16 +137,20 @@ final class RunOptions {
           Option.value(
               "-d", "DECAY", "Ignored: load statistics decay at the same rate for all programs."));
 
+  static final Option NOT_COMPUTING = Option.flag("-n", "Ignored: in MOSIX, this option undid -c.");
+  static final Option WARN_CALLS = Option.flag("-w", "Ignored: all system calls are supported.");
+  static final Option HOME_CLOCK =
+      Option.flag("-t", "Ignored: the program always uses the clock of the node where it runs.");
+
   /** MOSIX flags that a shell takes too, or that do not change how a program runs in Mosey. */
   static final List<Option> COMPATIBILITY_OPTIONS =
       List.of(
           SHELL_COMMAND,
-          Option.flag("-n", "Ignored: in MOSIX, this option undid -c."),
+          NOT_COMPUTING,
           SHELL_ERREXIT,
-          Option.flag("-w", "Ignored: all system calls are supported."),
+          WARN_CALLS,
           SHELL_NOUNSET,
-          Option.flag(
-              "-t", "Ignored: the program always uses the clock of the node where it runs."),
+          HOME_CLOCK,
           Option.flag("-T", "Ignored: in MOSIX, this option undid -t."),
           Option.flag("-i", "Ignored: the program always has exclusive use of stdin."));
 
@@ -183,6 +195,7 @@ final class RunOptions {
                 MOVE,
                 NO_STDIN,
                 NO_TERMINAL,
+                FORWARD,
                 DETACH,
                 ATTACH,
                 BESIDE,

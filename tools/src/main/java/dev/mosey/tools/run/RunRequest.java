@@ -61,11 +61,41 @@ final class RunRequest {
 
   /** Builds the request body and checks the command for misplaced shell syntax. */
   JsonValue.Members buildCheckedBody(List<String> command) {
+    rejectSlurmValues(command);
     JsonValue.Members body = buildBody(command);
     if (!arguments.has(SHELL_COMMAND)) {
       ShellSyntaxCheck.check(context, command, directory());
     }
     return body;
+  }
+
+  /** These letters take a value in srun, but are flags in MOSIX. */
+  private void rejectSlurmValues(List<String> command) {
+    String word = command.getFirst();
+    if (command.size() == 1 || !ShellSyntaxCheck.isUnknownProgram(context, word, directory())) {
+      return;
+    }
+    boolean isNumber = word.matches("\\d[\\d:-]*[smhd]?");
+    String hint = null;
+    if (isNumber && arguments.has(SHELL_COMMAND)) {
+      hint = "use -P " + word + " to request cores";
+    } else if (isNumber && arguments.has(RunOptions.NOT_COMPUTING)) {
+      hint = "use 'srun -n " + word + "' to start several tasks";
+    } else if (isNumber && arguments.has(RunOptions.HOME_CLOCK)) {
+      hint = "use 'srun -t' or 'mosq submit -t' to set a time limit";
+    } else if (arguments.has(RunOptions.WARN_CALLS)
+        && context
+            .client()
+            .execute(Request.get("/status"))
+            .json()
+            .texts("cluster")
+            .contains(word)) {
+      hint = "use -r " + word + " to choose the node";
+    }
+    if (hint != null) {
+      throw Failure.usage(
+          "'" + word + "' is not a command, and the option before it takes no value", hint);
+    }
   }
 
   JsonValue.Members buildBody(List<String> command) {
@@ -135,7 +165,7 @@ final class RunRequest {
         arguments.has(MOVE)
             ? arguments.text(MOVE)
             : context.caller().variable(SubmitOptions.MOVE_VARIABLE);
-    if (isLocked()) {
+    if (isLocked() || arguments.has(RunOptions.FORWARD)) {
       return "never";
     }
     if (mode == null || mode.isEmpty() || mode.equals("auto")) {

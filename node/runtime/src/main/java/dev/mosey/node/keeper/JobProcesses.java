@@ -1,18 +1,25 @@
 package dev.mosey.node.keeper;
 
 import dev.mosey.node.keeper.ProcessTable.Entry;
+import dev.mosey.protocol.attach.TcpSocket;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
- * Signals part of a workload: its batch script or its job steps. The keeper cannot do this, because
- * it may be older than the daemon. The process names are set by {@code mosd-step}.
+ * Finds a workload's sockets, and signals part of it: its batch script or its job steps. The keeper
+ * cannot do this, because it may be older than the daemon. The process names are set by {@code
+ * mosd-step}.
  */
 public final class JobProcesses {
   private static final String STEP_PREFIX = "srun:";
@@ -69,6 +76,35 @@ public final class JobProcesses {
         SystemCalls.kill(pid, number);
       }
     }
+  }
+
+  /** Returns the TCP sockets on which the workload listens, by process and descriptor. */
+  public List<TcpSocket> listeningSockets() throws IOException {
+    Map<String, TcpSocket> byLink = new HashMap<>();
+    TcpSocket.read(TcpSocket.TABLES).stream()
+        .filter(TcpSocket::listens)
+        .forEach(socket -> byLink.put("socket:[" + socket.inode() + "]", socket));
+    return members.keySet().stream()
+        .sorted()
+        .filter(pid -> !nameOf(pid).equals(HELPER_NAME))
+        .flatMap(pid -> openFiles(pid).stream())
+        .map(byLink::get)
+        .filter(Objects::nonNull)
+        .distinct()
+        .toList();
+  }
+
+  private static List<String> openFiles(long pid) {
+    List<String> links = new ArrayList<>();
+    for (File descriptor :
+        Objects.requireNonNullElse(new File("/proc/" + pid + "/fd").listFiles(), new File[0])) {
+      try {
+        links.add(Files.readSymbolicLink(descriptor.toPath()).toString());
+      } catch (IOException e) {
+        // The descriptor has been closed.
+      }
+    }
+    return links;
   }
 
   private long firstChild(long parent) {

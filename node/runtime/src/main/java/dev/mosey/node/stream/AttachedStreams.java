@@ -19,6 +19,7 @@ public final class AttachedStreams {
   private final Predicate<NodeName> isSelf;
   private final Attachments attachments;
   private final AttachConnections connections;
+  private final JobPorts ports;
 
   /**
    * Creates an instance that connects on demand.
@@ -31,6 +32,11 @@ public final class AttachedStreams {
     this.isSelf = isSelf;
     this.attachments = attachments;
     this.connections = new AttachConnections((host, line) -> fetcher.open(host, line));
+    this.ports = new JobPorts(isSelf, attachments, fetcher);
+  }
+
+  public JobPorts ports() {
+    return ports;
   }
 
   /**
@@ -99,6 +105,10 @@ public final class AttachedStreams {
   /** Serves another node's connection, given its ATTACH line. */
   static void serve(Attachments attachments, String line, InputStream in, OutputStream out)
       throws IOException, InterruptedException {
+    if (line.startsWith(JobPorts.COMMAND)) {
+      JobPorts.serve(attachments, line, in, out);
+      return;
+    }
     if (!line.equals(AttachConnections.SESSION)) {
       serveStream(attachments, line, in, out, /* isDelimited= */ false);
       return;

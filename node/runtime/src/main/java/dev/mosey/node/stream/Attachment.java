@@ -1,6 +1,7 @@
 package dev.mosey.node.stream;
 
 import dev.mosey.protocol.attach.AttachFrame;
+import dev.mosey.protocol.attach.TcpSocket;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
 import java.io.IOException;
@@ -45,6 +46,11 @@ public final class Attachment {
 
     /** Writes at most {@link #inputCapacity} bytes to stdin. */
     void write(byte[] bytes);
+
+    /** Returns the sockets on which the program and its children listen. Blocks. */
+    default List<TcpSocket> listeningSockets() throws IOException {
+      return List.of();
+    }
 
     /** Signals EOF on stdin. */
     void closeInput();
@@ -466,5 +472,9 @@ public final class Attachment {
     } else if (freedBytes > 0) {
       program.grantOutput(freedBytes);
     }
+  }
+
+  List<TcpSocket> listeningSockets() throws IOException {
+    return program.listeningSockets();
   }
 }

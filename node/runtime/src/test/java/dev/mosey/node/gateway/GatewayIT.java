@@ -381,6 +381,7 @@ final class GatewayIT {
             "get jobs/{id}/attached",
             "get jobs/{id}/file",
             "get jobs/{id}/output",
+            "get jobs/{id}/ports/{port}/{connection}",
             "get openapi.json",
             "get/",
             "get/alive",
@@ -389,6 +390,7 @@ final class GatewayIT {
             "get/ready",
             "head blobs/{sha256}",
             "post jobs/{id}/input",
+            "post jobs/{id}/ports/{port}/{connection}",
             "put blobs");
   }
 }

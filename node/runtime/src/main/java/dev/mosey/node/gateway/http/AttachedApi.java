@@ -79,6 +79,7 @@ public final class AttachedApi {
   private final Supplier<List<NodeName>> reachableNodes;
   private final ProcessFollower follower;
   private final int streamsMax;
+  private final PortsApi ports;
   private final AtomicInteger openStreams = new AtomicInteger();
   private final Map<ProcessId, CompletableFuture<JobView>> placements = new ConcurrentHashMap<>();
 
@@ -99,12 +100,14 @@ public final class AttachedApi {
     this.system = queries.system();
     this.api = api;
     this.streams = streams;
+    this.ports = new PortsApi(system, streams.ports(), this::fetchJob, openStreams);
     this.follower = new ProcessFollower(queries);
     this.streamsMax = system.settings().config().getInt(MAX_CONNECTIONS_KEY) / 4 * 3;
   }
 
   /** Registers routes that reject forwarded requests, because streams need a direct connection. */
   public void register() {
+    ports.register(api, (request, captures) -> rejectIndirectRequest());
     api.add(
         Route.get("jobs/{id}/attached", OWNER, (request, captures) -> rejectIndirectRequest())
             .query("stdout", "stderr")
@@ -137,6 +140,9 @@ public final class AttachedApi {
           "use another node, or raise "
               + MAX_CONNECTIONS_KEY
               + " (the limit is 75% of that setting)");
+    }
+    if (apiRequest.path().get(2).equals("ports")) {
+      return ports.serve(request, apiRequest, id);
     }
     if (apiRequest.method().equals("GET")) {
       request.discardEntityBytes(system);

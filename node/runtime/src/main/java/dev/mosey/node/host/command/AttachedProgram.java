@@ -1,15 +1,20 @@
 package dev.mosey.node.host.command;
 
+import dev.mosey.node.keeper.JobProcesses;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.KeeperWorkload.Scope;
 import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.node.stream.Attachment;
+import dev.mosey.protocol.attach.TcpSocket;
 import dev.mosey.protocol.job.Attached;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Pipes;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /** Adapts a running command to the {@link Attachment} that connects it to its client. */
 final class AttachedProgram implements Attachment.Program {
@@ -23,6 +28,7 @@ final class AttachedProgram implements Attachment.Program {
 
   private final KeeperWorkload workload;
   private final JobSpec spec;
+  private final LongSupplier mainPid;
   private final boolean hasTerminal;
   private final boolean hasDirectStdin;
   private final SharedOutputCredit sharedCredit;
@@ -35,11 +41,13 @@ final class AttachedProgram implements Attachment.Program {
   AttachedProgram(
       KeeperWorkload workload,
       JobSpec spec,
+      LongSupplier mainPid,
       boolean hasTerminal,
       boolean hasDirectStdin,
       SharedOutputCredit sharedCredit) {
     this.workload = workload;
     this.spec = spec;
+    this.mainPid = mainPid;
     this.hasTerminal = hasTerminal;
     this.hasDirectStdin = hasDirectStdin;
     this.sharedCredit = sharedCredit;
@@ -135,5 +143,11 @@ final class AttachedProgram implements Attachment.Program {
   @Override
   public void kill() {
     workload.kill();
+  }
+
+  @Override
+  public List<TcpSocket> listeningSockets() throws IOException {
+    long pid = mainPid.getAsLong();
+    return pid == 0 ? List.of() : new JobProcesses(pid).listeningSockets();
   }
 }

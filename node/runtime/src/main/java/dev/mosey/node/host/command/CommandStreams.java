@@ -12,6 +12,7 @@ import dev.mosey.node.stream.StreamHandoverState;
 import dev.mosey.protocol.job.Attached;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * Routes a command's output to its home, its attached client or both, and carries the client's
@@ -22,6 +23,7 @@ import java.util.function.Consumer;
  */
 final class CommandStreams {
   private final WorkloadRequest request;
+  private final LongSupplier mainPid;
   private final Attachments attachments;
   private final Consumer<WorkloadEvent> events;
 
@@ -44,7 +46,11 @@ final class CommandStreams {
   private StreamHandoverState streamState;
 
   CommandStreams(
-      WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
+      WorkloadRequest request,
+      WorkloadServices services,
+      Consumer<WorkloadEvent> events,
+      LongSupplier mainPid) {
+    this.mainPid = mainPid;
     this.request = request;
     this.attachments = services.attachments();
     this.events = events;
@@ -97,7 +103,8 @@ final class CommandStreams {
 
   private AttachedProgram attachedProgram(KeeperWorkload workload, boolean directStdin) {
     boolean hasTerminal = request.spec().attached().terminal() != null;
-    return new AttachedProgram(workload, request.spec(), hasTerminal, directStdin, sharedCredit);
+    return new AttachedProgram(
+        workload, request.spec(), mainPid, hasTerminal, directStdin, sharedCredit);
   }
 
   /** Disconnects the client of a checkpointed program, and keeps its state for the next spawn. */

@@ -132,7 +132,7 @@ public final class CommandWorkload implements Workload {
         new MemoryLimit(request.spec().resources().memoryMb(), services.blockingExecutor(), events);
     WorkDirectory workDirectory =
         request.spec().staging() == null ? null : new WorkDirectory(request, services);
-    this.streams = new CommandStreams(request, services, events);
+    this.streams = new CommandStreams(request, services, events, this::pid);
     this.mountedFiles =
         request.files() == null ? null : new MountedFiles(request, this::killProcesses);
     this.launcher =

@@ -395,4 +395,18 @@ class AccessCheckTest {
             "bob exec alpha.1 403",
             "ann submit alpha.2 201");
   }
+
+  @Test
+  void onlyOwnerReachesForwardedPort() {
+    for (String method : List.of("GET", "POST")) {
+      assertThat(List.of(ANN, BOB, ADMIN))
+          .map(user -> statusOf(user, method, "/jobs/alpha.1/ports/80/a", null))
+          .containsExactly(200, 403, 403);
+    }
+  }
+
+  @Test
+  void retryCannotRaisePriority() {
+    assertThat(statusOf(ANN, "POST", "/jobs/alpha.1/retry", "{\"priority\":0}")).isEqualTo(403);
+  }
 }

@@ -53,7 +53,11 @@ static void enter_barrier(const struct task *tasks, long count) {
 }
 
 static void reject(struct task *task, const char *line) {
-  fprintf(stderr, "srun: error: the MPI request '%.40s' is not supported\nhint: start this program with mpirun\n", line);
+  if (strstr(line, " pmi_version=2"))
+    fputs("srun: error: the program uses version 2 of PMI, and srun serves only version 1 and PMIx\n"
+          "hint: for Intel MPI, unset I_MPI_PMI_LIBRARY; otherwise start the program with mpirun\n", stderr);
+  else
+    fprintf(stderr, "srun: error: the MPI request '%.40s' is not supported\nhint: start this program with mpirun\n", line);
   task->mpi = MPI_ABORTED;
   task->abort_status = STATUS_FAILED;
 }

@@ -116,6 +116,7 @@ _Noreturn void enter(char **options, int option_count, char **arguments) {
   /* A second search would ask the home again about each directory that lacks the program. */
   if (*found) execv(found, program);
   execvp(program[0], program);
-  dprintf(STDERR_FILENO, "%s: %s\n", program[0], strerror(errno));
-  _exit(errno == ENOENT ? 127 : 126);
+  int failure = errno; /* the program itself was found above */
+  dprintf(STDERR_FILENO, "%s: %s\n", program[0], failure == ENOENT ? "its interpreter or loader was not found; check the #! line and the line endings" : strerror(failure));
+  _exit(failure == ENOENT ? 127 : 126);
 }

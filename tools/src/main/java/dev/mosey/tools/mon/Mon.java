@@ -4,6 +4,7 @@ import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.client.Endpoint;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
@@ -198,6 +199,17 @@ public final class Mon {
       context.printJson(new JsonValue.Members().put("url", url));
     } else {
       context.out().println(url);
+      Endpoint node = context.client().current();
+      if (!node.secure() && context.caller().terminal().out()) {
+        context.printNote(
+            "on another device, first run: ssh -N -L "
+                + node.port()
+                + ":"
+                + node.host()
+                + ":"
+                + node.port()
+                + " THIS-MACHINE");
+      }
     }
     return 0;
   }

@@ -105,6 +105,10 @@ final class HistoryCommand {
               + (context.arguments().has(SUM) ? "--sum" : "--output"),
           "--export always prints every row as CSV");
     }
+    if (context.arguments().has(SUM) && context.arguments().has(ListCommands.ELEMENTS)) {
+      throw Failure.usage(
+          "--tasks cannot be combined with --sum", "the totals already count every task");
+    }
     if (context.arguments().has(SUM) && context.arguments().has(ListCommands.LIMIT)) {
       throw Failure.usage(
           "--limit cannot be combined with --sum", "use --since to total fewer jobs");
@@ -114,6 +118,8 @@ final class HistoryCommand {
   private static String requestPath(CommandContext context, String keys) {
     StringBuilder query = new StringBuilder("/history?");
     Pages.addParameter(query, "sum", keys);
+    Pages.addParameter(
+        query, "elements", context.arguments().has(ListCommands.ELEMENTS) ? "true" : null);
     Pages.addParameter(query, "name", keys == null ? context.arguments().text(NAME) : null);
     Pages.addParameter(query, "since", parseTime(context, SINCE));
     Pages.addParameter(query, "until", parseTime(context, UNTIL));

@@ -247,6 +247,7 @@ public final class Mosq {
             ListCommands.STATE,
             ListCommands.LIMIT,
             HistoryCommand.SUM,
+            ListCommands.ELEMENTS,
             HistoryCommand.EXPORT)
         .examples(
             "mosq history --since 1d --state failed",
@@ -364,6 +365,7 @@ public final class Mosq {
             "run 'migrate ID freeze' or 'migrate ID continue'; for pending jobs, 'mosq hold' or"
                 + " 'mosq release'")
         .hint("nodes, sinfo", "run 'mosctl status'")
+        .hint("follow", "run 'mosq logs -f ID'")
         .hint("tail, output", "run 'mosq logs ID'");
   }
 

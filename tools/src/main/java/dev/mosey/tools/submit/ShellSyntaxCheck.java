@@ -18,6 +18,8 @@ public final class ShellSyntaxCheck {
   private static final Pattern ASSIGNMENT = Pattern.compile("[A-Za-z_]\\w*=.*");
   private static final Pattern ENVIRONMENT_COMMAND =
       Pattern.compile("(module|ml|(conda|mamba|micromamba) activate)( |$)");
+  private static final Pattern INTERPRETERS =
+      Pattern.compile("(.*/)?((ba|da|k|z|t?c)?sh|python[\\d.]*|Rscript|perl|julia)");
   private static final Set<String> SHELL_BUILTINS =
       Set.of(
           "cd", "source", ".", "export", "alias", "eval", "ulimit", "umask", "for", "while", "if");
@@ -37,7 +39,33 @@ public final class ShellSyntaxCheck {
    * @throws Failure a usage error if the command cannot be a program
    */
   public static void check(CommandContext context, List<String> command, Path directory) {
-    new ShellSyntaxCheck(context, directory).check(command.getFirst(), String.join(" ", command));
+    ShellSyntaxCheck check = new ShellSyntaxCheck(context, directory);
+    check.check(command.getFirst(), String.join(" ", command));
+    check.checkScript(command);
+  }
+
+  private void checkScript(List<String> command) {
+    String program = command.getFirst();
+    ScriptWarnings script =
+        new ScriptWarnings(
+            program,
+            program.contains("/") ? resolveOrNull(program) : findOnPath(program),
+            this::warn);
+    script.checkInterpreter();
+    script.checkDirectives();
+    if (INTERPRETERS.matcher(program).matches()) {
+      command.stream()
+          .skip(1)
+          .filter(word -> !word.startsWith("-"))
+          .findFirst()
+          .ifPresent(
+              name -> new ScriptWarnings(name, resolveOrNull(name), this::warn).checkDirectives());
+    }
+  }
+
+  /** True if a word is neither a path nor a program on the caller's PATH. */
+  public static boolean isUnknownProgram(CommandContext context, String word, Path directory) {
+    return !word.contains("/") && !new ShellSyntaxCheck(context, directory).isOnPath(word);
   }
 
   private void check(String program, String commandLine) {
@@ -96,17 +124,21 @@ public final class ShellSyntaxCheck {
   }
 
   private boolean isOnPath(String program) {
+    return findOnPath(program) != null;
+  }
+
+  private Path findOnPath(String program) {
     String path = context.caller().variable("PATH");
     if (path == null || program.isEmpty() || program.contains("/")) {
-      return false;
+      return null;
     }
     for (String pathEntry : path.split(":")) {
       Path file = resolveOrNull(pathEntry + "/" + program);
       if (file != null && Files.isRegularFile(file) && Files.isExecutable(file)) {
-        return true;
+        return file;
       }
     }
-    return false;
+    return null;
   }
 
   private Path resolveOrNull(String name) {

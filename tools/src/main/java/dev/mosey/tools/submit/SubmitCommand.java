@@ -87,14 +87,13 @@ public final class SubmitCommand {
     }
   }
 
-  /** A request body and its input list, which is null if the job has none. */
-  private record Submission(JsonValue.Members body, ListFile list) {}
+  private record Submission(JsonValue.Members body, SubmittedTasks tasks) {}
 
   private static Submission prepare(CommandContext context) {
     SubmitCommand command = new SubmitCommand(context);
     command.checkOptionConflicts();
     SubmittedTasks tasks = SubmittedTasks.of(context);
-    return new Submission(command.buildBody(tasks), tasks.list());
+    return new Submission(command.buildBody(tasks), tasks);
   }
 
   private Response send(Submission submission, String key) {
@@ -102,14 +101,17 @@ public final class SubmitCommand {
         Request.json(
                 "POST", arguments.has(DRY_RUN) ? "/jobs?dry_run=true" : "/jobs", submission.body())
             .with("Idempotency-Key", key);
-    if (submission.list() != null) {
+    if (submission.tasks().list() != null) {
       request =
-          request.with("entries", submission.list().file()).withExtraTimeout(LIST_EXTRA_TIMEOUT);
+          request
+              .with("entries", submission.tasks().list().file())
+              .withExtraTimeout(LIST_EXTRA_TIMEOUT);
     }
     Response response = context.client().submit(request);
     boolean shouldRetry =
-        response.status() == WorkingDirectory.BAD_REQUEST
-            && new PlaceholderFields(arguments).downgrade(submission.body());
+        (response.status() == WorkingDirectory.BAD_REQUEST
+                && new PlaceholderFields(arguments).downgrade(submission.body()))
+            || (response.status() / 100 == 4 && submission.tasks().downgrade(submission.body()));
     return shouldRetry ? send(submission, key) : response;
   }
 
@@ -118,6 +120,7 @@ public final class SubmitCommand {
     if (idPrinter == null) {
       new PlaceholderFields(arguments).addTo(submission.body());
       warnOfLiteralSeparator();
+      warnOfSlurmPatterns(submission.body());
     }
     JsonValue result =
         WorkingDirectory.submit(
@@ -145,6 +148,20 @@ public final class SubmitCommand {
       context.out().flush();
     }
     return WaitCommand.awaitSubmitted(context, id, arguments.has(FOLLOW));
+  }
+
+  private void warnOfSlurmPatterns(JsonValue body) {
+    for (Option option : List.of(STDOUT, STDERR)) {
+      if (!body.has("slurm")
+          && arguments.has(option)
+          && arguments.text(option).matches(".*%(\\d*[AaJNux]|\\d+[jt]).*")) {
+        context.printNote(
+            "warning: "
+                + option.name()
+                + " keeps sbatch's patterns such as %A and %a as text;"
+                + " use %j for the job and %t for the task");
+      }
+    }
   }
 
   private void warnOfLiteralSeparator() {
@@ -318,10 +335,9 @@ public final class SubmitCommand {
 
   private JsonValue.Members buildBody(SubmittedTasks tasks) {
     JsonValue.Members body = updatableFields(/* allowsZero= */ false);
-    body.put("command", tasks.command()).put("kind", arguments.has(JAR) ? "java" : "command");
-    body.put("array", tasks.array());
-    body.put("values", tasks.values());
-    body.put("template", tasks.template()).put("commands", tasks.commands());
+    tasks.addTo(body);
+    body.put("kind", arguments.has(JAR) ? "java" : "command");
+
     body.put("env", new ExportedEnvironment(context).variables());
     body.put("stdout_file", absolutePath(STDOUT));
     body.put("stderr_file", absolutePath(STDERR));

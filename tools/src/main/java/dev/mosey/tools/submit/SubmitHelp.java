@@ -82,7 +82,8 @@ public final class SubmitHelp {
         .hint(
             "-n, --ntasks, --ntasks-per-node",
             "use --cores N for one parallel program, or --array 1-N for N separate tasks")
-        .hint("--cpus-per-task", "use --cores N")
+        .hint("--cpus-per-task, --cpus, --cpu, --ncpus, --threads", "use --cores N")
+        .hint("--resource, --resources", "use --need NAME=N")
         .hint("-N, --nodes", "a task runs on one node; use --exclusive for all of its cores")
         .hint(
             "-o, --output",

@@ -71,6 +71,31 @@ record SubmittedTasks(
         /* command= */ null, array, /* values= */ null, /* list= */ null, template, commands);
   }
 
+  /**
+   * Puts the tasks into a request. It prefers values to commands, so that the node can show them.
+   */
+  void addTo(JsonValue.Members body) {
+    body.put("array", array).put("values", values);
+    if (values != null && commands != null) {
+      body.put("command", template);
+    } else {
+      body.put("command", command).put("template", template).put("commands", commands);
+    }
+  }
+
+  /**
+   * Replaces the values with commands, which older nodes and the idempotency keys of older jobs
+   * need. Returns false if that is impossible or already done.
+   */
+  boolean downgrade(JsonValue.Members body) {
+    if (commands == null || body.entries().remove("values") == null) {
+      return false;
+    }
+    body.entries().remove("command");
+    body.put("template", template).put("commands", commands);
+    return true;
+  }
+
   private SubmittedTasks withValues(List<List<String>> newValues) {
     return new SubmittedTasks(command, array, newValues, list, template, commands);
   }
@@ -203,7 +228,8 @@ record SubmittedTasks(
         }
         commands.add(taskCommand);
       }
-      return perTaskCommands(template, commands, arrayRange(commands.size()));
+      SubmittedTasks tasks = perTaskCommands(template, commands, arrayRange(commands.size()));
+      return Marks.areIn(template) ? tasks.withValues(values) : tasks;
     }
 
     private String arrayRange(int taskCount) {

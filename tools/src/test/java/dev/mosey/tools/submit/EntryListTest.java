@@ -2,6 +2,8 @@ package dev.mosey.tools.submit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.protocol.text.CommandTemplate;
+import dev.mosey.protocol.text.Marks;
 import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.ToolTestBase;
 import dev.mosey.tools.json.JsonText;
@@ -9,6 +11,7 @@ import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -150,9 +153,14 @@ class EntryListTest extends ToolTestBase {
   }
 
   private List<String> sentCommands() {
-    return JsonText.parse(node.requests().getLast().body()).get("commands").items().stream()
-        .map(Object::toString)
-        .toList();
+    JsonValue body = JsonText.parse(node.requests().getLast().body());
+    List<String> commands = new ArrayList<>();
+    for (JsonValue values : body.get("values").items()) {
+      Marks marks =
+          new Marks(commands.size() + 1, values.items().stream().map(JsonValue::asText).toList());
+      commands.add(JsonValue.of(new CommandTemplate(body.texts("command")).with(marks)).toString());
+    }
+    return commands;
   }
 
   /** The expected lists are what GNU parallel 20221122 runs. */

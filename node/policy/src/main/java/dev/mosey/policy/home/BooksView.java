@@ -18,6 +18,7 @@ import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.home.queue.QueuePosition;
 import dev.mosey.policy.home.queue.StartForecast;
 import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView.State;
@@ -30,6 +31,7 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.UserLoad;
@@ -123,19 +125,9 @@ public final class BooksView {
    * order.
    */
   public Map<Long, QueuePosition> queue(Map<String, Double> remoteUsage, ClockReading now) {
-    List<StartForecast.RunningTask> running = new ArrayList<>();
-    for (NodeName host : books.index().hosts()) {
-      for (TaskKey task : books.index().placedAt(host)) {
-        Job job = books.job(task.job());
-        running.add(
-            new StartForecast.RunningTask(
-                runMillis(job, task.position(), now),
-                job.specOf(task.position()).timeLimitMillis()));
-      }
-    }
-    StartForecast forecast = new StartForecast(running);
+    Map<String, StartForecast> forecasts = new HashMap<>();
     Map<Long, QueuePosition> queue = new LinkedHashMap<>();
-    int[] forecastBudget = {forecast.isEmpty() ? 0 : FORECAST_MAX};
+    int[] forecastBudget = {FORECAST_MAX};
     books
         .index()
         .queue()
@@ -146,12 +138,54 @@ public final class BooksView {
               long startMillis =
                   tasks == 0 || userQuota.allowedTasks(job) == 0
                       ? 0
-                      : now.epochMillis() + forecast.schedule(tasks, job.spec().timeLimitMillis());
+                      : forecastStart(job.spec(), tasks, forecasts, now);
               forecastBudget[0] -= tasks;
               queue.put(job.number(), new QueuePosition(queue.size(), startMillis));
               return queue.size() < QUEUE_SCAN_MAX;
             });
     return queue;
+  }
+
+  /** Returns 0 if no task of this home holds a resource that the job needs. */
+  private long forecastStart(
+      JobSpec spec, int tasks, Map<String, StartForecast> forecasts, ClockReading now) {
+    long delayMillis = 0;
+    // Most memory is free or used without a request, so its requests predict nothing.
+    Resources request =
+        spec.resources()
+            .withoutLabels()
+            .with(Resources.MEMORY_MB, 0)
+            .with(Resources.CORES, Loads.demand(spec.resources()));
+    for (String name : request.amounts().keySet()) {
+      StartForecast forecast = forecasts.computeIfAbsent(name, _ -> forecastOf(name, now));
+      if (forecast.isEmpty()) {
+        return 0;
+      }
+      delayMillis =
+          Math.max(
+              delayMillis, forecast.schedule(tasks, spec.timeLimitMillis(), request.get(name)));
+    }
+    return now.epochMillis() + delayMillis;
+  }
+
+  private StartForecast forecastOf(String resource, ClockReading now) {
+    List<StartForecast.RunningTask> running = new ArrayList<>();
+    for (NodeName host : books.index().hosts()) {
+      for (TaskKey task : books.index().placedAt(host)) {
+        Job job = books.job(task.job());
+        JobSpec spec = job.specOf(task.position());
+        double amount =
+            resource.equals(Resources.CORES)
+                ? Loads.demand(spec.resources())
+                : spec.resources().get(resource);
+        if (amount > 0) {
+          running.add(
+              new StartForecast.RunningTask(
+                  runMillis(job, task.position(), now), spec.timeLimitMillis(), amount));
+        }
+      }
+    }
+    return new StartForecast(running);
   }
 
   /** Returns the fair-share weights of the users with the highest usage at this home. */

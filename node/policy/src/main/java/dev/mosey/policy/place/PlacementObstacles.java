@@ -140,6 +140,13 @@ public final class PlacementObstacles {
     if (capacity.fitCount(job, spec) > 0) {
       return null;
     }
+    int occupied = GpuLoads.occupiedCount(state.free());
+    Resources request = state.sized(spec.resources());
+    String gpus =
+        request.gpuType() == null ? Resources.GPU : Resources.gpuResource(request.gpuType());
+    if (occupied > 0 && request.get(gpus) > Math.max(0, state.available(gpus))) {
+      return NodeReasons.gpusOccupied(gpus, request.get(gpus), state.available(gpus), occupied);
+    }
     if (capacity.isReservedFor(job) || capacity.fitCountIgnoringReservation(spec.resources()) > 0) {
       return NodeReasons.reserved(capacity.reservation(), job);
     }
@@ -159,11 +166,7 @@ public final class PlacementObstacles {
         free = Math.min(free, capacity.available(name));
       }
       if (amount.getValue() > free) {
-        int occupied = GpuLoads.occupiedCount(state.free());
-        boolean isGpu = name.equals(Resources.GPU) || Resources.gpuTypeIn(name) != null;
-        return isGpu && occupied > 0
-            ? NodeReasons.gpusOccupied(name, amount.getValue(), free, occupied)
-            : NodeReasons.notFree(name, amount.getValue(), free);
+        return NodeReasons.notFree(name, amount.getValue(), free);
       }
     }
     return NodeReasons.NOT_OFFERED;

@@ -2,6 +2,7 @@ package dev.mosey.policy.place;
 
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.home.queue.QueueHead;
+import dev.mosey.policy.load.GpuLoads;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
@@ -123,7 +124,14 @@ public final class ReservationRequests {
   }
 
   private static boolean isEligible(QueueHead head, NodeState state) {
-    return state.open() && head.prefers(state);
+    return state.open() && head.prefers(state) && !awaitsOccupiedGpu(head, state);
+  }
+
+  /** Reserving such a node would keep it idle for as long as another program runs. */
+  private static boolean awaitsOccupiedGpu(QueueHead head, NodeState state) {
+    double gpus = state.sized(head.spec().resources()).get(Resources.GPU);
+    int occupied = gpus > 0 ? GpuLoads.occupiedCount(state.free()) : 0;
+    return occupied > 0 && gpus > state.totalAmount(Resources.GPU) - occupied;
   }
 
   /** Sums the missing fraction of each requested resource, plus 1 if no slot is free. */

@@ -4,6 +4,8 @@ import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.node.cluster.address.ListenAddress;
 import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.gateway.Gateway;
+import dev.mosey.node.store.disk.AtomicFile;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.id.NodeAddress;
 import java.util.Set;
 import java.util.TreeSet;
@@ -40,19 +42,38 @@ final class HttpPort {
    *
    * @throws DaemonException if a port cannot be bound
    */
-  HttpPort(Gateway gateway, NetworkSettings network, ListenAddress address, ClusterKey key) {
+  HttpPort(
+      Gateway gateway,
+      NetworkSettings network,
+      ListenAddress address,
+      ClusterKey key,
+      AtomicFile localPortFile) {
     this.gateway = gateway;
     this.network = network;
     this.tls = network.isLoopback() ? null : key::sslContext;
     this.address = address;
     this.binding = bind(address.bindHost(), address.bindPort(network.httpPort()), tls);
     this.localUrl =
-        tls == null
-            ? advertisedUrl()
-            : "http://"
-                + LOOPBACK
-                + ":"
-                + bind(LOOPBACK, /* port= */ 0, /* context= */ null).localAddress().getPort();
+        tls == null ? advertisedUrl() : "http://" + LOOPBACK + ":" + bindLoopback(localPortFile);
+  }
+
+  /** Prefers the previous daemon's port, so that links to the web page stay valid. */
+  private int bindLoopback(AtomicFile portFile) {
+    try {
+      return bindLoopback(Integer.parseInt(portFile.readText().orElse("")));
+    } catch (StoreException | IllegalArgumentException | DaemonException unavailable) {
+      int port = bindLoopback(0);
+      try {
+        portFile.writeText(Integer.toString(port));
+      } catch (StoreException e) {
+        // A node must start on a full disk. Its next daemon picks another port.
+      }
+      return port;
+    }
+  }
+
+  private int bindLoopback(int port) {
+    return bind(LOOPBACK, port, /* context= */ null).localAddress().getPort();
   }
 
   ListenAddress address() {

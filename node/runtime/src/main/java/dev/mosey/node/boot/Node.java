@@ -192,7 +192,11 @@ final class Node {
     host.tell(new ProcessHost.SupersedeBooks(booksId, system.ignoreRef()));
     this.httpPort =
         new HttpPort(
-            gateway, dependencies.settings().network(), dependencies.address(), dependencies.key());
+            gateway,
+            dependencies.settings().network(),
+            dependencies.address(),
+            dependencies.key(),
+            dependencies.store().directory().file("local-port"));
     this.login = openLocalLogin();
     gateway.onOpened(httpUrls().url(), booksId);
   }

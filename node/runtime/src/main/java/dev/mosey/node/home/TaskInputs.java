@@ -8,10 +8,7 @@ import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Placeholders;
 import dev.mosey.protocol.text.CommandTemplate;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.StringJoiner;
 
 /** Adds an array task's own command and input to its view. Thread-safe; blocks. */
 public final class TaskInputs {
@@ -50,40 +47,20 @@ public final class TaskInputs {
           .command(isShown ? command : task.command())
           .options(
               task.options()
-                  .withInput(
-                      spec.entries() == null
-                          ? null
-                          : inputOf(entries.entryOf(spec, id), spec.command())))
+                  .withInput(spec.entries() == null ? null : inputOf(entries.entryOf(spec, id))))
           .build();
     } catch (RuntimeException unreadableList) {
       return task; // The task itself fails with that reason.
     }
   }
 
-  private static String inputOf(TaskEntries.Entry entry, List<String> template) {
-    String input =
-        entry.line() == null
-            ? wordsNotIn(template, entry.command())
-            : entry.line().replace(Placeholders.VALUE_SEPARATOR, " ");
+  private static String inputOf(TaskEntries.Entry entry) {
+    if (entry.line() == null) {
+      return null;
+    }
+    String input = entry.line().replace(Placeholders.VALUE_SEPARATOR, " ");
     return input.codePointCount(0, input.length()) <= INPUT_LENGTH_MAX
         ? input
         : input.substring(0, input.offsetByCodePoints(0, INPUT_LENGTH_MAX)) + "...";
-  }
-
-  /** A client that expands the commands itself does not send the values. */
-  private static String wordsNotIn(List<String> template, List<String> command) {
-    Map<String, Integer> counts = new HashMap<>();
-    words(template).forEach(word -> counts.merge(word, 1, Integer::sum));
-    StringJoiner rest = new StringJoiner(" ");
-    for (String word : words(command)) {
-      if (counts.merge(word, -1, Integer::sum) < 0) {
-        rest.add(word);
-      }
-    }
-    return rest.toString();
-  }
-
-  private static List<String> words(List<String> command) {
-    return List.of(String.join(" ", command).split("[\\s;|&<>'\"]+"));
   }
 }

@@ -100,7 +100,10 @@ final class SacctHeader {
         return fields.get(index);
       }
       if (index < freeTextIndexes[freeTextIndexes.length - 1]) {
-        throw wrongFieldCount();
+        throw new IllegalArgumentException(
+            wrongFieldCount().getMessage()
+                + ", because a text column contains '|'; export only the needed columns: "
+                + SacctParser.COMMAND);
       }
       return fields.get(index + surplus);
     }

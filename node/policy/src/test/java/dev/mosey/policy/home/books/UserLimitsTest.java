@@ -15,6 +15,7 @@ import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.home.queue.PendingReason;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.UserLoad;
 import java.util.List;
@@ -213,5 +214,23 @@ class UserLimitsTest {
     assertThat(load.running()).isLessThanOrEqualTo(4);
     assertThat(load.cores()).isLessThanOrEqualTo(5);
     assertThat(load.memoryMb()).isLessThanOrEqualTo(6 * MB_PER_GB);
+  }
+
+  @Test
+  void timeIsDefaultAndBoundOfSubmissionsAndExtensions() {
+    HomeMachineFixture home = createHome(new Limit(0, 0, 0, 0, 60_000));
+    long job = submit(home, "ann", 1, 0);
+    JobSpec spec = home.machine().books().job(job).spec();
+    assertThat(spec.timeLimitMillis()).isEqualTo(60_000);
+    home.place(job, JobFixtures.BETA, 0);
+    JobSpec longer = spec.toBuilder().timeLimitMillis(60_001).build();
+    JobSpec unlimited = spec.toBuilder().timeLimitMillis(0).build();
+    assertThat(
+            List.of(
+                new BooksCommand.Submit(null, longer, false),
+                new BooksCommand.Update(job, spec, longer, null, false),
+                new BooksCommand.Update(job, spec, unlimited, null, false)))
+        .map(command -> ((BooksReply.Refused) home.run(command)).code())
+        .containsOnly("user-limit");
   }
 }

@@ -11,18 +11,29 @@ class StartForecastTest {
   void forecastsStartsFromExpectedExitsAndTimeLimits() {
     StartForecast forecast =
         new StartForecast(
-            List.of(new RunningTask(60, 0), new RunningTask(100, 110), new RunningTask(40, 0)));
+            List.of(
+                new RunningTask(60, 0, 1),
+                new RunningTask(100, 110, 1),
+                new RunningTask(40, 0, 1)));
     // The running tasks are expected to finish after 60, 10 and 40. The typical runtime is 110.
-    assertThat(forecast.schedule(1, 0)).isEqualTo(10);
-    assertThat(forecast.schedule(2, 5)).isEqualTo(40);
-    assertThat(forecast.schedule(1, 0)).isEqualTo(50);
-    assertThat(forecast.schedule(1, 0)).isEqualTo(60);
-    assertThat(forecast.schedule(1, 0)).isEqualTo(120);
+    assertThat(forecast.schedule(1, 0, 1)).isEqualTo(10);
+    assertThat(forecast.schedule(2, 5, 1)).isEqualTo(40);
+    assertThat(forecast.schedule(1, 0, 1)).isEqualTo(50);
+    assertThat(forecast.schedule(1, 0, 1)).isEqualTo(60);
+    assertThat(forecast.schedule(1, 0, 1)).isEqualTo(120);
   }
 
   @Test
   void expectsOverdueTaskToExitImmediately() {
-    assertThat(new StartForecast(List.of(new RunningTask(100, 90))).schedule(1, 0)).isZero();
+    assertThat(new StartForecast(List.of(new RunningTask(100, 90, 1))).schedule(1, 0, 1)).isZero();
     assertThat(new StartForecast(List.of()).isEmpty()).isTrue();
+  }
+
+  @Test
+  void largeRequestWaitsUntilEnoughIsFree() {
+    StartForecast forecast =
+        new StartForecast(List.of(new RunningTask(5, 0, 1), new RunningTask(900, 0, 2)));
+    assertThat(forecast.schedule(1, 0, 2)).isEqualTo(900);
+    assertThat(forecast.schedule(1, 0, 1)).isEqualTo(900);
   }
 }

@@ -101,8 +101,11 @@ final class HttpConnection implements AutoCloseable {
   boolean isOpen() {
     try {
       channel.configureBlocking(false);
-      reusable &= channel.read(ByteBuffer.allocate(1)) == 0;
-      channel.configureBlocking(true);
+      try {
+        reusable &= channel.read(ByteBuffer.allocate(1)) == 0;
+      } finally {
+        channel.configureBlocking(true); // Closing a TLS socket writes to it.
+      }
     } catch (IOException e) {
       reusable = false;
     }

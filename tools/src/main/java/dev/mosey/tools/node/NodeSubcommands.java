@@ -150,7 +150,8 @@ final class NodeSubcommands {
         node.get(NodeKey.GPUS)
             .items()
             .forEach(
-                gpu -> context.printNote(node.text(NodeKey.NAME) + ": GPU " + NodeText.gpu(gpu)));
+                gpu ->
+                    context.out().println(node.text(NodeKey.NAME) + ": GPU " + NodeText.gpu(gpu)));
       }
     }
   }

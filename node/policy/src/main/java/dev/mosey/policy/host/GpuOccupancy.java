@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 final class GpuOccupancy {
   private Map<String, GpuReading> readings = Map.of();
   private Set<String> occupied = Set.of();
+  private double shareMax;
 
   /** The GPUs that tasks have held since the last measurement, and whose use the next may show. */
   private final Set<String> recentlyAssigned = new HashSet<>();
@@ -23,11 +24,19 @@ final class GpuOccupancy {
   void copyFrom(GpuOccupancy other) {
     readings = other.readings;
     occupied = other.occupied;
+    shareMax = other.shareMax;
     recentlyAssigned.addAll(other.recentlyAssigned);
   }
 
-  Set<String> occupied() {
-    return occupied;
+  /** Returns the occupied GPUs, and the released ones for which only a new measurement can tell. */
+  Set<String> withheld(Collection<Guest> guests) {
+    Set<String> ids = new HashSet<>(readings.keySet());
+    ids.removeIf(id -> !readings.get(id).mayBeOccupied(shareMax));
+    guests.stream()
+        .filter(Guest::bodyThere)
+        .forEach(guest -> gpusIn(guest.devices()).forEach(ids::remove));
+    ids.addAll(occupied);
+    return ids;
   }
 
   void onAssigned(Map<String, List<String>> devices) {
@@ -42,10 +51,10 @@ final class GpuOccupancy {
 
   void onSample(HostInput.GpusSampled sample, Collection<Guest> guests) {
     readings = sample.readings();
+    shareMax = sample.shareMax();
     occupied =
         readings.keySet().stream()
-            .filter(
-                id -> readings.get(id).isOccupied(sample.shareMax(), recentlyAssigned.contains(id)))
+            .filter(id -> readings.get(id).isOccupied(shareMax, recentlyAssigned.contains(id)))
             .collect(Collectors.toSet());
     restartInterval(guests);
   }

@@ -170,7 +170,7 @@ final class GuestTable {
     return capacity.devices().isEmpty()
         ? Map.of()
         : DeviceAllocator.allocate(
-            DeviceAllocator.withoutGpus(capacity.devices(), gpus.occupied()),
+            DeviceAllocator.withoutGpus(capacity.devices(), gpus.withheld(allGuests())),
             request,
             allGuests(),
             awaitedRequests());
@@ -179,7 +179,7 @@ final class GuestTable {
   /** True if another program has taken a GPU that an accepted request counted on. */
   boolean lacksUnoccupiedGpus(Resources request) {
     Resources free = freeResources();
-    return !gpus.occupied().isEmpty()
+    return !gpus.withheld(allGuests()).isEmpty()
         && request.amounts().keySet().stream()
             .anyMatch(name -> DeviceAllocator.isGpu(name) && free.get(name) < 0);
   }
@@ -288,7 +288,8 @@ final class GuestTable {
         ? free
         : free.minus(DeviceAllocator.unrequestedTypes(capacity.devices(), allGuests()))
             .minus(
-                DeviceAllocator.unassignedPart(capacity.devices(), gpus.occupied(), allGuests()));
+                DeviceAllocator.unassignedPart(
+                    capacity.devices(), gpus.withheld(allGuests()), allGuests()));
   }
 
   int freeSlots() {

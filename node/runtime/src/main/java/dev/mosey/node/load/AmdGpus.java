@@ -55,7 +55,8 @@ final class AmdGpus {
                         DriverFiles.number(readText(device.resolve("gpu_busy_percent"))),
                         megabytes(device.resolve("mem_info_vram_used")),
                         megabytes(device.resolve("mem_info_vram_total")),
-                        /* outsideMb= */ 0)));
+                        /* outsideMb= */ 0,
+                        /* tasksMb= */ 0)));
     return readings;
   }
 

@@ -13,7 +13,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,7 +42,7 @@ public final class GpuMonitor implements GpuSamples {
       this.driver = new AmdGpus(root)::read;
     } else {
       NvidiaSmi tool = NvidiaSmi.find(root).orElse(null);
-      this.driver = tool == null ? null : () -> tool.read(GpuMonitor::isOutsideProcess);
+      this.driver = tool == null ? null : tool::read;
     }
   }
 
@@ -86,14 +85,5 @@ public final class GpuMonitor implements GpuSamples {
       LOG.warn("event=gpu-unmeasured reason=\"{}\"", e.getMessage());
     }
     return Optional.of(new HostInput.GpusSampled(readings, settings.occupiedAbove()));
-  }
-
-  /** False for a process that has exited or, in a container, cannot be seen. */
-  private static boolean isOutsideProcess(long pid) {
-    Optional<ProcessHandle> process = ProcessHandle.of(pid);
-    return Stream.iterate(
-                process, Optional::isPresent, child -> child.flatMap(ProcessHandle::parent))
-            .noneMatch(Optional.of(ProcessHandle.current())::equals)
-        && process.filter(ProcessHandle::isAlive).isPresent();
   }
 }

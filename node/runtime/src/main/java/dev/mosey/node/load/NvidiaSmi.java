@@ -21,7 +21,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
 /**
@@ -67,17 +66,23 @@ final class NvidiaSmi {
   }
 
   /** Returns the readings by UUID. */
-  Map<String, GpuReading> read(LongPredicate isOutsideProcess) throws IOException {
+  Map<String, GpuReading> read() throws IOException {
     List<List<String>> rows =
         query("--query-gpu=uuid,index,utilization.gpu,memory.used,memory.total");
     if (rows.isEmpty()) {
       throw new IOException("nvidia-smi listed no GPU, and exited with " + process.exitValue());
     }
     Map<String, Long> outsideMb = new HashMap<>();
+    Map<String, Long> tasksMb = new HashMap<>();
     for (List<String> row : query("--query-compute-apps=gpu_uuid,pid,used_memory")) {
       Long pid = number(row.get(1));
       Long megabytes = number(row.get(2));
-      if (pid != null && megabytes != null && isOutsideProcess.test(pid)) {
+      // A process may have exited or, in a container, be invisible.
+      ProcessHandle user =
+          pid == null || megabytes == null ? null : ProcessHandle.of(pid).orElse(null);
+      if (user != null && descendsFromDaemon(user)) {
+        tasksMb.merge(row.get(0), megabytes, Long::sum);
+      } else if (user != null && user.isAlive()) {
         outsideMb.merge(row.get(0), megabytes, Long::sum);
       }
     }
@@ -92,7 +97,8 @@ final class NvidiaSmi {
                 number(row.get(2)),
                 number(row.get(3)),
                 number(row.get(4)),
-                outsideMb.getOrDefault(row.get(0), 0L)));
+                outsideMb.getOrDefault(row.get(0), 0L),
+                tasksMb.getOrDefault(row.get(0), 0L)));
       }
     }
     return readings;
@@ -141,5 +147,10 @@ final class NvidiaSmi {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException();
     }
+  }
+
+  private static boolean descendsFromDaemon(ProcessHandle user) {
+    return Stream.iterate(user, Objects::nonNull, child -> child.parent().orElse(null))
+        .anyMatch(ProcessHandle.current()::equals);
   }
 }

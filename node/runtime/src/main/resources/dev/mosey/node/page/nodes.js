@@ -84,12 +84,10 @@ const resources = (node, processes, dense) => Object.entries(node.resources || {
   return meter(name, taken / all, taken + " of " + all, dense);
 });
 
-/** The bar shows the load or the memory use, whichever is higher. */
-function gpuMeter({ index, load_percent: load, memory_used_mb: used, memory_total_mb: total, occupied }, dense) {
-  const parts = [load !== undefined && load + "%", used !== undefined && total && gib(used) + " of " + gib(total) + " GiB"];
+function gpuMeters({ index, load_percent: load, memory_used_mb: used, memory_total_mb: total, occupied }, dense) {
   return [
-    meter("GPU " + index, Math.max(load / 100 || 0, used / total || 0), parts.filter(Boolean).join(", ") || "unknown", dense),
-    occupied && !dense && div({ class: "quiet" }, `other programs occupy GPU ${index}`),
+    meter("GPU " + index, load / 100 || 0, (load === undefined ? "unknown" : load + "%") + (occupied ? ", occupied" : ""), dense),
+    used !== undefined && total > 0 && meter("VRAM " + index, used / total, gib(used) + " of " + gib(total) + " GiB", dense),
   ];
 }
 
@@ -102,7 +100,7 @@ export function meters(node, processes, dense) {
     node.memory_total_mb > 0 && meter("memory", used / node.memory_total_mb,
       gib(used) + " of " + gib(node.memory_total_mb) + " GiB", dense, 0.95),
     node.resources && resources(node, processes, dense),
-    node.gpus?.map((gpu) => gpuMeter(gpu, dense)),
+    node.gpus?.map((gpu) => gpuMeters(gpu, dense)),
   ];
 }
 

@@ -183,7 +183,7 @@ class GpuProbeTest {
     writeTool(
         """
         case $1 in
-        --query-gpu*) printf '%s\\n' 'GPU-a1, 0, [N/A], 900, 1000' 'Unable to determine the handle' \\
+        --query-gpu*) printf '%s\\n' 'GPU-a1, 0, [N/A], 900, 1000' 'Unable to open GPU 1' \\
           'GPU-b1, 2, 7, [Not Supported], [N/A]'; exit 15;;
         *) printf 'GPU-%s\\n' 'a1, 1, 300' "a1, $PPID, 500" 'a1, 99999999, 100' 'b1, 1, [N/A]';;
         esac
@@ -193,9 +193,9 @@ class GpuProbeTest {
         .isEqualTo(
             Map.of(
                 "cuda:GPU-a",
-                new GpuReading(0, null, 900L, 1000L, 300),
+                new GpuReading(0, null, 900L, 1000L, 300, 500),
                 "2",
-                new GpuReading(2, 7L, null, null, 0)));
+                new GpuReading(2, 7L, null, null, 0, 0)));
     writeTool("exit 9");
     for (int i = 0; i < 3; i++) {
       assertThat(monitor.sample()).isEmpty();
@@ -217,6 +217,6 @@ class GpuProbeTest {
     write("sys/class/drm/renderD128/device/gpu_busy_percent", "12");
     write("sys/class/drm/renderD128/device/mem_info_vram_used", "3145728");
     assertThat(monitor("rocr:0").sample().orElseThrow().readings())
-        .containsEntry("rocr:0", new GpuReading(0, 12L, 3L, null, 0));
+        .containsEntry("rocr:0", new GpuReading(0, 12L, 3L, null, 0, 0));
   }
 }

@@ -82,7 +82,8 @@ class EverydayNeedsIT {
     assertThat(
             run(
                 """
-                mosrun -r beta sh -c 'echo 7168 >/tmp/used; echo "hidden=[${CUDA_VISIBLE_DEVICES-no}]"'
+                mosrun -r beta sh -c 'echo 7168 >/tmp/used
+                  echo "hidden=[${CUDA_VISIBLE_DEVICES-no}]"'
                 await 'mosctl status -o wide' 'beta: GPU 0.*occupied'
                 mosq submit -J own --on beta --need gpu -- sh -c \\
                   'echo GPU-b, $$, 8000 >/tmp/apps; exec sleep 300'
@@ -109,6 +110,7 @@ class EverydayNeedsIT {
                 $s sh t plain; $s -c 1 sh t one; $s -c 3 sh t three; $s -c 3 ./mpi
                 OMP_NUM_THREADS=7 $s -c 3 sh t own; MOSEY_THREADS=off $s -c 3 sh t off
                 $s -c 3 mosrun sh t nested
+                $s sh t later; mosq retry last -c 2; mosq logs -f last
                 sbatch -W -o t1 -n 2 -c 2 --wrap 'srun sh t rank; srun -n 1 -c 4 sh t wide
                   srun -n 4 sh t narrow; export OMP_NUM_THREADS=5; srun -c 1 sh t script'
                 sbatch -W -o t2 -n 4 --wrap 'sh t tasks'; cat t1 t2
@@ -121,6 +123,7 @@ class EverydayNeedsIT {
             "own=7/;",
             "off=/;",
             "nested=/;",
+            "later=2/;",
             "rank=2/;",
             "wide=4/;",
             "narrow=1/;",

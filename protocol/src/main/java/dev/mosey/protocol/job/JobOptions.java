@@ -168,8 +168,8 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   }
 
   /** Returns a copy with {@link #setsThreads}, which only nodes set. */
-  public JobOptions withThreads() {
-    return with(THREADS, "one per core");
+  public JobOptions withThreads(boolean isSet) {
+    return with(THREADS, isSet ? "one per core" : null);
   }
 
   /** Returns a copy with this {@link #INPUT}. */

@@ -107,6 +107,8 @@ final class Script {
         throw Failure.refused("'" + fileName + "' is empty: nothing to run", /* hint= */ null);
       }
       script.warnOfMixedLineEndings(rawContent);
+      new ScriptWarnings(fileName, text, (message, _) -> context.printNote(message))
+          .checkInterpreter();
       script.parseDirectives(text.split("\n"));
       return script;
     } catch (NotText e) {

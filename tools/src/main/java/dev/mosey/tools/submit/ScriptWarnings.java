@@ -10,7 +10,7 @@ import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds mistakes in a script that is submitted as an ordinary command. */
+/** Finds mistakes in the header of a submitted script. */
 final class ScriptWarnings {
   private static final int HEADER_BYTES_MAX = 16 << 10;
   private static final Pattern DIRECTIVE = Pattern.compile("(#SBATCH|#MOSEY)\\s+-.*");
@@ -22,8 +22,12 @@ final class ScriptWarnings {
 
   /** The warner receives a message and its hint. */
   ScriptWarnings(String name, Path file, BiConsumer<String, String> warner) {
+    this(name, readHeader(file), warner);
+  }
+
+  ScriptWarnings(String name, String header, BiConsumer<String, String> warner) {
     this.name = name;
-    this.header = readHeader(file);
+    this.header = header;
     this.warner = warner;
   }
 

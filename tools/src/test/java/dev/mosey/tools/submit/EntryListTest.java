@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.protocol.text.CommandTemplate;
 import dev.mosey.protocol.text.Marks;
 import dev.mosey.tools.CliRunner.CliResult;
+import dev.mosey.tools.FakeNode;
 import dev.mosey.tools.ToolTestBase;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
@@ -179,8 +180,8 @@ class EntryListTest extends ToolTestBase {
     assertThat(sentCommands()).containsExactly("[\"echo\",\"1\"]", "[\"echo\",\"2\"]");
     JsonValue body = JsonText.parse(node.requests().getLast().body());
     assertThat(body.text("array")).isEqualTo("1-2%1");
-    assertThat(body.texts("template")).containsExactly("echo", "{#}");
-    assertThat(body.has("command")).isFalse();
+    assertThat(body.texts("command")).containsExactly("echo", "{#}");
+    assertThat(body.has("commands")).isFalse();
   }
 
   @Test
@@ -200,5 +201,15 @@ class EntryListTest extends ToolTestBase {
             "[\"render\",\"-s\",\"4\",\"-e\",\"5\"]",
             "[\"render\",\"-s\",\"9\",\"-e\",\"9\"]");
     assertThat(JsonText.parse(node.requests().getLast().body()).text("array")).isEqualTo("1-3%3");
+  }
+
+  @Test
+  void sendsCommandsToNodeThatRejectsValues() {
+    try (FakeNode older = new FakeNode().on("POST /jobs", 400, "{}")) {
+      cli.run("mosq submit --node " + older.url() + " --each echo ::: a");
+      JsonValue body = JsonText.parse(older.requests().getLast().body());
+      assertThat(body.get("commands")).hasToString("[[\"echo\",\"a\"]]");
+      assertThat(body.members()).containsKey("template").doesNotContainKeys("command", "values");
+    }
   }
 }

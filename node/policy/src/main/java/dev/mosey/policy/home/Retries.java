@@ -42,6 +42,12 @@ record Retries(Books books, HomeLinks links, ClockReading now) {
           "the queue of " + books.home() + " is full: " + books.liveTasks() + " tasks",
           "wait until some tasks have finished");
     }
+    Decision tooLong =
+        new UserQuota(books, links)
+            .checkTimeLimit(retry.update() == null ? job.spec() : retry.update().spec());
+    if (tooLong != null) {
+      return tooLong;
+    }
     List<BooksEvent> events = new ArrayList<>();
     events.add(
         new BooksEvent.Retried(

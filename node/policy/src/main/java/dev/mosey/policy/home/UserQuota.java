@@ -138,7 +138,8 @@ final class UserQuota {
                 + spec.user()
                 + " may run for at most "
                 + ExitReasons.formatLimit(millisMax),
-            "request less time, or ask an administrator to raise mosd.books.each-user.time");
+            "set a shorter limit with -t, or ask an administrator to raise"
+                + " mosd.books.each-user.time");
   }
 
   /** Returns a refusal if the submission exceeds the user's limits, otherwise null. */

@@ -53,6 +53,7 @@ import dev.mosey.node.gateway.software.SoftwareApi;
 import dev.mosey.node.gateway.submit.SubmitApi;
 import dev.mosey.node.gateway.submit.SubmitDirectoryCheck;
 import dev.mosey.node.gateway.submit.SubmitRules;
+import dev.mosey.node.gateway.submit.ThreadDefault;
 import dev.mosey.node.gateway.submit.UpdateApi;
 import dev.mosey.node.home.TaskInputs;
 import dev.mosey.node.home.history.JobHistory;
@@ -230,10 +231,20 @@ public final class Gateway {
     links.register(api);
     this.dependencyApi = new DependencyApi(queries, reader, clusterQueries);
     dependencyApi.register(api);
-    new UpdateApi(queries, jobs, numbers, clusterQueries, dependencies.clock()).register(api);
+    createUpdateApi(dependencies, jobs, numbers).register(api);
 
     this.server =
         HttpRoutes.createServer(queries, dependencies, clusterQueries, jobs, api, blockingExecutor);
+  }
+
+  private UpdateApi createUpdateApi(Dependencies dependencies, JobsApi jobs, JobNumbers numbers) {
+    return new UpdateApi(
+        queries,
+        jobs,
+        numbers,
+        clusterQueries,
+        dependencies.clock(),
+        new ThreadDefault(dependencies.users(), dependencies.blobs(), blockingExecutor));
   }
 
   private ClusterQueries createClusterQueries(NodeName self, Dependencies dependencies) {

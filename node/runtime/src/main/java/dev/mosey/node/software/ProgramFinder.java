@@ -76,7 +76,7 @@ public final class ProgramFinder {
   /** True if the job names a launcher that starts several ranks itself, such as mpirun. */
   public static boolean startsRanks(
       List<String> command, @Nullable String script, Path cwd, String searchPath) {
-    return LAUNCHER.matcher(String.join(" ", command)).find()
+    return hasLauncher(String.join(" ", command))
         || search(command, script, cwd, searchPath).namesLauncher;
   }
 
@@ -139,7 +139,7 @@ public final class ProgramFinder {
   }
 
   private void addShellCode(String code) {
-    namesLauncher |= LAUNCHER.matcher(code.replaceAll("(?<!\\S)#.*", "")).find();
+    namesLauncher |= hasLauncher(code);
     COMMAND
         .matcher(TEXT.matcher(code).replaceAll("''"))
         .results()
@@ -194,5 +194,9 @@ public final class ProgramFinder {
           .findFirst()
           .ifPresent(name -> addCommand(name));
     }
+  }
+
+  private static boolean hasLauncher(String code) {
+    return LAUNCHER.matcher(code.replaceAll("(?<!\\S)#.*", "")).find();
   }
 }

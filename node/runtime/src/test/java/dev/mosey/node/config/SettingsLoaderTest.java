@@ -127,7 +127,8 @@ final class SettingsLoaderTest {
                 assertThat(message).contains("memory limit is too small: must be at least 1M"),
             message -> assertThat(message).contains("mosd.conf:3", "users.ann is a section"),
             message ->
-                assertThat(message).contains("mosd.conf:4", "cores, memory, running, waiting"),
+                assertThat(message)
+                    .contains("mosd.conf:4", "cores, memory, running, time, waiting"),
             message ->
                 assertThat(message)
                     .contains(

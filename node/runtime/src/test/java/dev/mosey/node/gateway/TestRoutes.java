@@ -9,6 +9,7 @@ import dev.mosey.node.config.SettingsLoader;
 import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.gateway.events.Events;
 import dev.mosey.node.gateway.query.NodeActors;
+import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.api.FeaturesView;
@@ -81,7 +82,7 @@ public final class TestRoutes {
                 view -> {},
                 reason -> {})),
         new Events(self, 1, InstantSource.system()),
-        /* blobs= */ null,
+        new NodeBlobs(null, null, null),
         /* output= */ null,
         /* history= */ null,
         () -> true,

@@ -100,7 +100,12 @@ public final class AttachedApi {
     this.system = queries.system();
     this.api = api;
     this.streams = streams;
-    this.ports = new PortsApi(system, streams.ports(), this::fetchJob, openStreams);
+    this.ports =
+        new PortsApi(
+            system,
+            streams.ports(),
+            id -> jobLookup.apply(id).thenApply(task -> task.orElseThrow(() -> noSuchJob(id))),
+            openStreams);
     this.follower = new ProcessFollower(queries);
     this.streamsMax = system.settings().config().getInt(MAX_CONNECTIONS_KEY) / 4 * 3;
   }
@@ -383,11 +388,12 @@ public final class AttachedApi {
                 throw ApiException.unavailable(
                     "the home node of " + id + " is not responding", "try again later");
               }
-              return task.orElseThrow(
-                  () ->
-                      ApiException.notFound(
-                          "no such job: " + id, "run 'mosq listall' to see job IDs"));
+              return task.orElseThrow(() -> noSuchJob(id));
             });
+  }
+
+  private static ApiException noSuchJob(ProcessId id) {
+    return ApiException.notFound("no such job: " + id, "run 'mosq listall' to see job IDs");
   }
 
   /** Counts the bytes of program frames sent to the client. */

@@ -106,11 +106,6 @@ final class PortsApi {
         .apply(id)
         .thenApplyAsync(
             job -> {
-              if (!JobView.ATTACHED.equals(job.cantMove())) {
-                throw ApiException.refused(
-                    id + " is a batch job, whose ports are not forwarded",
-                    "start the program with 'mosrun --forward'");
-              }
               try {
                 return call.call(
                     job.host() == null || job.ended() != null ? null : NodeName.of(job.host()));
@@ -137,7 +132,8 @@ final class PortsApi {
         host -> {
           Tunnel tunnel = host == null ? null : ports.open(host, id, Integer.parseInt(port));
           if (tunnel == null) {
-            throw ApiException.refused(id + " does not listen on port " + port);
+            throw ApiException.refused(
+                id + " does not listen on port " + port + ", or is a batch job");
           }
           return send(parsed.path(), tunnel);
         });

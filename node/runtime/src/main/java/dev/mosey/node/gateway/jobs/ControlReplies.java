@@ -4,10 +4,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.json.Json;
 import java.util.Collection;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Builds the responses of the routes that change a job: the job, and a report of the change. */
@@ -85,7 +87,9 @@ public final class ControlReplies {
     }
     boolean isPartial = isPendingOnly && job.array() != null && countPlaced(job) > 0;
     return "updated "
-        + String.join(", ", fields)
+        + fields.stream()
+            .map(field -> field.equals("time_limit_seconds") ? describeTimeLimit(job) : field)
+            .collect(Collectors.joining(", "))
         + (isPartial ? " for " + tasks(count, "pending ") : "")
         + (isFinished(job) ? remainingObstacle(job) : "");
   }
@@ -115,5 +119,13 @@ public final class ControlReplies {
 
   private static String tasks(long count, String adjective) {
     return count + " " + adjective + (count == 1 ? "task" : "tasks");
+  }
+
+  private static String describeTimeLimit(JobView job) {
+    return "time limit ("
+        + (job.timeLimitSeconds() == null
+            ? "none"
+            : ExitReasons.formatLimit(Math.round(job.timeLimitSeconds() * 1000)))
+        + ")";
   }
 }

@@ -87,7 +87,7 @@ final class NodeRequirements {
   /** Warns of a host that cannot apply a new time limit, or refuses if that leaves no effect. */
   static Optional<String> checkTimeLimitChange(JobSpec spec, List<Node> hosts) {
     for (Node host : hosts) {
-      if (!host.reachable()) {
+      if (!host.reachable() || !host.member() || host.resources().equals(Resources.NONE)) {
         return Optional.of(
             host.name() + " is unreachable, and enforces the earlier time limit until it is back");
       }

@@ -1,6 +1,7 @@
 package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.gateway.query.NodeBlobs;
+import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.software.ProgramFinder;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.api.SubmitRequest;
@@ -18,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** Decides at submission whether a job's tasks get {@link ThreadVariables}. */
-record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecutor) {
+/** Decides whether a job's tasks get {@link ThreadVariables}. */
+public record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecutor) {
   /** A script on a stalled mount does not delay the submission further. */
   private static final long TIMEOUT_SECONDS = 3;
 
@@ -27,10 +28,7 @@ record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecutor) {
   JobSpec apply(SubmitRequest request, JobSpec spec) {
     Map<String, String> environment = Objects.requireNonNullElse(request.env(), Map.of());
     SlurmSpec slurm = spec.slurm();
-    boolean isExplicit =
-        slurm == null
-            ? request.resources() != null && request.resources().containsKey(Resources.CORES)
-            : slurm.cpusPerTask() != null;
+    boolean isExplicit = slurm == null ? setsCores(request) : slurm.cpusPerTask() != null;
     if (!isExplicit || spec.kind() != Kind.COMMAND || ThreadVariables.areOverridden(environment)) {
       return spec;
     }
@@ -42,7 +40,18 @@ record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecutor) {
             && CompletableFuture.supplyAsync(() -> startsRanks(spec, environment), blockingExecutor)
                 .completeOnTimeout(true, TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join();
-    return mayBeDivided ? spec : spec.toBuilder().options(spec.options().withThreads()).build();
+    return spec.toBuilder().options(spec.options().withThreads(!mayBeDivided)).build();
+  }
+
+  /** Decides again if an update sets the cores. */
+  CompletableFuture<JobSpec> afterUpdate(SubmitRequest changes, JobSpec spec) {
+    return setsCores(changes)
+        ? CompletableFuture.supplyAsync(() -> apply(changes, spec), blockingExecutor)
+        : CompletableFuture.completedFuture(spec);
+  }
+
+  private static boolean setsCores(SubmitRequest request) {
+    return request.resources() != null && request.resources().containsKey(Resources.CORES);
   }
 
   private boolean startsRanks(JobSpec spec, Map<String, String> environment) {
@@ -58,7 +67,7 @@ record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecutor) {
                   spec.command(),
                   script,
                   Path.of(spec.cwd()),
-                  environment.getOrDefault("PATH", "")));
+                  environment.getOrDefault("PATH", CommandLine.PATH_DEFAULT)));
     } catch (IOException | InvalidPathException unusable) {
       return true; // Without the variables, the job runs as it would outside Mosey.
     }

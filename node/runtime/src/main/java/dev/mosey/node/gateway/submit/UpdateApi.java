@@ -44,13 +44,16 @@ public final class UpdateApi {
   private final JobNumbers numbers;
   private final ClusterQueries clusterQueries;
   private final InstantSource clock;
+  private final ThreadDefault threads;
 
   public UpdateApi(
       ActorQueries queries,
       JobsApi jobs,
       JobNumbers numbers,
       ClusterQueries clusterQueries,
-      InstantSource clock) {
+      InstantSource clock,
+      ThreadDefault threads) {
+    this.threads = threads;
     this.queries = queries;
     this.jobs = jobs;
     this.numbers = numbers;
@@ -101,8 +104,7 @@ public final class UpdateApi {
   private CompletableFuture<ApiResponse> update(ApiRequest request, TaskSelection id) {
     if (!id.isWholeJob()) {
       throw ApiException.badRequest(
-          "single array tasks cannot be updated",
-          "specify the whole job to update its pending tasks: " + id.job());
+          "single array tasks cannot be updated", "specify the whole job: " + id.job());
     }
     List<String> fields = new JobChanges(request).fields();
     return prepare(request, id)
@@ -145,14 +147,16 @@ public final class UpdateApi {
             .filter(dependency -> !base.after().contains(dependency))
             .map(After::job)
             .toList();
-    BooksCommand.Update command =
-        new BooksCommand.Update(
-            id.job().number(),
-            base,
-            spec,
-            changes.values().priority(),
-            changes.needsPendingTasks());
-    return checkDependencies(id.job(), added).thenApply(_ -> command);
+    return checkDependencies(id.job(), added)
+        .thenCombine(
+            threads.afterUpdate(changes.values(), spec),
+            (_, changed) ->
+                new BooksCommand.Update(
+                    id.job().number(),
+                    base,
+                    changed,
+                    changes.values().priority(),
+                    changes.needsPendingTasks()));
   }
 
   /** Returns a warning about the running tasks that keep their earlier time limit. */
@@ -169,7 +173,10 @@ public final class UpdateApi {
                     ? NodeRequirements.checkTimeLimitChange(
                         update.spec(),
                         clusterQueries.nodes().stream()
-                            .filter(node -> hosts.contains(node.name()))
+                            .filter(
+                                node ->
+                                    hosts.contains(node.name())
+                                        && !clusterQueries.isSelf(node.name()))
                             .toList())
                     : Optional.of("running tasks with a longer time limit keep it"));
   }

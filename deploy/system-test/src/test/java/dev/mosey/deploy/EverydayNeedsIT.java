@@ -7,6 +7,7 @@ import dev.mosey.machines.TestPorts;
 import dev.mosey.machines.Testbed;
 import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -214,7 +215,7 @@ class EverydayNeedsIT {
     int port = forward("echo-" + host, "-r " + host + " python3 echo.py");
     byte[] data = new byte[5 << 20];
     new Random(1).nextBytes(data);
-    try (Socket socket = new Socket("127.0.0.1", port)) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.getOutputStream().write(data);
       socket.shutdownOutput();
       assertThat(Arrays.mismatch(socket.getInputStream().readAllBytes(), data)).isEqualTo(-1);

@@ -11,6 +11,7 @@ import dev.mosey.node.gateway.events.Events;
 import dev.mosey.node.gateway.query.NodeActors;
 import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.api.FeaturesView;
 import dev.mosey.protocol.id.HostId;
@@ -96,7 +97,7 @@ public final class TestRoutes {
         InstantSource.system(),
         /* daemon= */ null,
         /* probe= */ null,
-        /* attachedStreams= */ null,
+        new AttachedStreams(null, null, null),
         settings.data(),
         Users.SINGLE_USER,
         /* isDeputy= */ false,

@@ -198,7 +198,7 @@ public final class CommandTemplate {
         command.addAll(substitution.words(argument));
       } else if (argument.equals(PLACEHOLDER)) {
         command.add(String.join("\n", substitution.words(argument)));
-      } else if (safe) {
+      } else if (safe && !losesEmptyValue(argument, substitution)) {
         command.add(
             substitution
                 .pattern()
@@ -240,5 +240,14 @@ public final class CommandTemplate {
   private boolean anyArgumentMatches(ArgumentKind kind, Predicate<String> predicate) {
     return IntStream.range(0, kinds.length)
         .anyMatch(i -> kinds[i] == kind && predicate.test(arguments.get(i)));
+  }
+
+  /** Without quotes, an empty value would vanish and shift the following arguments. */
+  private static boolean losesEmptyValue(String script, Substitution substitution) {
+    return substitution
+        .pattern()
+        .matcher(script)
+        .results()
+        .anyMatch(match -> substitution.of(match).contains(""));
   }
 }

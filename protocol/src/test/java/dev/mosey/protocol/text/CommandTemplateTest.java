@@ -23,6 +23,7 @@ class CommandTemplateTest {
           "a' ; touch pwned; '",
           "a\" ; touch pwned; \"",
           "two  words",
+          "",
           "*",
           "-n",
           "a\nb",

@@ -158,7 +158,7 @@ public record JobText(JsonValue json) {
     String input = json.get(JobKey.OPTIONS).text(JobOptions.INPUT, "");
     String words = String.join(" ", json.texts(JobKey.COMMAND));
     return commandLine()
-        + (Stream.of(input.split(" ")).allMatch(words::contains)
+        + (Stream.of(input.replaceFirst("[.]{3}$", "").split(" ")).allMatch(words::contains)
             ? ""
             : " # " + Table.printable(input));
   }

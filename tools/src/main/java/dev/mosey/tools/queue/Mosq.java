@@ -366,6 +366,7 @@ public final class Mosq {
                 + " 'mosq release'")
         .hint("nodes, sinfo", "run 'mosctl status'")
         .hint("follow", "run 'mosq logs -f ID'")
+        .hint("migrate", "run 'migrate ID NODE'")
         .hint("tail, output", "run 'mosq logs ID'");
   }
 

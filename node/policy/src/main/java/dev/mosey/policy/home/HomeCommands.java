@@ -374,6 +374,9 @@ final class HomeCommands {
     }
     boolean isMissingEverywhere = !codes.contains(RefusalCode.NOT_EXECUTABLE);
     String command = job.spec().command().isEmpty() ? "the program" : job.spec().command().get(0);
+    if (job.spec().script() != null) {
+      command = "the interpreter of " + command;
+    }
     List<NodeName> searchedHosts =
         noHostLeft.candidates().stream()
             .filter(node -> refusals.get(node).code() == RefusalCode.NO_COMMAND)

@@ -17,9 +17,8 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Finds a workload's sockets, and signals part of it: its batch script or its job steps. The keeper
- * cannot do this, because it may be older than the daemon. The process names are set by {@code
- * mosd-step}.
+ * Finds a workload's sockets, and signals its batch script or its job steps. The keeper cannot do
+ * this, because it may be older than the daemon. The process names are set by {@code mosd-step}.
  */
 public final class JobProcesses {
   private static final String STEP_PREFIX = "srun:";

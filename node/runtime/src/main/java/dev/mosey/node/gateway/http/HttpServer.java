@@ -443,6 +443,11 @@ public final class HttpServer {
     if (apiError != null) {
       return jsonResponse(ApiResponse.of(apiError));
     }
+    if (cause instanceof TimeoutException) {
+      return jsonResponse(
+          ApiResponse.of(
+              ApiException.busy("the node is restarting or too busy", "try again later")));
+    }
     if (cause instanceof IllegalUriException) {
       return problemResponse(
           Problem.of(

@@ -562,7 +562,6 @@ public final class GuestProcess {
 
   private void setObstacle(Obstacle obstacle, boolean isPresent) {
     if (suspension.set(obstacle, isPresent, monotonicMillis())) {
-
       scheduleTimeLimit();
     }
   }

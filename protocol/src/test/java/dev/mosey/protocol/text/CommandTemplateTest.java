@@ -159,4 +159,11 @@ class CommandTemplateTest {
     assertThat(template.runsEntries()).isFalse();
     assertThat(new CommandTemplate(List.of("sh", "-c", "{}")).runsEntries()).isTrue();
   }
+
+  @Test
+  void emptyValueKeepsItsPlaceAmongShellArguments() throws IOException, InterruptedException {
+    CommandTemplate template = new CommandTemplate(List.of("sh", "-c", "printf '<%s>' {} end"));
+    assertThat(run(template.with(""))).isEqualTo("<><end>");
+    assertThat(run(template.with(new Marks(1, List.of("", "x"))))).isEqualTo("<><x><end>");
+  }
 }

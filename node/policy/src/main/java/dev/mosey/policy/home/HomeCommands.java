@@ -70,11 +70,7 @@ final class HomeCommands {
           ifUnfinished(hold.job(), job -> Holds.hold(job, hold.tasks(), now));
       case BooksCommand.Release release ->
           ifUnfinished(release.job(), job -> Holds.release(job, release.tasks(), now));
-      case BooksCommand.Update update ->
-          ifUnfinished(
-              update.job(),
-              job ->
-                  new UpdateAdmission(books, links, now).decide(job, update, /* isRetry= */ false));
+      case BooksCommand.Update update -> update(update);
       case BooksCommand.SingletonClaims answer ->
           new SingletonResolver(books, links).decide(answer);
       case BooksCommand.Prioritise(long jobNumber, int priority) ->
@@ -203,6 +199,19 @@ final class HomeCommands {
       return notFound(jobNumber);
     }
     return job.isEnded() ? alreadyFinished(jobNumber) : action.apply(job);
+  }
+
+  private Decision update(BooksCommand.Update update) {
+    Job job = books.job(update.job());
+    if (job == null) {
+      return notFound(update.job());
+    }
+    return job.isEnded()
+        ? Decision.refused(
+            "ended",
+            books.home() + "." + job.number() + " has already finished",
+            "'mosq retry' runs it again, and accepts the same options")
+        : new UpdateAdmission(books, links, now).decide(job, update, /* isRetry= */ false);
   }
 
   private Decision runNow(Job job) {
@@ -497,9 +506,6 @@ final class HomeCommands {
   }
 
   static Decision alreadyFinished(Books books, long jobNumber) {
-    return Decision.refused(
-        "ended",
-        books.home() + "." + jobNumber + " has already finished",
-        "'mosq retry' runs it again, and accepts changed options");
+    return Decision.refused("ended", books.home() + "." + jobNumber + " has already finished");
   }
 }

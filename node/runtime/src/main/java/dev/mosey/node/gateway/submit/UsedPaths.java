@@ -63,6 +63,9 @@ final class UsedPaths {
 
   /** A path that the job has yet to create counts as its nearest existing ancestor. */
   void add(Path path) {
+    if (path.toString().matches("/(dev/(std|fd/)|proc/).*")) {
+      return; // These links would lead to the daemon's own files.
+    }
     Path existing = UserPath.of(cwd.resolve(path.toString()));
     while (existing.getParent() != null && !Files.exists(existing)) {
       existing = existing.getParent();

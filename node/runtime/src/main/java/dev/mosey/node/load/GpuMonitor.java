@@ -29,7 +29,7 @@ public final class GpuMonitor implements GpuSamples {
   /** Returns the readings by UUID. Null if there is nothing to measure. */
   private final Callable<Map<String, GpuReading>> driver;
 
-  /** Starts above the limit, because the host waits for the first result. */
+  /** Starts at the limit, because the host waits for the first result. */
   private int failures = FAILURES_TOLERATED;
 
   /** The root directory is {@code /} except in tests. */

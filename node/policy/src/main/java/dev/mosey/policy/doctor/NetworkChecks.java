@@ -101,6 +101,14 @@ final class NetworkChecks {
         answered.stream()
             .map(NodeSurvey::name)
             .allMatch(name -> name.equals(failure.node()) || sources.contains(name));
+    if (failure.randomPort()) {
+      return Check.PORTS.warning(
+          failure.node(),
+          (blocksAll ? "other nodes" : String.join(", ", sources))
+              + " cannot connect to arbitrary TCP ports, which the ranks of multi-node jobs need",
+          "for such jobs, allow all ports from the other nodes, for example with 'sudo ufw allow"
+              + " from ADDRESS'");
+    }
     int port = NodeAddress.parse(failure.address()).port();
     return Check.PORTS
         .warning(

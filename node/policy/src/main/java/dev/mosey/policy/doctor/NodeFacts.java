@@ -34,7 +34,13 @@ public record NodeFacts(
     Map<String, String> unsavedTasks,
     SystemDefaults system) {
   /** A failed TCP connection to a node's cluster port or HTTP port. */
-  public record FailedConnection(String node, String address, boolean http, String error) {}
+  public record FailedConnection(
+      String node, String address, boolean http, String error, boolean randomPort) {
+    /** Creates the failure of the cluster or HTTP port. */
+    public FailedConnection(String node, String address, boolean http, String error) {
+      this(node, address, http, error, /* randomPort= */ false);
+    }
+  }
 
   /**
    * The accounts of the users that are being checked.

@@ -16,6 +16,7 @@ import dev.mosey.policy.doctor.NodeSurvey.ClockOffset;
 import dev.mosey.policy.doctor.NodeSurvey.Contact;
 import dev.mosey.policy.right.Permission;
 import dev.mosey.protocol.api.FeaturesView.OfNode;
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import dev.mosey.protocol.json.Json;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -50,13 +52,14 @@ public final class DoctorApi {
   /** Keeps a node's facts within the size limit of a call. */
   private static final int SUBJECTS_MAX = 200;
 
-  private record Overview(long epochMillis, List<String> networkMounts) {}
+  private record Overview(long epochMillis, List<String> networkMounts, int testPort) {}
 
   private final ClusterQueries clusterQueries;
   private final FactCollector collector;
   private final DirectoryVerifier verifier;
   private final InstantSource clock;
   private final Executor blockingExecutor;
+  private final RandomPort randomPort = new RandomPort();
   private volatile Api localApi;
 
   public DoctorApi(
@@ -90,7 +93,8 @@ public final class DoctorApi {
                     () ->
                         new Overview(
                             clock.millis(),
-                            collector.networkMounts().stream().limit(SUBJECTS_MAX).toList()))));
+                            collector.networkMounts().stream().limit(SUBJECTS_MAX).toList(),
+                            hasRemotePeers() ? randomPort.open() : 0))));
     api.add(
         Route.localPost(
             FACTS,
@@ -111,12 +115,22 @@ public final class DoctorApi {
         .toList();
   }
 
+  private boolean hasRemotePeers() {
+    return peers().stream()
+        .anyMatch(
+            peer ->
+                peer.reachable()
+                    && !NodeAddress.isLoopback(NodeAddress.parse(peer.address()).host()));
+  }
+
   private Diagnosis diagnose(ApiRequest request) {
 
     List<MembershipView.Node> nodes = new ArrayList<>(peers());
     nodes.addFirst(clusterQueries.node(clusterQueries.self()));
     Set<String> networkPaths = new ConcurrentSkipListSet<>();
-    List<NodeSurvey> overviews = inParallel(nodes, node -> readOverview(node, networkPaths));
+    Map<String, Integer> testPorts = new ConcurrentHashMap<>();
+    List<NodeSurvey> overviews =
+        inParallel(nodes, node -> readOverview(node, networkPaths, testPorts));
     List<String> users =
         !collector.isMultiUser()
             ? List.of()
@@ -126,7 +140,8 @@ public final class DoctorApi {
                 .limit(SUBJECTS_MAX)
                 .toList();
     FactCollector.Query query =
-        new FactCollector.Query(users, networkPaths.stream().limit(SUBJECTS_MAX).toList());
+        new FactCollector.Query(
+            users, networkPaths.stream().limit(SUBJECTS_MAX).toList(), testPorts);
     List<NodeSurvey> surveys = inParallel(overviews, node -> addFacts(node, query));
     // This comparison has a short timeout, so it comes after the nodes have cached the account.
     List<Diagnosis.Directory> directories =
@@ -143,7 +158,8 @@ public final class DoctorApi {
         .join();
   }
 
-  private NodeSurvey readOverview(MembershipView.Node node, Set<String> networkPaths) {
+  private NodeSurvey readOverview(
+      MembershipView.Node node, Set<String> networkPaths, Map<String, Integer> testPorts) {
     String name = node.name().value();
     if (!node.reachable() && !clusterQueries.isSelf(node.name())) {
       return NodeSurvey.unchecked(name, Contact.UNREACHABLE, /* features= */ null);
@@ -160,6 +176,7 @@ public final class DoctorApi {
         samples.add(
             new ClockOffset(overview.epochMillis() - sentMillis - halfRoundTrip, halfRoundTrip));
         networkPaths.addAll(overview.networkMounts());
+        testPorts.put(name, features.roles().contains("host") ? overview.testPort() : 0);
       }
       ClockOffset offset =
           Collections.min(samples, Comparator.comparingLong(ClockOffset::uncertaintyMillis));

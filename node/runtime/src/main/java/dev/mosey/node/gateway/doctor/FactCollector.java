@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -29,7 +30,7 @@ public final class FactCollector {
   private static final int UNSAVED_TASKS_MAX = 10;
 
   /** The users and the mount points that every node is asked about. */
-  record Query(List<String> users, List<String> networkPaths) {}
+  record Query(List<String> users, List<String> networkPaths, Map<String, Integer> testPorts) {}
 
   private final MachineFiles machine = new MachineFiles(Path.of("/"));
   private final ActorQueries queries;
@@ -78,7 +79,7 @@ public final class FactCollector {
     query.networkPaths().forEach(path -> paths.put(path, probePath(path)));
     Map<String, CompletableFuture<Account>> lookups = new TreeMap<>();
     query.users().forEach(user -> lookups.put(user, lookUp(user)));
-    PortProbe ports = PortProbe.of(peers);
+    PortProbe ports = PortProbe.of(peers, Objects.requireNonNullElse(query.testPorts(), Map.of()));
 
     Map<String, PathState> pathStates = new TreeMap<>();
     paths.forEach((path, probe) -> pathStates.put(path, probe.join()));

@@ -38,7 +38,7 @@ $(OUT)/mosd-step: $(STEP) step/step.h src/keeper.h Makefile
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(STEP)
 
 # Always linked dynamically, because it loads the machine's PMIx library.
-PMIX = step/mosd-pmix.c step/util.c
+PMIX = step/mosd-pmix.c step/message.c step/util.c
 $(OUT)/mosd-pmix: $(PMIX) old-glibc.c step/step.h Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(PMIX) $(OLD_GLIBC) -ldl -pthread

@@ -1,12 +1,13 @@
 /*
- * mosd-pmix TASKS PROGRAM
+ * mosd-pmix PROGRAM NAMESPACE INDEX TASKS:NODE...
  *
  * Runs the PMIx server through which the ranks of Open MPI find each other. PMIx standardizes an API rather than a wire
  * protocol, so this program loads the machine's library; it exits with 0 and no output if there is none. The types and
  * constants below are those of the PMIx ABI, which spares the build a dependency.
  *
- * For each task, stdout gets the NUL-terminated variables that the task needs and an empty string, and is then closed.
- * Descriptor 0 is a socket that gets a struct pmix_event for each change. The server exits when that socket is closed.
+ * INDEX is this node's among those of the step.
+ * For each local task, stdout gets the NUL-terminated variables that the task needs and an empty string, and is then closed.
+ * Descriptor 0 is a socket for messages to and from srun. The server exits when that socket is closed.
  */
 #define _GNU_SOURCE
 #include "step.h"
@@ -60,6 +61,15 @@ static void *library;
 static sem_t completion;
 static int completion_status;
 static _Atomic bool has_clients;
+static struct share *shares, *local;
+static uint32_t share_count, task_count;
+
+/* The fences that wait for other nodes, oldest first. The library's thread writes to this pipe. */
+static int pending_fences[2];
+struct fence {
+  fence_callback done;
+  void *context;
+};
 
 /* ---- finding the library ---- */
 
@@ -85,7 +95,7 @@ static void *function(const char *name) {
 /* ---- requests from the tasks, on the library's thread ---- */
 
 static int report(const struct process *process, enum mpi_state state, int status) {
-  write_all(0, &(struct pmix_event){process->rank, state, status}, sizeof(struct pmix_event));
+  message_send(0, (struct message){.type = MESSAGE_MPI, .rank = process->rank, .state = state, .value = status}, NULL);
   return OPERATION_SUCCEEDED;
 }
 
@@ -109,9 +119,19 @@ static int on_job_control(UNUSED const struct process *process, UNUSED const str
   return NOT_SUPPORTED;
 }
 
-/* All ranks are local, so their data is already complete. */
-static int on_fence(UNUSED const struct process *processes, UNUSED size_t count, UNUSED const struct info *info,
+static bool is_local(uint32_t rank) { return rank >= local->first_rank && rank < local->first_rank + local->tasks; }
+
+/* A fence covers either local ranks, whose data is already complete, or all ranks. The wildcard is above all ranks. */
+static int on_fence(const struct process *processes, size_t count, UNUSED const struct info *info,
                     UNUSED size_t info_count, char *data, size_t size, fence_callback done, void *context) {
+  bool are_local = true;
+  for (size_t i = 0; i < count && share_count > 1; i++) are_local &= is_local(processes[i].rank);
+  if (!are_local) {
+    if (processes[0].rank < task_count && count < task_count) return NOT_SUPPORTED;
+    write_all(pending_fences[1], &(struct fence){done, context}, sizeof(struct fence));
+    message_send(0, (struct message){.type = MESSAGE_FENCE, .size = (uint32_t)size}, data);
+    return SUCCESS;
+  }
   char *copy = size ? memcpy(resize(NULL, size), data, size) : NULL;
   done(SUCCESS, copy, size, context, free, copy);
   return SUCCESS;
@@ -130,35 +150,52 @@ static void add_string(struct array *array, const char *key, const char *text) {
 
 static void add_number(struct array *array, const char *key, uint32_t number) { add(array, key, TYPE_UINT32, (union data){.u32 = number}); }
 
-static struct array *describe_task(uint32_t rank, const char *host) {
+static struct array *describe_task(uint32_t rank, const struct share *share) {
   struct array *task = allocate(1, sizeof *task);
   task->type = TYPE_INFO;
   add(task, "pmix.rank", TYPE_RANK, (union data){.u32 = rank});
-  add(task, "pmix.lrank", TYPE_UINT16, (union data){.u16 = (uint16_t)rank});
-  add(task, "pmix.nrank", TYPE_UINT16, (union data){.u16 = (uint16_t)rank});
+  add(task, "pmix.lrank", TYPE_UINT16, (union data){.u16 = (uint16_t)(rank - share->first_rank)});
+  add(task, "pmix.nrank", TYPE_UINT16, (union data){.u16 = (uint16_t)(rank - share->first_rank)});
   add_number(task, "pmix.appnum", 0);
-  add_number(task, "pmix.nodeid", 0);
-  add_string(task, "pmix.hname", host);
+  add_number(task, "pmix.nodeid", (uint32_t)(share - shares));
+  add_string(task, "pmix.hname", share->name);
   return task;
 }
 
-static struct array describe_step(uint32_t tasks, const char *namespace, const char *directory) {
-  static const char *const SIZES[] = {"pmix.univ.size", "pmix.job.size", "pmix.max.size", "pmix.local.size", "pmix.node.size"};
+static void parse_shares(char **arguments, long local_index) {
   static char host[HOST_NAME_MAX + 1];
-  struct array step = {0};
-  char *ranks = allocate(tasks, sizeof "4294967295,"), *end = ranks;
+  for (char *name; arguments[share_count]; task_count += (uint32_t)shares[share_count++].tasks) {
+    long tasks = strtol(arguments[share_count], &name, 10);
+    shares = resize(shares, (share_count + 1) * sizeof *shares);
+    shares[share_count] = (struct share){.name = name + 1, .first_rank = task_count, .tasks = tasks};
+  }
+  /* The library finds its own node by the host name. */
   gethostname(host, sizeof host - 1);
-  for (uint32_t rank = 0; rank < tasks; rank++) end += sprintf(end, rank ? ",%u" : "%u", rank);
-  for (size_t i = 0; i < sizeof SIZES / sizeof *SIZES; i++) add_number(&step, SIZES[i], tasks);
+  local = &shares[local_index];
+  local->name = host;
+}
+
+static struct array describe_step(const char *namespace, const char *directory) {
+  static const char *const SIZES[] = {"pmix.univ.size", "pmix.job.size", "pmix.max.size"};
+  struct array step = {0};
+  char *names = "", *ranks = "";
+  for (const struct share *share = shares; share < shares + share_count; share++) {
+    names = format("%s,%s", names, share->name);
+    ranks = format("%s;%s", ranks, list_ranks(share->first_rank, share->tasks));
+  }
+  for (size_t i = 0; i < sizeof SIZES / sizeof *SIZES; i++) add_number(&step, SIZES[i], task_count);
+  add_number(&step, "pmix.local.size", (uint32_t)local->tasks);
+  add_number(&step, "pmix.node.size", (uint32_t)local->tasks);
   add_string(&step, "pmix.jobid", namespace);
   add_string(&step, "pmix.tmpdir", directory);
   add_string(&step, "pmix.nsdir", directory);
   add(&step, "pmix.tdir.rmclean", TYPE_BOOL, (union data){.flag = true});
-  add_string(&step, "pmix.nmap", format("pmix[%s]", host));
-  add_string(&step, "pmix.pmap", format("pmix[%s]", ranks));
-  add_string(&step, "pmix.lpeers", ranks);
-  add(&step, "pmix.lldr", TYPE_RANK, (union data){.u32 = 0});
-  for (uint32_t rank = 0; rank < tasks; rank++) add(&step, "pmix.pdata", TYPE_ARRAY, (union data){.pointer = describe_task(rank, host)});
+  add_string(&step, "pmix.nmap", format("pmix[%s]", names + 1));
+  add_string(&step, "pmix.pmap", format("pmix[%s]", ranks + 1));
+  add_string(&step, "pmix.lpeers", list_ranks(local->first_rank, local->tasks));
+  add(&step, "pmix.lldr", TYPE_RANK, (union data){.u32 = (uint32_t)local->first_rank});
+  for (const struct share *share = shares; share < shares + share_count; share++)
+    for (long i = 0; i < share->tasks; i++) add(&step, "pmix.pdata", TYPE_ARRAY, (union data){.pointer = describe_task((uint32_t)(share->first_rank + i), share)});
   return step;
 }
 
@@ -193,15 +230,15 @@ static void start_server(const char *directory) {
   check(init(handlers, settings.items, settings.size), "start its server");
 }
 
-static void register_tasks(uint32_t tasks, const char *directory, FILE *out) {
+static void register_tasks(const char *namespace, const char *directory, FILE *out) {
   int (*register_step)(const char *, int, struct info *, size_t, callback, void *) = function("PMIx_server_register_nspace");
   int (*register_task)(const struct process *, uid_t, gid_t, void *, callback, void *) = function("PMIx_server_register_client");
   int (*get_variables)(const struct process *, char ***) = function("PMIx_server_setup_fork");
-  struct process task = {0};
-  snprintf(task.namespace, sizeof task.namespace, "mosey.%s.%d", variable_or("SLURM_JOB_ID", "0"), getpid());
-  struct array step = describe_step(tasks, task.namespace, directory);
-  await(register_step(task.namespace, (int)tasks, step.items, step.size, on_complete, NULL), "register the step");
-  for (; task.rank < tasks; task.rank++) {
+  struct process task = {.rank = (uint32_t)local->first_rank};
+  snprintf(task.namespace, sizeof task.namespace, "%s", namespace);
+  struct array step = describe_step( task.namespace, directory);
+  await(register_step(task.namespace, (int)local->tasks, step.items, step.size, on_complete, NULL), "register the step");
+  for (; is_local(task.rank); task.rank++) {
     char **variables = NULL;
     await(register_task(&task, geteuid(), getegid(), NULL, on_complete, NULL), "register a task");
     check(get_variables(&task, &variables), "prepare a task's environment");
@@ -210,26 +247,35 @@ static void register_tasks(uint32_t tasks, const char *directory, FILE *out) {
   }
 }
 
+static void complete_fences(void) {
+  struct message message;
+  struct fence fence;
+  for (char *data; (data = message_receive(0, &message)) && read(pending_fences[0], &fence, sizeof fence) == sizeof fence;)
+    fence.done(SUCCESS, message.size ? data : NULL, message.size, fence.context, free, data);
+}
+
 static int remove_entry(const char *path, UNUSED const struct stat *file, UNUSED int type, UNUSED struct FTW *position) {
   remove(path);
   return 0;
 }
 
 int main(int argc, char **argv) {
-  if (argc != 3) fail("mosd-pmix is started by srun; do not run it directly");
+  if (argc < 5) fail("mosd-pmix is started by srun; do not run it directly");
   prctl(PR_SET_NAME, HELPER_NAME);
   /* The library's own messages must not get between the variables. */
   FILE *out = fdopen(dup(1), "w");
   if (!out || dup2(2, 1) < 0) fail("cannot redirect stdout: %m");
-  load_library(argv[2]);
+  parse_shares(argv + 4, atol(argv[3]));
+  open_pipe(pending_fences);
+  load_library(argv[1]);
   if (!library) _exit(0);
   char *directory = format("%s/pmix-XXXXXX", variable_or("MOSEY_STEP_DIR", "/tmp"));
   if (!mkdtemp(directory)) fail("cannot create %s: %m", directory);
   sem_init(&completion, 0, 0);
   start_server(directory);
-  register_tasks((uint32_t)atol(argv[1]), directory, out);
+  register_tasks(argv[2], directory, out);
   fclose(out);
-  read_all(0, &(size_t){0});
+  complete_fences();
   /* Finalizing removes the shared memory files that killed ranks have left behind. */
   int (*finalize)(void) = function("PMIx_server_finalize");
   if (has_clients) finalize();

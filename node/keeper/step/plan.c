@@ -7,24 +7,21 @@
 #include "step.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 /* The options come first, so the rest of a long command line need not be sent. */
-enum { ARGUMENT_BYTES_MAX = 256 << 10, RESTART_TIMEOUT_MS = 15000, RETRY_MS = 100 };
+enum { ARGUMENT_BYTES_MAX = 256 << 10, RESTART_TIMEOUT_MS = 15000 };
 
-static const char VERSION[] = "step-1", END[] = "end=";
+static const char VERSION[] = "step-1";
 
 static bool is_planner_input(const char *variable) {
-  return !strncmp(variable, "SLURM", 5) || !strncmp(variable, "SRUN_", 5) || !strncmp(variable, "MOSEY_GPU=", 10) ||
-         !strncmp(variable, "USER=", 5) || !strncmp(variable, "GOMAXPROCS=", 11) || strstr(variable, "_THREADS=");
+  return has_prefix(variable, (const char *const[]){"SLURM", "SRUN_", "MOSEY_GPU=", "MOSEY_STEP_", "USER=", "GOMAXPROCS=", NULL}) || strstr(variable, "_THREADS=");
 }
 
 /* Returns the reply, or NULL if it is incomplete. Closes the socket. */
@@ -40,39 +37,15 @@ static char *exchange(int planner, int argc, char **argv) {
   for (char **variable = environ; *variable; variable++)
     if (is_planner_input(*variable)) fprintf(out, "%s%c", *variable, 0);
   fclose(out);
-  for (size_t offset = 0; offset < size;) {
-    ssize_t sent = send(planner, request + offset, size - offset, MSG_NOSIGNAL);
-    if (sent < 0) break;
-    offset += (size_t)sent;
-  }
+  char *reply = daemon_exchange(planner, request, size);
   free(request);
-  shutdown(planner, SHUT_WR);
-  char *reply = read_all(planner, &size);
-  close(planner);
-  const char *last = size > sizeof END ? reply + size - sizeof END : NULL;
-  if (last && !last[-1] && !strcmp(last, END)) return reply;
-  free(reply);
-  return NULL;
-}
-
-/* Connects through /proc, because the path may not fit into a socket address. */
-static int connect_to(const char *path) {
-  struct sockaddr_un address = {.sun_family = AF_UNIX};
-  int file = open(path, O_PATH | O_CLOEXEC);
-  if (file < 0) return -1;
-  snprintf(address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d", file);
-  int planner = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  int error = connect(planner, (struct sockaddr *)&address, sizeof address) < 0 ? errno : 0;
-  close(file);
-  if (error) close(planner);
-  errno = error;
-  return error ? -1 : planner;
+  return reply;
 }
 
 /* Retries while the daemon is busy or restarting. */
 static char *ask_daemon(int argc, char **argv) {
-  for (int64_t deadline = now_ms() + RESTART_TIMEOUT_MS; now_ms() < deadline; poll(NULL, 0, RETRY_MS)) {
-    int planner = connect_to(variable_or("MOSEY_STEP_SOCKET", ""));
+  for (int64_t deadline = now_ms() + RESTART_TIMEOUT_MS; now_ms() < deadline; poll(NULL, 0, DAEMON_RETRY_MS)) {
+    int planner = daemon_connect();
     if (planner < 0 && errno != ECONNREFUSED) break;
     char *reply = planner < 0 ? NULL : exchange(planner, argc, argv);
     if (reply) return strcmp(reply, "incompatible=1") ? reply : NULL;
@@ -106,6 +79,12 @@ static void set_number(struct plan *plan, const char *key, long value) {
       {"memory_mb", &plan->request.memory_mb},
       {"gpus", &plan->request.gpus},
       {"gpus_per_task", &plan->gpus_per_task},
+      {"task_cpus", &plan->task_request.cpus},
+      {"task_memory_mb", &plan->task_request.memory_mb},
+      {"task_gpus", &plan->task_request.gpus},
+      {"nodes", &plan->step_nodes},
+      {"set_tasks_per_node", &plan->sets_tasks_per_node},
+      {"exact", &plan->is_exact},
       {"job_cpus", &plan->allocation.cpus},
       {"job_memory_mb", &plan->allocation.memory_mb},
       {"job_gpus", &plan->allocation.gpus},
@@ -133,11 +112,22 @@ static void set_number(struct plan *plan, const char *key, long value) {
   fail("internal error: unknown field '%s' in the step's plan", key);
 }
 
-struct plan plan_fetch(int argc, char **argv) {
-  struct plan plan = {.streams = {{.task = ALL_TASKS}, {.task = ALL_TASKS}, {.task = ALL_TASKS}}};
-  char *next = ask_daemon(argc, argv);
-  if (!next) next = ask_launcher(argc, argv);
-  while (strcmp(next, END)) {
+static void add_node(struct plan *plan, struct node node) {
+  plan->nodes = resize(plan->nodes, (size_t)(plan->job_nodes + 1) * sizeof node);
+  plan->nodes[plan->job_nodes++] = node;
+}
+
+static struct node parse_node(char *text) {
+  struct node node = {.name = strsep(&text, " ")};
+  long *numbers[] = {&node.allocation.cpus, &node.allocation.memory_mb, &node.allocation.gpus, &node.tasks_max, &node.is_required};
+  for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) *numbers[i] = strtol(text, &text, 10);
+  return node;
+}
+
+struct plan plan_parse(char *next, char **argv) {
+  struct plan plan = {.step_nodes = 1, .streams = {{.task = ALL_TASKS}, {.task = ALL_TASKS}, {.task = ALL_TASKS}}};
+  while (strcmp(next, END_FIELD)) {
+    if (!has_prefix(next, (const char *const[]){"message=", "command=", NULL})) append(&plan.fields, format("%s", next));
     char *value = next;
     next += strlen(next) + 1;
     const char *key = strsep(&value, "=");
@@ -150,9 +140,16 @@ struct plan plan_fetch(int argc, char **argv) {
     else if (!strcmp(key, "input")) plan.streams[0].file = value;
     else if (!strcmp(key, "output")) plan.streams[1].file = value;
     else if (!strcmp(key, "error")) plan.streams[2].file = value;
+    else if (!strcmp(key, "node")) add_node(&plan, parse_node(value));
     else if (!strcmp(key, "set")) append(&plan.assignments, value);
     else if (!strcmp(key, "keep")) append(&plan.kept_variables, value);
     else set_number(&plan, key, atol(value));
   }
+  if (!plan.nodes) add_node(&plan, (struct node){variable_or("SLURMD_NODENAME", "localhost"), plan.allocation, plan.tasks, true});
   return plan;
+}
+
+struct plan plan_fetch(int argc, char **argv) {
+  char *reply = ask_daemon(argc, argv);
+  return plan_parse(reply ? reply : ask_launcher(argc, argv), argv);
 }

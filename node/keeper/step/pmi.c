@@ -32,14 +32,14 @@ static void put(int fd, const char *line) {
   dprintf(fd, "cmd=put_result rc=0 msg=success\n");
 }
 
-static void get(int fd, const char *line, long count) {
+static void get(int fd, const char *line, const struct step *step) {
   char *key = field(line, " key=", " ");
   const struct entry *entry = entries;
   while (entry && strcmp(entry->key, key)) entry = entry->next;
   if (entry)
     dprintf(fd, "cmd=get_result rc=0 msg=success value=%s\n", entry->value);
-  else if (!strcmp(key, "PMI_process_mapping")) /* all ranks are on node 0 */
-    dprintf(fd, "cmd=get_result rc=0 msg=success value=(vector,(0,1,%ld))\n", count);
+  else if (!strcmp(key, "PMI_process_mapping"))
+    dprintf(fd, "cmd=get_result rc=0 msg=success value=%s\n", step_process_mapping(step));
   else
     dprintf(fd, "cmd=get_result rc=-1 msg=not_found value=unknown\n");
   free(key);
@@ -62,7 +62,7 @@ static void reject(struct task *task, const char *line) {
   task->abort_status = STATUS_FAILED;
 }
 
-static void handle_request(struct task *tasks, long count, struct task *task, const char *line) {
+static void handle_request(const struct step *step, struct task *tasks, long count, struct task *task, const char *line) {
   char *command = field(line, "cmd=", " ");
   int fd = task->pmi_fd;
   if (!strcmp(command, "init") && strstr(line, " pmi_version=1")) {
@@ -79,7 +79,7 @@ static void handle_request(struct task *tasks, long count, struct task *task, co
   } else if (!strcmp(command, "put")) {
     put(fd, line);
   } else if (!strcmp(command, "get")) {
-    get(fd, line, count);
+    get(fd, line, step);
   } else if (!strcmp(command, "barrier_in")) {
     enter_barrier(tasks, count);
   } else if (!strcmp(command, "finalize")) {
@@ -94,7 +94,7 @@ static void handle_request(struct task *tasks, long count, struct task *task, co
   free(command);
 }
 
-void pmi_serve(struct task *tasks, long count, long rank) {
+void pmi_serve(const struct step *step, struct task *tasks, long count, long rank) {
   struct task *task = &tasks[rank];
   if (!task->pmi_line) task->pmi_line = allocate(PMI_LINE_BYTES_MAX, 1);
   char *line = task->pmi_line;
@@ -107,7 +107,7 @@ void pmi_serve(struct task *tasks, long count, long rank) {
   task->pmi_size += (size_t)received;
   for (char *end; task->mpi != MPI_ABORTED && (end = memchr(line, '\n', task->pmi_size));) {
     *end++ = 0;
-    handle_request(tasks, count, task, line);
+    handle_request(step, tasks, count, task, line);
     task->pmi_size -= (size_t)(end - line);
     memmove(line, end, task->pmi_size);
   }

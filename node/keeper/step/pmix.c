@@ -1,8 +1,7 @@
-/* Starts mosd-pmix for a step and receives its events. mosd-pmix.c describes the interface. */
+/* Starts mosd-pmix for a step and completes its fences. mosd-pmix.c describes the interface. */
 #define _GNU_SOURCE
 #include "step.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,23 +42,33 @@ static bool needs_server(const struct plan *plan) {
   return plan->tasks > 1 || uses_open_mpi_4(plan->command[0]);
 }
 
-pid_t pmix_start(const struct plan *plan, struct task *tasks, int *events) {
+static char **server_command(const struct plan *plan, const struct step *step) {
+  char **command = NULL;
+  append(&command, sibling_program("mosd-pmix"));
+  append(&command, plan->command[0]);
+  append(&command, format("mosey.%s.%ld", variable_or("SLURM_JOB_ID", "0"), step->share_count > 1 ? step->id : (long)getpid()));
+  append(&command, format("%td", step->local - step->shares));
+  for (long index = 0; index < step->share_count; index++) append(&command, format("%ld:%s", step->shares[index].tasks, step->shares[index].name));
+  return command;
+}
+
+pid_t pmix_start(const struct plan *plan, const struct step *step, struct task *tasks, int *connection) {
   int variables[2], ends[2];
   if (!needs_server(plan)) return 0;
   open_pipe(variables);
-  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0) fail("cannot create a socket: %m");
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) fail("cannot create a socket: %m");
   pid_t pid = fork_child();
   if (pid == 0) {
-    char *program = sibling_program("mosd-pmix");
-    if (dup2(ends[1], 0) == 0 && dup2(variables[1], 1) == 1) execl(program, program, format("%ld", plan->tasks), plan->command[0], (char *)NULL);
-    fail("cannot run %s: %m", program);
+    char **command = server_command(plan, step);
+    if (dup2(ends[1], 0) == 0 && dup2(variables[1], 1) == 1) execv(command[0], command);
+    fail("cannot run %s: %m", command[0]);
   }
   close(variables[1]);
   close(ends[1]);
-  bool is_ready = read_variables(variables[0], tasks, plan->tasks);
+  bool is_ready = read_variables(variables[0], tasks + step->local->first_rank, step->local->tasks);
   close(variables[0]);
   if (is_ready) {
-    *events = ends[0];
+    *connection = ends[0];
     return pid;
   }
   int status = 0;
@@ -70,17 +79,15 @@ pid_t pmix_start(const struct plan *plan, struct task *tasks, int *events) {
   return 0;
 }
 
-void pmix_read_events(int *events, struct task *tasks, long count) {
-  struct pmix_event event;
-  while (*events >= 0) {
-    ssize_t received = recv(*events, &event, sizeof event, MSG_DONTWAIT);
-    if (received < 0 && errno == EAGAIN) return;
-    if (received != sizeof event) {
-      close(*events);
-      *events = -1;
-    } else if (event.rank < (uint32_t)count && tasks[event.rank].mpi != MPI_ABORTED) {
-      tasks[event.rank].mpi = event.state;
-      tasks[event.rank].abort_status = event.status;
-    }
-  }
+void pmix_add_to_fence(const struct step *step, int local_server, const char *data, uint32_t size) {
+  static char *gathered;
+  static uint32_t gathered_size;
+  static long node_count;
+  gathered = resize(gathered, (size_t)gathered_size + size + 1);
+  memcpy(gathered + gathered_size, data, size);
+  gathered_size += size;
+  if (++node_count < step->share_count) return;
+  for (const struct share *share = step->shares; share < step->shares + step->share_count; share++)
+    message_send(share->channels ? share->channels[CHANNEL_MESSAGES] : local_server, (struct message){.type = MESSAGE_FENCE, .size = gathered_size}, gathered);
+  node_count = gathered_size = 0;
 }

@@ -22,7 +22,7 @@
 enum { BUFFER_BYTES = 64 << 10 };
 
 struct stream {
-  int fd, task_fd;
+  int fd, task_fd; /* task_fd is -1 if fd leads to another node */
   bool is_input;
   off_t offset; /* input: the position in the spool */
   int destination;
@@ -39,15 +39,29 @@ static off_t spool_size;
 static bool is_unbuffered, has_lost_output;
 static char chunk[2 * BUFFER_BYTES];
 
+static void add_connection(struct stream stream) {
+  fcntl(stream.fd, F_SETFL, O_NONBLOCK);
+  streams = resize(streams, (stream_count + 1) * sizeof *streams);
+  streams[stream_count++] = stream;
+}
+
 static int add_stream(struct stream stream) {
   int ends[2];
   open_pipe(ends);
   stream.fd = ends[stream.is_input];
   stream.task_fd = ends[!stream.is_input];
-  fcntl(stream.fd, F_SETFL, O_NONBLOCK);
-  streams = resize(streams, (stream_count + 1) * sizeof *streams);
-  streams[stream_count++] = stream;
+  add_connection(stream);
   return stream.task_fd;
+}
+
+void relay_add_node_input(int fd, int connection) {
+  source = fd;
+  add_connection((struct stream){.fd = connection, .task_fd = -1, .is_input = true});
+}
+
+/* The node's own relay has labelled the lines. */
+void relay_add_node_output(int connection, int destination) {
+  add_connection((struct stream){.fd = connection, .task_fd = -1, .destination = destination, .label = ""});
 }
 
 int relay_add_input(int fd) {
@@ -81,7 +95,7 @@ static void write_lines(struct stream *stream, size_t size) {
   stream->size -= size;
   memmove(stream->buffer, stream->buffer + size, stream->size);
   if (is_written && write_all(stream->destination, chunk, pending)) return;
-  if (errno != EPIPE && !has_lost_output) {
+  if (errno != EPIPE && errno != ECONNRESET && !has_lost_output) {
     fprintf(stderr, "srun: error: cannot write the tasks' output: %m\n");
     has_lost_output = true;
   }
@@ -160,6 +174,8 @@ static _Noreturn void run(int finish) {
     if (source_poll->revents) read_source();
   }
   for (size_t i = 0; i < stream_count; i++)
+    if (streams[i].task_fd < 0) fcntl(streams[i].fd, F_SETFL, 0); /* the end of the output may still be on the network */
+  for (size_t i = 0; i < stream_count; i++)
     while (!streams[i].is_input && streams[i].fd >= 0) read_output(&streams[i], true);
   _exit(has_lost_output ? STATUS_FAILED : 0);
 }
@@ -167,7 +183,7 @@ static _Noreturn void run(int finish) {
 pid_t relay_start(const struct plan *plan) {
   int finish[2];
   if (stream_count == 0) return 0;
-  is_unbuffered = plan->is_unbuffered;
+  is_unbuffered = plan->is_unbuffered || (plan->tasks == 1 && !plan->labels);
   open_pipe(finish);
   pid_t pid = fork_child();
   for (size_t i = 0; i < stream_count; i++) close(pid == 0 ? streams[i].task_fd : streams[i].fd);

@@ -1,4 +1,4 @@
-/* Connects the tasks' standard streams. A stream goes through the relay only if it is labelled or shared by tasks. */
+/* Connects the tasks' standard streams. A stream goes through the relay only if it is labelled, shared by tasks, or crosses nodes. */
 #define _GNU_SOURCE
 #include "step.h"
 
@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Replaces %s and %t, which may have a width, and %%. The planner has replaced all other placeholders. */
-static char *expand(const char *pattern, long step, long rank) {
+/* Replaces %s, %t, %n and %N, which may have a width, and %%. The planner has replaced all other placeholders. */
+static char *expand(const char *pattern, const struct step *step, long rank) {
   char *name, *letter;
   size_t size;
   FILE *out = open_memstream(&name, &size);
@@ -21,11 +21,20 @@ static char *expand(const char *pattern, long step, long rank) {
       continue;
     }
     int width = (int)strtol(pattern, &letter, 10);
-    fprintf(out, "%0*ld", width, *letter == 's' ? step : rank);
+    if (*letter == 'N') fputs(step->local->name, out);
+    else fprintf(out, "%0*ld", width, *letter == 's' ? step->id : *letter == 'n' ? step->local - step->shares : rank);
     pattern = letter;
   }
   fclose(out);
   return name;
+}
+
+static bool has_placeholder(const char *pattern, const char *letters) {
+  for (; pattern && (pattern = strchr(pattern, '%')); pattern++) {
+    pattern += 1 + strspn(pattern + 1, "0123456789");
+    if (strchr(letters, *pattern)) return true;
+  }
+  return false;
 }
 
 static int open_file(const char *name, int flags) {
@@ -41,17 +50,23 @@ static int open_output(const struct plan *plan, const char *name) {
   return open_file(name, O_WRONLY | O_CREAT | O_APPEND | (plan->appends ? 0 : O_TRUNC));
 }
 
+/* Returns a descriptor with its own position in a regular file, or else the source itself. */
+static int reopen_input(int source) {
+  struct stat file;
+  int copy = fstat(source, &file) == 0 && S_ISREG(file.st_mode) ? open(format("/proc/self/fd/%d", source), O_RDONLY | O_CLOEXEC) : -1;
+  if (copy >= 0) lseek(copy, lseek(source, 0, SEEK_CUR), SEEK_SET);
+  return copy < 0 ? source : copy;
+}
+
 /* Returns a descriptor from which one task can read all of the source. */
 static int share_input(int source) {
   struct stat file;
   if (fstat(source, &file) < 0 || (S_ISCHR(file.st_mode) && !isatty(source))) return source;
-  int copy = S_ISREG(file.st_mode) ? open(format("/proc/self/fd/%d", source), O_RDONLY | O_CLOEXEC) : -1;
-  if (copy < 0) return relay_add_input(source);
-  lseek(copy, lseek(source, 0, SEEK_CUR), SEEK_SET);
-  return copy;
+  int copy = reopen_input(source);
+  return copy == source ? relay_add_input(source) : copy;
 }
 
-static bool is_merged_with_stdout(const struct plan *plan) {
+bool streams_are_merged(const struct plan *plan) {
   const struct redirection *out = &plan->streams[1], *err = &plan->streams[2];
   struct stat out_file, err_file;
   if (out->task != err->task) return false;
@@ -59,18 +74,23 @@ static bool is_merged_with_stdout(const struct plan *plan) {
   return fstat(1, &out_file) == 0 && fstat(2, &err_file) == 0 && out_file.st_dev == err_file.st_dev && out_file.st_ino == err_file.st_ino;
 }
 
-static void open_stream(const struct plan *plan, const struct step *step, struct task *tasks, int stream) {
+static int open_pattern(const struct plan *plan, const struct step *step, int stream, long rank) {
+  const char *name = expand(plan->streams[stream].file, step, rank);
+  return stream == STDIN_FILENO ? open_file(name, O_RDONLY) : open_output(plan, name);
+}
+
+/* Each node opens the files whose names depend on the node or task. srun opens the others. */
+static bool is_on_node(const struct redirection *redirection) { return has_placeholder(redirection->file, "tnN"); }
+
+static void connect_tasks(const struct plan *plan, const struct step *step, struct task *tasks, int stream, int fd) {
   const struct redirection *redirection = &plan->streams[stream];
-  const char *pattern = redirection->file;
-  bool is_per_task = pattern && strcmp(expand(pattern, step->id, 0), expand(pattern, step->id, 1));
-  bool is_shared = plan->tasks > 1 && redirection->task == ALL_TASKS && !is_per_task;
-  int fd = stream, label_width = snprintf(NULL, 0, "%ld", plan->tasks - 1);
-  for (long rank = 0; rank < plan->tasks; rank++) {
+  bool is_per_task = has_placeholder(redirection->file, "t");
+  /* A task cannot be given a socket, because it could not open /dev/stdout. */
+  bool is_shared = !is_per_task && (step->upstream >= 0 || (plan->tasks > 1 && redirection->task == ALL_TASKS));
+  int label_width = snprintf(NULL, 0, "%ld", plan->tasks - 1);
+  for (long rank = step->local->first_rank; rank < step->local->first_rank + step->local->tasks; rank++) {
     int *result = &tasks[rank].streams[stream];
-    if (pattern && (rank == 0 || is_per_task)) {
-      const char *name = expand(pattern, step->id, rank);
-      fd = stream == STDIN_FILENO ? open_file(name, O_RDONLY) : open_output(plan, name);
-    }
+    if (is_per_task || (is_on_node(redirection) && rank == step->local->first_rank)) fd = open_pattern(plan, step, stream, rank);
     if (redirection->task != ALL_TASKS && redirection->task != rank)
       *result = open_file("/dev/null", O_RDWR);
     else if (stream == STDIN_FILENO)
@@ -82,12 +102,29 @@ static void open_stream(const struct plan *plan, const struct step *step, struct
   }
 }
 
+static void connect_nodes(const struct plan *plan, const struct step *step, int stream, int fd) {
+  const struct redirection *redirection = &plan->streams[stream];
+  for (const struct share *share = step->shares; share < step->shares + step->share_count; share++) {
+    if (share == step->local || !share->channels) continue;
+    if (stream != STDIN_FILENO)
+      relay_add_node_output(share->channels[stream], fd);
+    else if (!is_on_node(redirection) && (redirection->task == ALL_TASKS || share_of(step, redirection->task) == share))
+      relay_add_node_input(reopen_input(fd), share->channels[stream]);
+  }
+}
+
 void streams_open(const struct plan *plan, const struct step *step, struct task *tasks) {
-  open_stream(plan, step, tasks, STDIN_FILENO);
-  open_stream(plan, step, tasks, STDOUT_FILENO);
-  /* Sharing a descriptor keeps the lines of a task's stdout and stderr in order. */
-  if (is_merged_with_stdout(plan))
-    for (long rank = 0; rank < plan->tasks; rank++) tasks[rank].streams[2] = tasks[rank].streams[1];
-  else
-    open_stream(plan, step, tasks, STDERR_FILENO);
+  bool is_merged = step->upstream >= 0 ? step->has_merged_output : streams_are_merged(plan);
+  for (int stream = 0; stream < 3; stream++) {
+    const struct redirection *redirection = &plan->streams[stream];
+    int fd = stream;
+    if (stream == STDERR_FILENO && is_merged) {
+      /* Sharing a descriptor keeps the lines of a task's stdout and stderr in order. */
+      for (long rank = 0; rank < plan->tasks; rank++) tasks[rank].streams[2] = tasks[rank].streams[1];
+    } else {
+      if (redirection->file && !is_on_node(redirection) && step->upstream < 0) fd = open_pattern(plan, step, stream, 0);
+      if (step->local) connect_tasks(plan, step, tasks, stream, fd);
+    }
+    connect_nodes(plan, step, stream, fd);
+  }
 }

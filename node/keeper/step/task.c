@@ -30,10 +30,11 @@ void task_raise_file_limit(void) {
   setrlimit(RLIMIT_NOFILE, &(struct rlimit){original_file_limit.rlim_max, original_file_limit.rlim_max});
 }
 
-static bool has_prefix(const char *variable, const char *const *prefixes) {
-  for (; prefixes && *prefixes; prefixes++)
-    if (!strncmp(variable, *prefixes, strlen(*prefixes))) return true;
-  return false;
+/* Returns the soft limit that the tasks get. */
+uint64_t task_limit(int resource) {
+  struct rlimit limit = original_file_limit;
+  if (resource != RLIMIT_NOFILE) getrlimit(resource, &limit);
+  return limit.rlim_cur;
 }
 
 static void filter_environment(const struct plan *plan) {
@@ -52,15 +53,15 @@ static void set_all(char **assignments) {
   for (; assignments && *assignments; assignments++) putenv(*assignments);
 }
 
-static void select_gpus(const struct plan *plan, const struct step *step, long rank) {
+static void select_gpus(const struct plan *plan, const struct step *step, long local_rank) {
   char *remaining = format("%s", variable_or("MOSEY_GPU", ""));
   const char *visible = "", *all = "";
   long index = 0;
-  for (uint64_t mask = step->gpu_mask; mask && remaining; mask >>= 1) {
+  for (uint64_t mask = step->local->gpu_mask; mask && remaining; mask >>= 1) {
     const char *device = strsep(&remaining, ",");
     if (!(mask & 1)) continue;
     all = format("%s%s%s", all, *all ? "," : "", device);
-    if (!plan->gpus_per_task || index++ / plan->gpus_per_task == rank) visible = format("%s%s%s", visible, *visible ? "," : "", device);
+    if (!plan->gpus_per_task || index++ / plan->gpus_per_task == local_rank) visible = format("%s%s%s", visible, *visible ? "," : "", device);
   }
   setenv("SLURM_STEP_GPUS", all, 1);
   for (const char *const *name = DEVICE_VARIABLES; *name; name++)
@@ -69,14 +70,15 @@ static void select_gpus(const struct plan *plan, const struct step *step, long r
 
 static void set_environment(const struct plan *plan, const struct step *step, const struct task *task, long rank) {
   filter_environment(plan);
-  if (plan->request.gpus) select_gpus(plan, step, rank);
+  if (step->local->gpu_mask) select_gpus(plan, step, rank - step->local->first_rank);
+  if (plan->job_nodes > 1) step_set_variables(plan, step);
   set_all(plan->assignments);
   set_all(task->pmix_variables);
   set_number("SLURM_STEP_ID", step->id);
   set_number("SLURM_STEPID", step->id);
   set_number("SLURM_PROCID", rank);
-  set_number("SLURM_LOCALID", rank);
-  set_number("SLURM_NODEID", 0);
+  set_number("SLURM_LOCALID", rank - step->local->first_rank);
+  set_number("SLURM_NODEID", step->local - step->shares);
   set_number("SLURM_TASK_PID", getpid());
   /* MPICH 5 refuses to choose when both PMI and PMIx are offered. */
   if (task->pmix_variables) setenv("MPIR_CVAR_PMI_VERSION", "1", 0);
@@ -100,21 +102,21 @@ static _Noreturn void execute(char **command, const char *path) {
 }
 
 void task_start(const struct plan *plan, const struct step *step, struct task *task, long rank, bool has_terminal) {
-  bool serves_pmi = plan->serves_mpi && (plan->tasks > 1 || plan->expects_pmix);
   int pmi[2] = {-1, -1};
-  if (serves_pmi && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pmi) < 0) fail("cannot create a socket: %m");
+  if (serves_pmi(plan) && step->local->channels) pmi[1] = step->local->channels[CHANNEL_PMI + rank - step->local->first_rank];
+  else if (serves_pmi(plan) && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pmi) < 0) fail("cannot create a socket: %m");
   task->pmi_fd = pmi[0];
   task->pid = fork_child();
   if (!has_terminal) setpgid(task->pid, task->pid); /* in both processes, because either may run first */
   if (task->pid > 0) {
-    if (serves_pmi) close(pmi[1]);
+    if (serves_pmi(plan)) close(pmi[1]);
     return;
   }
   prctl(PR_SET_NAME, "srun-task");
   const char *path = variable_or("PATH", "/usr/bin:/bin");
   connect_streams(task);
   set_environment(plan, step, task, rank);
-  if (serves_pmi) {
+  if (serves_pmi(plan)) {
     set_number("PMI_FD", fcntl(pmi[1], F_DUPFD, PMI_FD_MIN));
     set_number("PMI_RANK", rank);
     set_number("PMI_SIZE", plan->tasks);

@@ -101,10 +101,26 @@ pid_t fork_child(void) {
 }
 
 char *sibling_program(const char *name) {
-  char *self = realpath("/proc/self/exe", NULL);
-  if (!self) fail("cannot find Mosey's installation: %m");
-  *strrchr(self, '/') = 0;
-  return format("%s/%s", self, name);
+  static char *directory;
+  if (!directory) {
+    directory = realpath("/proc/self/exe", NULL);
+    if (!directory) fail("cannot find Mosey's installation: %m");
+    *strrchr(directory, '/') = 0;
+  }
+  return format("%s/%s", directory, name);
+}
+
+bool has_prefix(const char *text, const char *const *prefixes) {
+  for (; prefixes && *prefixes; prefixes++)
+    if (!strncmp(text, *prefixes, strlen(*prefixes))) return true;
+  return false;
+}
+
+/* Returns consecutive numbers, separated by commas. */
+char *list_ranks(long first, long count) {
+  char *ranks = allocate((size_t)count, sizeof "4294967295,"), *end = ranks;
+  for (long i = 0; i < count; i++) end += sprintf(end, i ? ",%ld" : "%ld", first + i);
+  return ranks;
 }
 
 int64_t now_ms(void) {

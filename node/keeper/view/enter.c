@@ -4,7 +4,7 @@
  * Joins the namespaces of a mount, waits until the mount shows everything that was written on the home before, and
  * execs the program. ENTRY is PID:USER:MOUNT, the mount's process and its two namespace descriptors. EXPORT is any
  * exported directory. INPUT, unless it is empty, is reopened as standard input. ENTRY is empty for a task without a
- * mount. snapshot.c describes the options.
+ * mount. names.c and snapshot.c describe the options.
  *
  * Descriptor 4 takes one line, like those of mosd-live. In the mode "live" the program is mosd-live, which reports the
  * start itself.
@@ -96,12 +96,14 @@ _Noreturn void enter(char **options, int option_count, char **arguments) {
   const char *entry = arguments[0], *directory = arguments[3], *input = arguments[4];
   char **program = arguments + 6, number[16], found[PATH_MAX] = "";
   redirect_failures(REPLY_FD, "snapshot ");
+  const char *names = option_count > 0 && options[0][1] == 'n' ? options[0] : NULL;
+  bool has_snapshot = option_count > !!names, has_namespace = *entry || has_snapshot || can_unshare();
   if (*entry) enter_mount(entry, arguments[1], arguments[2]);
-  else unshare_as(getuid(), getgid());
-  if (option_count > 0) {
-    if (*entry && unshare(CLONE_NEWNS) < 0) fail("cannot create a namespace", NULL);
-    enter_snapshot(options, option_count);
-  }
+  else if (has_namespace) unshare_as(getuid(), getgid());
+  if (*entry && option_count > 0 && unshare(CLONE_NEWNS) < 0) fail("cannot create a namespace", NULL);
+  if (has_snapshot) enter_snapshot(options + !!names, option_count - !!names);
+  if (names && !(has_namespace && set_names(names, !*entry && !has_snapshot)))
+    dprintf(STDERR_FILENO, "mosd: this node does not allow user namespaces, so the names of the job's nodes must be in DNS or /etc/hosts\n");
   if (chdir(directory) < 0) refuse("directory", strerror(errno));
   replace_runtime_directory();
   if (*input && dup2(open(input, O_RDONLY | O_CLOEXEC), STDIN_FILENO) < 0) refuse("files", "cannot reopen stdin");

@@ -30,6 +30,12 @@ _Noreturn void try_mounting(void);
 
 _Noreturn void enter(char **options, int option_count, char **arguments);
 
+/* names.c */
+
+bool can_unshare(void);
+/* The caller has a mount namespace of its own. */
+bool set_names(const char *option, bool covers_ssh_config);
+
 /* namespace.c */
 
 void unshare_as(uid_t user, gid_t group);

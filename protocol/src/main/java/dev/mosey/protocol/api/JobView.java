@@ -590,4 +590,10 @@ public record JobView(
       return this == DONE || this == FAILED || this == CANCELLED || this == LOST;
     }
   }
+
+  /** Returns all nodes of a placed or finished task, starting with its host. */
+  public List<String> allHosts() {
+    String names = options.values().getOrDefault(JobOptions.HOSTS, host);
+    return names == null ? List.of() : List.of(names.split(",", -1));
+  }
 }

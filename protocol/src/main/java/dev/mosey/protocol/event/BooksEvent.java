@@ -12,6 +12,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.NodeShare;
 import dev.mosey.protocol.job.Witnesses;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import java.util.List;
@@ -32,6 +33,7 @@ import java.util.List;
   @JsonSubTypes.Type(value = BooksEvent.Moved.class, name = "moved"),
   @JsonSubTypes.Type(value = BooksEvent.MoveAborted.class, name = "move-aborted"),
   @JsonSubTypes.Type(value = BooksEvent.Requeued.class, name = "requeued"),
+  @JsonSubTypes.Type(value = BooksEvent.ShareEnded.class, name = "share-ended"),
   @JsonSubTypes.Type(value = BooksEvent.Cleared.class, name = "cleared"),
   @JsonSubTypes.Type(value = BooksEvent.Checkpointed.class, name = "checkpointed"),
   @JsonSubTypes.Type(value = BooksEvent.ImageLost.class, name = "image-lost"),
@@ -162,10 +164,23 @@ public sealed interface BooksEvent {
    * start.
    *
    * @param witnesses the attempts' witnesses, or null if the host may not extend their leases
+   * @param shares all nodes of a multi-node task, starting with the host; otherwise null
    */
   record Placed(
-      long job, List<Run> tasks, HostId host, int incarnation, long at, Witnesses witnesses)
+      long job,
+      List<Run> tasks,
+      HostId host,
+      int incarnation,
+      long at,
+      Witnesses witnesses,
+      List<NodeShare> shares)
       implements BooksEvent {
+    /** Creates a placement on a single node. */
+    public Placed(
+        long job, List<Run> tasks, HostId host, int incarnation, long at, Witnesses witnesses) {
+      this(job, tasks, host, incarnation, at, witnesses, /* shares= */ null);
+    }
+
     /** Creates a placement whose leases the host may not extend. */
     public Placed(long job, List<Run> tasks, HostId host, int incarnation, long at) {
       this(job, tasks, host, incarnation, at, /* witnesses= */ null);
@@ -311,6 +326,15 @@ public sealed interface BooksEvent {
           /* frozen= */ null);
     }
   }
+
+  /**
+   * A multi-node attempt is known to have stopped on one of its nodes.
+   *
+   * @param share the node's index in the placement
+   * @param verdict the {@link Requeued} or {@link Ended} that would follow if this were the task's
+   *     only node; null for a secondary node that has stopped as ordered
+   */
+  record ShareEnded(long job, int task, int share, BooksEvent verdict) implements BooksEvent {}
 
   /** This attempt's host, presumed lost, was only partitioned and has reconnected. */
   record Cleared(long job, int task, int incarnation, long at) implements BooksEvent {}

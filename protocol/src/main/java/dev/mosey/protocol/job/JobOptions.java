@@ -36,6 +36,9 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** In a task's view, the start of its line or values. */
   public static final String INPUT = "input";
 
+  /** In the view of a multi-node task, its nodes, separated by commas. */
+  public static final String HOSTS = "hosts";
+
   /** A job without such options. */
   public static final JobOptions NONE = new JobOptions(Map.of());
 
@@ -56,6 +59,8 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   private static final String KEPT_HOME = "kept_home";
   private static final String NOT_LIVE = "not_live";
   private static final String THREADS = "threads";
+  private static final String LAYOUT = "layout";
+  private static final String SECONDARY = "secondary";
 
   /** Copies the values, and sorts them by name. */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
@@ -71,6 +76,10 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   public void validate() {
     values.forEach(
         (name, value) -> {
+          if (NodeRequest.OPTIONS.contains(name)) {
+            NodeRequest.checkOption(name, Objects.requireNonNullElse(value, ""));
+            return;
+          }
           if (!CHECKS.containsKey(name)) {
             throw new IllegalArgumentException("unknown job option '" + name + "'");
           }
@@ -101,6 +110,11 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** Returns a copy with {@link #liveIfPossible}, which only nodes set. */
   public JobOptions withLiveIfPossible() {
     return with(LIVE, LIVE_IF_POSSIBLE);
+  }
+
+  /** Returns a copy without the options that a node gives to live jobs. */
+  public JobOptions withoutLive() {
+    return with(LIVE, null).with(CHECKPOINT_LEASE, null);
   }
 
   /** Returns why the job is not live although that is the default, or null. */
@@ -175,6 +189,48 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** Returns a copy with this {@link #INPUT}. */
   public JobOptions withInput(String input) {
     return with(INPUT, input);
+  }
+
+  /** True if the job has a {@link NodeRequest}. A host's copy has a {@link #layout} instead. */
+  public boolean isMultiNode() {
+    return values.containsKey(NodeRequest.NODES);
+  }
+
+  /** Returns the number of nodes of each task of an accepted job. */
+  public int nodeCount() {
+    return isMultiNode() ? Integer.parseInt(values.get(NodeRequest.NODES)) : 1;
+  }
+
+  /** Returns a copy with this {@link #nodeCount}. For 1, the copy has no {@link NodeRequest}. */
+  public JobOptions withNodeCount(int count) {
+    if (count > 1) {
+      return with(NodeRequest.NODES, Integer.toString(count));
+    }
+    Map<String, String> others = new TreeMap<>(values);
+    NodeRequest.OPTIONS.forEach(others::remove);
+    return new JobOptions(others);
+  }
+
+  /** On a host, returns all nodes of a multi-node task; otherwise null. */
+  public NodeLayout layout() {
+    return values.containsKey(LAYOUT) ? NodeLayout.parse(values.get(LAYOUT)) : null;
+  }
+
+  /** True on the hosts of a multi-node task that run only its steps, and not its command. */
+  public boolean isSecondary() {
+    return values.containsKey(SECONDARY);
+  }
+
+  /** Returns a copy with this {@link #layout}, for the host with this index. */
+  public JobOptions withLayout(NodeLayout layout, int index) {
+    return withHosts(layout)
+        .with(LAYOUT, layout.toString())
+        .with(SECONDARY, index > 0 ? "true" : null);
+  }
+
+  /** Returns a copy with these {@link #HOSTS}. */
+  public JobOptions withHosts(NodeLayout layout) {
+    return with(HOSTS, String.join(",", layout.names()));
   }
 
   private static void checkSystem(String value) {

@@ -33,6 +33,9 @@ public final class JobSpecBuilder {
   private MoveMode move;
   private JobOptions options;
   private Long submittedAtMillis;
+  private Blob stdin;
+  private Blob script;
+  private Attached attached;
 
   JobSpecBuilder(JobSpec original) {
     this.original = original;
@@ -62,12 +65,23 @@ public final class JobSpecBuilder {
     this.onExpiry = original.onExpiry();
     this.move = original.move();
     this.options = original.options();
+    this.stdin = original.stdin();
+    this.script = original.script();
+    this.attached = original.attached();
     this.submittedAtMillis = original.submittedAtMillis();
   }
 
   /** Sets the interval between periodic checkpoints, or 0 for none. */
   public JobSpecBuilder checkpointMillis(long value) {
     checkpointMillis = value;
+    return this;
+  }
+
+  /** Removes the script, the input and the client's streams, which only the command needs. */
+  public JobSpecBuilder withoutCommandInputs() {
+    stdin = null;
+    script = null;
+    attached = null;
     return this;
   }
 
@@ -240,7 +254,7 @@ public final class JobSpecBuilder {
         array,
         entries,
         env,
-        original.stdin(),
+        stdin,
         stdoutFile,
         stderrFile,
         timeLimitMillis,
@@ -257,8 +271,8 @@ public final class JobSpecBuilder {
         original.jar(),
         original.className(),
         checkpointMillis,
-        original.attached(),
-        original.script(),
+        attached,
+        script,
         original.idleLimitMillis(),
         staging,
         original.notice(),

@@ -82,6 +82,9 @@ public record Orders(
         String entry,
         boolean now)
         implements Order {
+      /** As {@code leaseMillis}, makes the host reserve capacity and wait for a renewal. */
+      public static final long NO_LEASE = -1;
+
       /** Creates a start that waits for free capacity. */
       public Start(
           ProcessId id, int incarnation, Image image, int move, long leaseMillis, String entry) {

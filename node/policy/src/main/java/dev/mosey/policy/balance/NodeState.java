@@ -163,7 +163,13 @@ public record NodeState(
     }
     return switch (resource) {
       case Resources.CORES ->
-          running == 0 ? unreserved : Math.max(unreserved, Math.max(cores, slots));
+          running == 0
+              ? unreserved
+              : Math.max(
+                  unreserved,
+                  totalResources.get(Resources.NODE_CORES) > 0
+                      ? offeredCores()
+                      : Math.max(cores, slots));
       case Resources.MEMORY_MB -> unreserved;
       default -> Math.max(unreserved, totalResources.supplyOf(resource));
     };

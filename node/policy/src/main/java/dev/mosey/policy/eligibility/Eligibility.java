@@ -6,6 +6,7 @@ import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import java.util.EnumMap;
@@ -64,7 +65,7 @@ public final class Eligibility {
   public static final Eligibility ANY_NODE = new Eligibility(new EnumMap<>(Check.class));
 
   private static final Set<String> NEWER_FEATURES =
-      Set.of(Resources.EXCLUSIVE, Resources.PLACEHOLDER_SUPPORT);
+      Set.of(Resources.EXCLUSIVE, Resources.PLACEHOLDER_SUPPORT, Resources.VERSION_0_3);
 
   private final EnumMap<Check, Rule> rules;
 
@@ -74,6 +75,11 @@ public final class Eligibility {
 
   /** Returns the checks that follow from the job's options. */
   public static Eligibility of(JobSpec spec) {
+    if (spec.options().isMultiNode()) {
+      JobSpec share = NodeRequest.smallestShare(spec);
+      return of(
+          share.toBuilder().resources(share.resources().with(Resources.VERSION_0_3, 1)).build());
+    }
     EnumMap<Check, Rule> rules = new EnumMap<>(Check.class);
     rules.put(
         Check.DIRECTORY,

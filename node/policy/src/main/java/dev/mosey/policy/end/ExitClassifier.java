@@ -51,7 +51,11 @@ public enum ExitClassifier {
    * @param stopReason why the host asked the workload to stop, or null if it did not
    */
   public static Exit forReport(Exit exit, boolean exitedBeforeStop, Reason stopReason) {
-    return stopReason == null || exitedBeforeStop
+    // This stop is the normal end of a multi-node job's other nodes, so it must not hide lost
+    // writes.
+    boolean hasLostWrites =
+        exit.cause() == Cause.OUTPUT_FAILED && Reason.causeOf(stopReason) == Cause.SUPERSEDED;
+    return stopReason == null || exitedBeforeStop || hasLostWrites
         ? exit
         : forDisplay(new Exit(exit.code(), exit.signal(), null).withReason(stopReason));
   }

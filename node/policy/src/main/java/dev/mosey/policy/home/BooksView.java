@@ -46,6 +46,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A read-only view of a home's jobs, used by the scheduler, job lists and {@code mosq why}. */
 public final class BooksView {
@@ -178,7 +180,7 @@ public final class BooksView {
             resource.equals(Resources.CORES)
                 ? Loads.demand(spec.resources())
                 : spec.resources().get(resource);
-        if (amount > 0) {
+        if (amount > 0 && task.share() == 0) {
           running.add(
               new StartForecast.RunningTask(
                   runMillis(job, task.position(), now), spec.timeLimitMillis(), amount));
@@ -367,7 +369,7 @@ public final class BooksView {
     };
   }
 
-  private State placedState(Job job, TaskState task, ClockReading now) {
+  private boolean isUnreachable(TaskState task, ClockReading now) {
     HostLink link = links.host(task.host().node());
     boolean hasReported = link != null && link.hasReported();
     long lastReportMillis = hasReported ? link.receivedMillis() : links.openedMillis();
@@ -376,10 +378,45 @@ public final class BooksView {
     boolean isRecentlyPlaced =
         now.epochMillis() - task.hostSinceMillis() <= books.limits().reportTimeoutMillis();
     boolean isRemote = !task.host().node().equals(books.home());
-    if ((isUnreachable || isRemote && !hasReported) && !isRecentlyPlaced) {
+    return (isUnreachable || isRemote && !hasReported) && !isRecentlyPlaced && task.holdsHost();
+  }
+
+  /**
+   * Returns the share that determines a placed task's state: one that is unreachable or suspended,
+   * or else the first.
+   */
+  public TaskKey criticalShare(Job job, int position, ClockReading now) {
+    TaskKey first = new TaskKey(job.number(), position);
+    TaskState task = job.taskState(position);
+    if (task == null || task.group() == null) {
+      return first;
+    }
+    List<TaskKey> shares =
+        IntStream.range(0, task.hosts().size()).mapToObj(first::withShare).toList();
+    return Stream.concat(
+            shares.stream().filter(share -> isUnreachable(books.taskState(share), now)),
+            shares.stream()
+                .filter(
+                    share ->
+                        guest(share) != null
+                            && guest(share).state() instanceof GuestState.Running running
+                            && running.frozen()))
+        .findFirst()
+        .orElse(first);
+  }
+
+  /** Returns the latest report on one share of a placed task, or null. */
+  public Report.Guest guest(TaskKey share) {
+    TaskState task = books.taskState(share);
+    return MultiNodeAttempts.guestOn(links, task.host(), books.processOf(share), task);
+  }
+
+  private State placedState(Job job, TaskState task, ClockReading now) {
+    TaskKey share = criticalShare(job, task.position(), now);
+    if (isUnreachable(books.taskState(share), now)) {
       return State.UNKNOWN;
     }
-    Report.Guest guest = guest(job, task.position());
+    Report.Guest guest = guest(share);
     State transitionalState = task.movesCount() > 0 ? State.MOVING : State.STARTING;
     if (guest == null) {
       boolean hasRun = links.hasRun(new TaskKey(job.number(), task.position()), task.incarnation());
@@ -479,10 +516,12 @@ public final class BooksView {
     if (task == null || !task.isPlaced()) {
       return null;
     }
-    HostLink link = links.host(task.host().node());
-    return link == null || !link.coversSession(task.host())
-        ? null
-        : link.guest(TaskKey.processId(books.home(), job, position), task.incarnation());
+    Report.Guest guest =
+        MultiNodeAttempts.guestOn(
+            links, task.host(), TaskKey.processId(books.home(), job, position), task);
+    return guest == null || task.group() == null
+        ? guest
+        : MultiNodeAttempts.withTotalUsage(links, guest, task);
   }
 
   /** Returns the latest host report on every placed task. */
@@ -573,8 +612,10 @@ public final class BooksView {
             ? job.waiting().copy()
             : new TaskRangeSet();
     for (TaskState task : job.taskStates()) {
-      if (task.ending() == null
-          && filter.matches(filterState(job, task), task.isPlaced() ? task.host().node() : null)) {
+      TaskFilter.State state = filterState(job, task);
+      if (task.isPlaced()
+          ? task.hosts().stream().anyMatch(host -> filter.matches(state, host.node()))
+          : task.ending() == null && filter.matches(state, /* host= */ null)) {
         matches.add(task.position());
       } else {
         matches.remove(task.position());
@@ -717,12 +758,12 @@ public final class BooksView {
    * Returns 0 if the task is not placed, or runs without a lease on the home's own node.
    */
   public long recoveryMillis(Job job, int position, ClockReading now) {
-    if (!isLeased(job.taskState(position))) {
+    TaskKey share = leasedShare(job, position, now);
+    if (!isLeased(books.taskState(share))) {
       return 0;
     }
-    long expiresAtMillis =
-        new LeaseExpiry(books, links, now).earliestLossMillis(new TaskKey(job.number(), position));
-    return Math.max(0, expiresAtMillis - now.bootMillis()) + RESTART_DELAY_MILLIS;
+    long expiresAtMillis = new LeaseExpiry(books, links, now).earliestLossMillis(share);
+    return Math.max(0, expiresAtMillis - now.bootMillis()) + restartDelayMillis(job);
   }
 
   /**
@@ -733,7 +774,7 @@ public final class BooksView {
     return isLeased(job.taskState(position))
             && !LeaseExpiry.lacksConfirmation(books, links, new TaskKey(job.number(), position))
         ? links.enforcedLeaseMillis(books, new TaskKey(job.number(), position))
-            + RESTART_DELAY_MILLIS
+            + restartDelayMillis(job)
         : 0;
   }
 
@@ -741,10 +782,23 @@ public final class BooksView {
    * True if the task would wait for a lost host to return, because no node can confirm the loss.
    */
   public boolean waitsForLostHost(Job job, int position, ClockReading now) {
-    TaskKey task = new TaskKey(job.number(), position);
-    return isLeased(job.taskState(position))
+    TaskKey task = leasedShare(job, position, now);
+    return isLeased(books.taskState(task))
         && (LeaseExpiry.lacksConfirmation(books, links, task)
             || new LeaseExpiry(books, links, now).isConfirmationOverdue(task));
+  }
+
+  /** Like {@link #criticalShare}, but prefers another node to the home, which has no lease. */
+  public TaskKey leasedShare(Job job, int position, ClockReading now) {
+    TaskKey share = criticalShare(job, position, now);
+    TaskState task = books.taskState(share);
+    return task != null && task.group() != null && !isLeased(task) ? share.withShare(1) : share;
+  }
+
+  /** The other nodes of a multi-node task get their grace period first. */
+  private static long restartDelayMillis(Job job) {
+    return RESTART_DELAY_MILLIS
+        + (job.spec().options().isMultiNode() ? job.spec().graceMillis() : 0);
   }
 
   private boolean isLeased(TaskState task) {

@@ -73,6 +73,7 @@ final class CommandBatch {
       effects.addAll(new HostObservations(books, links, now).record(report));
       reportingNodes.add(report.host().node());
       applyHostCancellations(report);
+      wakeFirstNodes(report);
     }
     if (command instanceof BooksCommand.Tick && books.openedBy() != null) {
       effects.addAll(new WitnessQueries(books, links, now).tick());
@@ -83,6 +84,7 @@ final class CommandBatch {
     if (!(decision.reply() instanceof BooksReply.Refused)) {
       updateTransientState(command);
     }
+    settleMultiNodeTasks();
     for (Job job : jobsWithFailures) {
       FailureLimit.enforce(job, now).forEach(this::apply);
     }
@@ -94,6 +96,28 @@ final class CommandBatch {
     ReportReconciler reconciler = new ReportReconciler(books, links, now);
     for (Report.Guest guest : report.guests()) {
       reconciler.cancellationOf(guest).forEach(this::apply);
+    }
+  }
+
+  /** Sends a waiting command its lease as soon as the task's last node is running. */
+  private void wakeFirstNodes(Report report) {
+    for (TaskKey task : books.index().multiNodeTasks()) {
+      TaskState state = books.taskState(task);
+      if (!links.hasRun(task, state.incarnation())
+          && state.group().indexOf(report.host().node()) > 0
+          && !MultiNodeAttempts.awaitsOtherNodes(books, links, task)) {
+        markChanged(state.host(), books.processOf(task));
+      }
+    }
+  }
+
+  /** Checks all such tasks, because a restart forgets the exits that await their delivery. */
+  private void settleMultiNodeTasks() {
+    if (books.openedBy() != null) {
+      for (TaskKey task : List.copyOf(books.index().multiNodeTasks())) {
+        MultiNodeAttempts.settle(task, books.taskState(task), links.rules(), now.epochMillis())
+            .ifPresent(this::apply);
+      }
     }
   }
 
@@ -209,7 +233,7 @@ final class CommandBatch {
       links.addPendingOrder(
           new HomeLinks.PendingOrder(
               task, orderFactory.create(id, taskState), untilMillis, defersStop));
-      markChanged(taskState.host(), id);
+      markTaskChanged(jobNumber, taskState.position());
     }
   }
 
@@ -240,6 +264,7 @@ final class CommandBatch {
           onLeaseExpired(books.taskState(task).host());
         }
       }
+      case BooksEvent.ShareEnded e -> onShareEnded(e);
       case BooksEvent.Cleared e -> {
         queueChanged = true;
         poisonSuspects.add(new TaskKey(e.job(), e.task()));
@@ -292,6 +317,17 @@ final class CommandBatch {
     markChanged(e.to(), books.processOf(task));
   }
 
+  private void onShareEnded(BooksEvent.ShareEnded e) {
+    TaskKey share = new TaskKey(e.job(), e.task(), e.share());
+    if (e.share() > 0) {
+      links.onTaskFinished(share);
+      links.circuitBreaker().onTaskLeftHost(share, now.bootMillis());
+    }
+    queueChanged = true;
+    onLeaseExpired(books.taskState(share).host());
+    markTaskChanged(e.job(), e.task());
+  }
+
   private void onQueued(JobSpec spec) {
     queueChanged = true;
     links.dependencyQueries().invalidate(spec);
@@ -309,10 +345,14 @@ final class CommandBatch {
       for (int position = range.from(); position <= range.to(); position++) {
         TaskKey task = new TaskKey(e.job(), position);
         links.onTaskLeftHost(task);
-        links.leases().recordPlacement(task, e.incarnation(), now.bootMillis());
         links.recordDequeued(task, now);
-        links.circuitBreaker().onTaskPlaced(e.host().node(), task, now.bootMillis());
-        markChanged(e.host(), books.processOf(task));
+        List<HostId> hosts = books.taskState(task).hosts();
+        for (int index = 0; index < hosts.size(); index++) {
+          TaskKey share = task.withShare(index);
+          links.leases().recordPlacement(share, e.incarnation(), now.bootMillis());
+          links.circuitBreaker().onTaskPlaced(hosts.get(index).node(), share, now.bootMillis());
+          markChanged(hosts.get(index), books.processOf(task));
+        }
       }
     }
   }
@@ -342,7 +382,7 @@ final class CommandBatch {
     TaskKey task = new TaskKey(job, position);
     TaskState taskState = books.taskState(task);
     if (taskState != null && taskState.isPlaced()) {
-      markChanged(taskState.host(), books.processOf(task));
+      taskState.hosts().forEach(host -> markChanged(host, books.processOf(task)));
     }
   }
 

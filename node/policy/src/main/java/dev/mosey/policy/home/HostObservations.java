@@ -44,7 +44,7 @@ final class HostObservations {
   List<HomeEffect> record(Report report) {
     NodeName node = report.host().node();
     for (Report.Guest guest : report.guests()) {
-      TaskKey task = books.taskOf(guest.id());
+      TaskKey task = books.taskOf(guest.id(), node);
       TaskState taskState = task == null ? null : books.taskState(task);
       if (taskState == null || taskState.incarnation() != guest.incarnation()) {
         continue;
@@ -78,7 +78,7 @@ final class HostObservations {
 
   private void onRefused(
       TaskKey task, TaskState taskState, NodeName node, GuestState.Refused refused) {
-    if (!taskState.isPlaced()) {
+    if (!taskState.holdsHost()) {
       return;
     }
     switch (refused.code()) {
@@ -167,7 +167,7 @@ final class HostObservations {
   private void onEnded(TaskKey task, TaskState taskState, NodeName node, GuestState.Ended ended) {
     Exit exit = ended.exit();
     // A task that was cancelled or hit a limit says nothing about the host's health.
-    if (!taskState.isPlaced() || taskState.cancelled() || exit.cause() != null) {
+    if (!taskState.isPlaced() || taskState.mustStop() || exit.cause() != null) {
       return;
     }
     long runTimeMillis = ended.endedAtMillis() - ended.startedAtMillis();
@@ -183,6 +183,7 @@ final class HostObservations {
   /** A job that is pinned to one host cannot show whether it would succeed on another. */
   private boolean mayIndicateFaultyHost(TaskKey task, Exit exit) {
     return !INTERRUPTED_STATUSES.contains(exit.shellStatus())
+        && books.taskState(task).group() == null
         && books.job(task.job()).spec().on().size() != 1;
   }
 

@@ -39,6 +39,9 @@ import java.util.Set;
  * is sent.
  */
 final class OrdersWriter {
+  /** SIGCONT and SIGSTOP. */
+  private static final Set<Integer> JOB_CONTROL_SIGNALS = Set.of(18, 19);
+
   private final Books books;
   private final HomeLinks links;
   private final ClockReading now;
@@ -73,7 +76,7 @@ final class OrdersWriter {
   List<HomeEffect> renew(Report report) {
     List<Order> orders = new ArrayList<>();
     for (Report.Guest guest : report.guests()) {
-      TaskKey task = books.taskOf(guest.id());
+      TaskKey task = books.taskOf(guest.id(), report.host().node());
       TaskState taskState = task == null ? null : books.taskState(task);
       if (taskState == null
           || taskState.host() == null
@@ -82,7 +85,7 @@ final class OrdersWriter {
       }
       long leaseMillis = links.leaseMillis(books, task);
       if (leaseMillis > 0
-          && mayRun(taskState, guest)
+          && mayRun(task, taskState, guest)
           && isRenewalDue(task, taskState, leaseMillis, now.bootMillis())) {
         orders.add(grantRenewal(task, guest, leaseMillis, now.bootMillis()));
       }
@@ -91,11 +94,12 @@ final class OrdersWriter {
   }
 
   /**
-   * False for a cancelled task that has not started, because a lease would start it. A running task
-   * needs its lease for the grace period.
+   * False for a task that has not started and must not, because a lease would start it. A running
+   * task needs its lease for the grace period.
    */
-  private static boolean mayRun(TaskState taskState, Report.Guest guest) {
-    return !taskState.cancelled() || !(guest.state() instanceof GuestState.Preparing);
+  private boolean mayRun(TaskKey task, TaskState taskState, Report.Guest guest) {
+    return !(guest.state() instanceof GuestState.Preparing)
+        || (!taskState.mustStop() && !MultiNodeAttempts.awaitsOtherNodes(books, links, task));
   }
 
   private boolean isPlacedOnReporter(TaskState taskState, Report.Guest guest, Report report) {
@@ -104,7 +108,7 @@ final class OrdersWriter {
     }
     HostId host = report.host();
     long oldestSession = report.continues() == 0 ? host.session() : report.continues();
-    return taskState.isPlaced()
+    return taskState.holdsHost()
         && taskState.incarnation() == guest.incarnation()
         && taskState.host().node().equals(host.node())
         && taskState.host().session() >= oldestSession
@@ -122,7 +126,8 @@ final class OrdersWriter {
     for (Order order : orders) {
       long job = order.id().job();
       JobSpec spec = order instanceof Order.Start ? books.job(job).spec() : null;
-      JobSpec taskSpec = spec == null ? null : specForTask(order.id());
+      JobSpec taskSpec =
+          spec == null ? null : specForTask(books.taskOf(order.id(), link.host().node()));
       if (!Objects.equals(taskSpec, spec)) {
         separateMessages.addAll(
             toEffects(
@@ -148,11 +153,14 @@ final class OrdersWriter {
     return spec.toBuilder().submittedAtMillis(books.job(job).submittedAt()).build();
   }
 
-  private JobSpec specForTask(ProcessId id) {
-    TaskKey task = books.taskOf(id);
+  private JobSpec specForTask(TaskKey task) {
     TaskState taskState = books.taskState(task);
-    JobSpec spec = books.job(task.job()).specOf(task.position());
-    return postponeCheckpoints(MemoryRequests.afterFailures(spec, taskState.failures()), taskState);
+    JobSpec spec =
+        MemoryRequests.afterFailures(
+            books.job(task.job()).specOf(task.position()), taskState.failures());
+    return taskState.group() == null
+        ? postponeCheckpoints(spec, taskState)
+        : MultiNodeAttempts.specFor(spec, taskState.group(), task.share());
   }
 
   /**
@@ -189,7 +197,7 @@ final class OrdersWriter {
 
   private List<Order> ordersForTask(HostLink link, ProcessId id) {
     List<Order> orders = new ArrayList<>();
-    TaskKey task = books.taskOf(id);
+    TaskKey task = books.taskOf(id, link.host().node());
     TaskState taskState = task == null ? null : books.taskState(task);
     boolean isReported = false;
     for (Report.Guest guest : link.guests(id)) {
@@ -202,7 +210,7 @@ final class OrdersWriter {
       }
     }
     boolean isAssigned =
-        taskState != null && taskState.isPlaced() && link.coversSession(taskState.host());
+        taskState != null && taskState.holdsHost() && link.coversSession(taskState.host());
     // Do not start a task assigned to an earlier session: it either is on the host or never will
     // be. A task whose placement is known only from a backup may have migrated since.
     boolean isAssignedToSession =
@@ -210,7 +218,7 @@ final class OrdersWriter {
             && taskState.host().equals(link.host())
             && !books.backupRecovery().contains(task.job(), taskState.incarnation());
     if (isAssignedToSession && !isReported) {
-      if (taskState.cancelled()) {
+      if (taskState.mustStop()) {
         orders.add(stopOrder(task, taskState, id));
       } else if (!links.isUnacknowledged(books, task, now)) {
         orders.add(startOrder(task, taskState, id, link));
@@ -218,7 +226,8 @@ final class OrdersWriter {
     }
     if (isAssigned) {
       for (HomeLinks.PendingOrder pendingOrder : links.pendingOrders(id, now)) {
-        if (pendingOrder.order().incarnation() == taskState.incarnation()) {
+        if (pendingOrder.order().incarnation() == taskState.incarnation()
+            && (task.share() == 0 || concernsSteps(pendingOrder.order()))) {
           orders.add(pendingOrder.order());
         }
       }
@@ -226,8 +235,16 @@ final class OrdersWriter {
     return orders;
   }
 
+  /** Other signals go only to the first node, where srun passes them on. */
+  private static boolean concernsSteps(Order order) {
+    return order instanceof Order.SignalSteps
+        || (order instanceof Order.Signal signal
+            && signal.target() == null
+            && JOB_CONTROL_SIGNALS.contains(signal.signal()));
+  }
+
   private static boolean isCurrentAttempt(TaskState taskState, Report.Guest guest, HostLink link) {
-    return taskState.isPlaced()
+    return taskState.holdsHost()
         && link.coversSession(taskState.host())
         && taskState.incarnation() == guest.incarnation();
   }
@@ -252,10 +269,10 @@ final class OrdersWriter {
           case GuestState.Refused refused -> true;
           case GuestState.Ended ended -> true;
         };
-    if (taskState.cancelled() && !isStopDeferred(guest)) {
+    if (taskState.mustStop() && !isStopDeferred(guest)) {
       orders.add(stopOrder(task, taskState, guest.id()));
     }
-    if (!mayRun(taskState, guest)) {
+    if (!mayRun(task, taskState, guest)) {
       return;
     }
     addFreezeOrder(taskState, guest, orders);
@@ -351,7 +368,7 @@ final class OrdersWriter {
     boolean isMigrating = guest.state() instanceof GuestState.AsksToMove;
     if (!isInDesiredState
         && !isMigrating
-        && !taskState.cancelled()
+        && !taskState.mustStop()
         && (isFreezeRequested || isRunning(guest))) {
       orders.add(new Order.Freeze(guest.id(), guest.incarnation(), isFreezeRequested));
     }
@@ -374,7 +391,14 @@ final class OrdersWriter {
       case GuestState.Running running ->
           orders.add(Order.Stop.of(id, incarnation, 0, InterruptionReasons.NOT_ASSIGNED));
       case GuestState.Refused refused -> orders.add(new Order.Drop(id, incarnation));
-      case GuestState.Ended ended -> orders.add(new Order.Drop(id, incarnation));
+      case GuestState.Ended ended -> {
+        // The history needs the usage of all nodes when the last of them has stopped.
+        if (taskState == null
+            || taskState.group() == null
+            || taskState.incarnation() != incarnation) {
+          orders.add(new Order.Drop(id, incarnation));
+        }
+      }
       case GuestState.Left left -> {
         if (!isImageNeeded(task, taskState, guest, left.image())) {
           orders.add(new Order.Drop(id, incarnation));
@@ -392,7 +416,7 @@ final class OrdersWriter {
     if (image == null
         || taskState == null
         || taskState.phase() == TaskState.Phase.ENDED
-        || taskState.cancelled()
+        || taskState.mustStop()
         || taskState.incarnation() < guest.incarnation()) {
       return false;
     }
@@ -408,11 +432,18 @@ final class OrdersWriter {
 
   private Order stopOrder(TaskKey task, TaskState taskState, ProcessId id) {
     long graceMillis = books.job(task.job()).spec().graceMillis();
-    return Order.Stop.of(id, taskState.incarnation(), graceMillis, ExitReasons.CANCELLED);
+    return Order.Stop.of(
+        id,
+        taskState.incarnation(),
+        graceMillis,
+        taskState.cancelled() ? ExitReasons.CANCELLED : InterruptionReasons.OTHER_NODE_ENDED);
   }
 
   private Order startOrder(TaskKey task, TaskState taskState, ProcessId id, HostLink link) {
-    long leaseMillis = links.leaseMillis(books, task);
+    long leaseMillis =
+        MultiNodeAttempts.awaitsOtherNodes(books, links, task)
+            ? Order.Start.NO_LEASE
+            : links.leaseMillis(books, task);
     links.shortLeases().withdraw(task);
     if (link.hasReported()) {
       recordGrant(task, taskState, leaseMillis, link.receivedMillis());

@@ -18,6 +18,7 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.NodeShare;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.UserLoad;
@@ -56,7 +57,8 @@ final class PlacementCheck {
       if (isRecoveryOver && mayStart(job) && isHostEligible(job, assignment)) {
         List<Run> ranges = claimStartableTasks(job, assignment);
         if (!ranges.isEmpty()) {
-          accepted.add(new Assignment(job.number(), ranges, assignment.host()));
+          accepted.add(
+              new Assignment(job.number(), ranges, assignment.host(), assignment.shares()));
           place(job, ranges, assignment);
         }
       }
@@ -71,8 +73,11 @@ final class PlacementCheck {
   }
 
   private boolean isHostEligible(Job job, Assignment assignment) {
-    return !links.isSuperseded(books, assignment.host())
-        && Eligibility.of(job.spec()).allowsName(assignment.host().node());
+    Eligibility eligibility = Eligibility.of(job.spec());
+    return assignment.hosts().size() == job.spec().options().nodeCount()
+        && assignment.hosts().stream()
+            .allMatch(
+                host -> !links.isSuperseded(books, host) && eligibility.allowsName(host.node()));
   }
 
   private List<Run> claimStartableTasks(Job job, Assignment assignment) {
@@ -176,6 +181,21 @@ final class PlacementCheck {
                     assignment.host(),
                     incarnation,
                     now.epochMillis(),
-                    links.witnessesFor(job.spec(), assignment.host().node()))));
+                    links.witnessesFor(job.spec(), assignment.host().node()),
+                    assignment.shares().isEmpty()
+                        ? null
+                        : withWitnesses(job, assignment.shares()))));
+  }
+
+  private List<NodeShare> withWitnesses(Job job, List<NodeShare> shares) {
+    return shares.stream()
+        .map(
+            share ->
+                new NodeShare(
+                    share.host(),
+                    share.ranks(),
+                    share.resources(),
+                    links.witnessesFor(job.spec(), share.host().node())))
+        .toList();
   }
 }

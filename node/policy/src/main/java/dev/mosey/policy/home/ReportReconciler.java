@@ -57,7 +57,7 @@ final class ReportReconciler {
     HostId host = report.host();
     Set<TaskKey> reconciledTasks = new HashSet<>();
     for (Report.Guest guest : report.guests()) {
-      TaskKey task = books.taskOf(guest.id());
+      TaskKey task = books.taskOf(guest.id(), host.node());
       TaskState taskState = task == null ? null : books.taskState(task);
       if (taskState != null && guest.state() instanceof GuestState.Left left && left.cutOff()) {
         clearNodeLoss(task, taskState, guest.incarnation(), host);
@@ -138,7 +138,7 @@ final class ReportReconciler {
         && taskState.host() != null
         && taskState.host().node().equals(host.node())
         && taskState.host().session() <= host.session()
-        && (taskState.isPlaced()
+        && (taskState.holdsHost()
             || taskState.phase() == TaskState.Phase.WAITING && taskState.lapsed());
   }
 
@@ -148,6 +148,10 @@ final class ReportReconciler {
    */
   private boolean reconcileGuest(
       TaskKey task, TaskState taskState, Report.Guest guest, HostId host) {
+    if (MultiNodeAttempts.hasStoppedAsOrdered(task, taskState, guest.state())) {
+      emit(task, /* verdict= */ null);
+      return true;
+    }
     int previousEventCount = events.size();
     switch (guest.state()) {
       case GuestState.Preparing() -> {}
@@ -357,6 +361,9 @@ final class ReportReconciler {
     boolean needsFiles = spec.staging() != null && spec.staging().required() != null;
     Exit exit =
         needsFiles ? ExitClassifier.requireFiles(reportedState.exit()) : reportedState.exit();
+    if (task.share() > 0) {
+      exit = MultiNodeAttempts.asFailure(exit, host.node());
+    }
     if (exit.cause() == Cause.TIME_LIMIT && spec.timeLimitMillis() > 0) {
       exit = exit.withReason(ExitReasons.timeLimit(spec.timeLimitMillis()));
     }
@@ -462,7 +469,15 @@ final class ReportReconciler {
   }
 
   private void emit(Requeue requeue) {
-    events.add(requeue.toEvent(now.epochMillis()));
+    emit(requeue.task(), requeue.toEvent(now.epochMillis()));
+  }
+
+  /** Ends the attempt or, if it has several nodes, only this node's share. */
+  private void emit(TaskKey task, BooksEvent verdict) {
+    events.add(
+        books.taskState(task).group() == null
+            ? verdict
+            : new BooksEvent.ShareEnded(task.job(), task.position(), task.share(), verdict));
   }
 
   /**
@@ -511,7 +526,8 @@ final class ReportReconciler {
         ended.files() != null && books.job(task.job()).spec().staging() != null;
     long ageMillis = exitAgeMillis(taskState, ended, host);
     long startMillis = localStartMillis(ended) - ageMillis;
-    events.add(
+    emit(
+        task,
         new BooksEvent.Ended(
             task.job(),
             List.of(Run.of(task.position())),

@@ -64,6 +64,10 @@ final class Requeue {
     return this;
   }
 
+  TaskKey task() {
+    return task;
+  }
+
   BooksEvent toEvent(long epochMillis) {
     long notBefore = delayMillis == 0 ? 0 : epochMillis + delayMillis;
     return new BooksEvent.Requeued(

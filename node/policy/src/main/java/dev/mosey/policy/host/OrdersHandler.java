@@ -169,7 +169,7 @@ final class OrdersHandler {
   }
 
   private static boolean ignoresLoad(Order.Start start, JobSpec spec) {
-    return start.now() && !spec.resources().exclusive();
+    return start.now() && !spec.resources().exclusive() && spec.options().layout() == null;
   }
 
   private GuestBuilder arrivingGuest(Order.Start start, Lease lease, JobSpec spec) {
@@ -215,7 +215,9 @@ final class OrdersHandler {
       return;
     } else if (!ignoresLoad(start, spec)
         && (!table.hasCapacity(spec) || !table.prefetchQueue.isEmpty())) {
-      if (!table.prefetchQueue.canAccept(table.capacity, table.settings)) {
+      // A multi-node task would hold its other nodes while it waits here.
+      if (spec.options().layout() != null
+          || !table.prefetchQueue.canAccept(table.capacity, table.settings)) {
         transition.refuse(
             builder, RefusalCode.FULL, table.self.node() + " no longer has free capacity");
         return;

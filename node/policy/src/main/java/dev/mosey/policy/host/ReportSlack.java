@@ -11,6 +11,9 @@ final class ReportSlack {
 
   /** Returns the slack for a changed guest, in milliseconds. */
   static long of(Guest guest, HostTransition transition) {
+    if (guest.spec() != null && guest.spec().options().layout() != null) {
+      return 0; // The task's other nodes wait for this report.
+    }
     if (guest.phase() == Guest.Phase.ENDED) {
       // The first exit after the queue has drained flushes the delayed ones.
       return transition.table.prefetchQueue.isEmpty() ? 0 : Long.MAX_VALUE;

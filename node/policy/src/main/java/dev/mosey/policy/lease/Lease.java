@@ -47,7 +47,7 @@ public record Lease(
     if (leaseMillis == 0) {
       return UNBOUNDED;
     }
-    return sentMillis < 0 ? NONE : new Lease(sentMillis + leaseMillis);
+    return sentMillis < 0 || leaseMillis < 0 ? NONE : new Lease(sentMillis + leaseMillis);
   }
 
   /** True if the lease is valid at this time on the host's boot-time clock. */

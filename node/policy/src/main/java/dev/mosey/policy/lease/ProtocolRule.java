@@ -17,5 +17,11 @@ public enum ProtocolRule {
   HOME_NEEDS_CONTACT,
 
   /** A host keeps a suspended guest until its home returns. */
-  HOST_KEEPS_SUSPENDED_GUESTS
+  HOST_KEEPS_SUSPENDED_GUESTS,
+
+  /** The command of a multi-node task gets its lease only once all other nodes are running. */
+  COMMAND_AWAITS_ALL_NODES,
+
+  /** A multi-node attempt ends only once it is known to have stopped on all its nodes. */
+  END_AWAITS_ALL_NODES
 }

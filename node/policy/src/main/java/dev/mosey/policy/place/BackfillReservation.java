@@ -1,6 +1,7 @@
 package dev.mosey.policy.place;
 
 import dev.mosey.policy.gossip.ClusterUsage;
+import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
@@ -20,6 +21,16 @@ import java.util.TreeMap;
  * committed: no job of equal priority displaces it before it starts. Not thread-safe.
  */
 public final class BackfillReservation {
+  /**
+   * Uses only values that all hosts receive alike. If hosts ranked multi-node jobs differently, two
+   * jobs could each hold a host for which the other waits.
+   */
+  private static final Comparator<RoomWish> JOINT_ORDER =
+      Comparator.comparingInt(RoomWish::priority)
+          .thenComparingDouble(request -> request.joint().usage())
+          .thenComparingLong(request -> request.joint().sinceMillis())
+          .thenComparing(RoomWish::job);
+
   private final long expiryMillis;
   private final Map<NodeName, RequestEntry> requestsByHome = new TreeMap<>();
   private ClusterUsage usage = ClusterUsage.NONE;
@@ -30,6 +41,22 @@ public final class BackfillReservation {
   private record RequestEntry(RoomWish request, long receivedAtMillis) {
     long pendingSinceMillis() {
       return receivedAtMillis - request.waitedMillis();
+    }
+
+    RoomWish asOf(long nowMillis) {
+      RoomWish.Joint joint = request.joint();
+      return new RoomWish(
+          request.job(),
+          request.request(),
+          request.priority(),
+          nowMillis - pendingSinceMillis(),
+          request.user(),
+          joint == null
+              ? null
+              : new RoomWish.Joint(
+                  joint.usage(),
+                  joint.sinceMillis(),
+                  joint.startsInMillis() - (nowMillis - receivedAtMillis)));
     }
   }
 
@@ -46,7 +73,8 @@ public final class BackfillReservation {
    * Sets or withdraws a home's reservation request.
    *
    * @param request the request, or null to withdraw it
-   * @return true if the job that holds the reservation has changed
+   * @return true if the job that holds the reservation has changed, or is the multi-node job of
+   *     this request
    */
   public boolean setRequest(NodeName home, RoomWish request, long nowMillis) {
     Optional<RoomWish> previous = activeRequest(nowMillis);
@@ -55,27 +83,29 @@ public final class BackfillReservation {
     } else {
       requestsByHome.put(home, new RequestEntry(request, nowMillis));
     }
-    return !activeRequest(nowMillis).map(RoomWish::job).equals(previous.map(RoomWish::job));
+    Optional<JobId> job = activeRequest(nowMillis).map(RoomWish::job);
+    return !job.equals(previous.map(RoomWish::job))
+        || (request != null && request.joint() != null && job.equals(Optional.of(request.job())));
   }
 
   /** Returns the request that currently holds the reservation. */
   public Optional<RoomWish> activeRequest(long nowMillis) {
     requestsByHome.values().removeIf(entry -> nowMillis - entry.receivedAtMillis() > expiryMillis);
+    RoomWish firstJoint =
+        requestsByHome.values().stream()
+            .map(RequestEntry::request)
+            .filter(request -> request.joint() != null)
+            .min(JOINT_ORDER)
+            .orElse(null);
     return requestsByHome.values().stream()
+        .filter(entry -> entry.request().joint() == null || entry.request().equals(firstJoint))
         .min(
             Comparator.comparingInt((RequestEntry entry) -> entry.request().priority())
                 .thenComparing(entry -> !isCommitted(entry.request()))
                 .thenComparingDouble(entry -> usage.usageOf(entry.request().user()))
                 .thenComparingLong(RequestEntry::pendingSinceMillis)
                 .thenComparing(entry -> entry.request().job().toString()))
-        .map(
-            entry ->
-                new RoomWish(
-                    entry.request().job(),
-                    entry.request().request(),
-                    entry.request().priority(),
-                    nowMillis - entry.pendingSinceMillis(),
-                    entry.request().user()));
+        .map(entry -> entry.asOf(nowMillis));
   }
 
   /**
@@ -99,7 +129,8 @@ public final class BackfillReservation {
    * small.
    */
   void commitIfAccumulating(RoomWish request) {
-    if (capacityHasGrown && !capacity.canFit(request.request())) {
+    // A multi-node job also keeps capacity idle where it already fits.
+    if (capacity.canFit(request.request()) ? request.joint() != null : capacityHasGrown) {
       committedRequest = request;
     }
   }
@@ -174,9 +205,19 @@ public final class BackfillReservation {
       slotsAtStart++;
       startsInMillis = nextToFinish.endsInMillis();
     }
+    long slackMillis =
+        request.joint() == null || startsInMillis == KeptRoom.UNKNOWN
+            ? 0
+            : Math.max(0, request.joint().startsInMillis() - startsInMillis);
     return new Offer(
         free.least(freeAtStart.minus(requestedResources)),
         Math.max(0, Math.min(slots, slotsAtStart - 1)),
-        new KeptRoom(request.job(), request.waitedMillis(), free, slots, startsInMillis));
+        new KeptRoom(
+            request.job(),
+            request.waitedMillis(),
+            free,
+            slots,
+            startsInMillis + slackMillis,
+            slackMillis));
   }
 }

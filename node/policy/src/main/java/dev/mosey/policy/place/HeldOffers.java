@@ -146,7 +146,8 @@ public final class HeldOffers {
         reservation.waitedMillis() + elapsedMillis,
         reservation.free(),
         reservation.slots(),
-        Math.max(0, reservation.startsInMillis() - elapsedMillis));
+        Math.max(0, reservation.startsInMillis() - elapsedMillis),
+        reservation.slackMillis());
   }
 
   /** Returns the number of placements that the host has not accepted yet. */
@@ -220,13 +221,7 @@ public final class HeldOffers {
       return new Credit(host, Math.max(0, remainingSlots), free, prefetchSlots);
     }
     int totalSlots = Math.max(0, reservation.slots() - entry.inFlightCount());
-    KeptRoom remainingReservation =
-        new KeptRoom(
-            reservation.job(),
-            reservation.waitedMillis(),
-            totalFree,
-            totalSlots,
-            reservation.startsInMillis());
+    KeptRoom remainingReservation = reservation.withFree(totalFree, totalSlots);
     return isReservedJobPlaced
         ? new Credit(host, totalSlots, totalFree, 0)
         : new Credit(

@@ -9,6 +9,7 @@ import dev.mosey.protocol.wire.KeptRoom;
 import dev.mosey.protocol.wire.RoomWish;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * The capacity that a home may currently use on one host.
@@ -70,12 +71,18 @@ public record OfferedCapacity(
   }
 
   /** Returns a copy with a reservation for the job, covering all of each resource that is short. */
-  OfferedCapacity withReservationFor(QueueHead head) {
-    RoomWish request =
-        new RoomWish(head.id(), state.sized(head.spec().resources()), head.priority(), 0);
+  OfferedCapacity withReservationFor(QueueHead head, Resources share) {
+    RoomWish request = new RoomWish(head.id(), share, head.priority(), 0);
     BackfillReservation.Offer offer =
         BackfillReservation.backfillOffer(request, free, slots, List.of());
     return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.reservation());
+  }
+
+  /** Returns when this host's reservation for the job will be free, if it has one and knows. */
+  public OptionalLong readyInMillis(JobId job) {
+    return isReservedFor(job) && reservation.startsInMillis() != KeptRoom.UNKNOWN
+        ? OptionalLong.of(Math.max(0, reservation.startsInMillis() - reservation.slackMillis()))
+        : OptionalLong.empty();
   }
 
   /** True if the host reserves capacity for the job. */
@@ -120,11 +127,6 @@ public record OfferedCapacity(
         Math.min(totalSlots, canBackfill ? slots : Math.max(0, slots - taskCount)),
         (canBackfill ? free : free.minus(request)).least(totalFree),
         remainingPrefetch,
-        new KeptRoom(
-            reservation.job(),
-            reservation.waitedMillis(),
-            totalFree,
-            totalSlots,
-            reservation.startsInMillis()));
+        reservation.withFree(totalFree, totalSlots));
   }
 }

@@ -10,6 +10,8 @@ import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.NodeRequest;
+import dev.mosey.protocol.job.NodeShare;
 import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,6 +25,7 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /**
  * Matches a home's queue heads with the capacity that hosts have offered. A single task goes to the
@@ -145,10 +148,10 @@ public final class Placement {
         if (blockedHeads.isEmpty() && reservationRequests != null) {
           // Reserve locally, because the host receives the request only after this round.
           reservationRequests
-              .initialHost(home, head, List.copyOf(capacities.values()))
-              .ifPresent(
-                  capacity ->
-                      capacities.put(capacity.state().name(), capacity.withReservationFor(head)));
+              .initialShares(home, head, List.copyOf(capacities.values()))
+              .forEach(
+                  (host, share) ->
+                      capacities.put(host, capacities.get(host).withReservationFor(head, share)));
         }
         blockedHeads.add(head);
       }
@@ -160,6 +163,9 @@ public final class Placement {
     Resources request = head.spec().resources();
     int listedCount = head.tasks().stream().mapToInt(Run::size).sum();
     int taskCount = Math.min(head.count(), listedCount);
+    if (head.spec().options().isMultiNode()) {
+      return IntStream.range(0, taskCount).allMatch(offset -> placeOnSeveralNodes(head, offset));
+    }
     if (ignoresLoad(head)) {
       // Immediate tasks join an exclusive task only as a last resort: waiting would deadlock a job
       // that calls mosrun on its only node.
@@ -184,9 +190,58 @@ public final class Placement {
     return placedCount == taskCount;
   }
 
-  /** True if the head starts without free capacity, which an exclusive task never does. */
+  /** Places one task on all its nodes, or returns false. */
+  private boolean placeOnSeveralNodes(QueueHead head, int offset) {
+    JobSpec smallest = NodeRequest.smallestShare(head.spec());
+    List<NodeState> hosts =
+        capacities.values().stream()
+            .filter(capacity -> capacity.fitCount(head.id(), smallest) > 0)
+            .map(OfferedCapacity::state)
+            .toList();
+    if (hosts.size() < head.spec().options().nodeCount()) {
+      return false;
+    }
+    NodeSets sets = new NodeSets(head.spec());
+    List<OfferedCapacity> ranked =
+        HostRanking.rank(
+                policy, home, hosts, sets.evenShare().resources(), head.id().number(), random)
+            .stream()
+            .map(capacities::get)
+            .toList();
+    // The command runs on the first node, and its files are fastest on the home.
+    List<OfferedCapacity> chosen =
+        sets.onFreeHosts(head.id(), head.eligibility(), ranked).stream()
+            .map(share -> share.host().node())
+            .sorted(
+                Comparator.comparing((NodeName name) -> !name.equals(home))
+                    .thenComparing(Comparator.naturalOrder()))
+            .map(capacities::get)
+            .toList();
+    List<NodeShare> shares = sets.onFreeHosts(head.id(), head.eligibility(), chosen);
+    if (shares.isEmpty()) {
+      return false;
+    }
+    assignments.add(
+        new Assignment(
+            head.id().number(),
+            takeTasks(skipTasks(head.tasks(), offset), 1),
+            shares.getFirst().host(),
+            shares));
+    for (NodeShare share : shares) {
+      JobSpec spec = smallest.toBuilder().resources(share.resources()).build();
+      capacities.compute(
+          share.host().node(), (_, capacity) -> capacity.afterPlacing(head.id(), spec, 1));
+    }
+    return true;
+  }
+
+  /**
+   * True if the head starts without free capacity, which exclusive and multi-node tasks never do.
+   */
   static boolean ignoresLoad(QueueHead head) {
-    return head.runsNow() && !head.spec().resources().exclusive();
+    return head.runsNow()
+        && !head.spec().resources().exclusive()
+        && !head.spec().options().isMultiNode();
   }
 
   /**

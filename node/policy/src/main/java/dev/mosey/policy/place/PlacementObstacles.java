@@ -8,6 +8,7 @@ import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
@@ -32,6 +33,9 @@ public final class PlacementObstacles {
    */
   public static List<Candidate> explain(
       JobId job, JobSpec spec, Eligibility eligibility, List<OfferedCapacity> capacities) {
+    if (spec.options().isMultiNode()) {
+      return explainMultiNode(job, spec, eligibility, capacities);
+    }
     List<Candidate> candidates = new ArrayList<>();
     for (OfferedCapacity capacity : capacities) {
       String name = capacity.state().name().value();
@@ -50,6 +54,60 @@ public final class PlacementObstacles {
                   obstacle.cause()));
     }
     return candidates;
+  }
+
+  /** A host that could take a share still cannot run the job without the other hosts. */
+  private static List<Candidate> explainMultiNode(
+      JobId job, JobSpec spec, Eligibility eligibility, List<OfferedCapacity> capacities) {
+    List<Candidate> hosts = explain(job, NodeRequest.smallestShare(spec), eligibility, capacities);
+    Optional<String> shortage = findShortage(spec, eligibility, capacities);
+    if (shortage.isPresent()) {
+      return hosts.stream()
+          .map(
+              host ->
+                  host.lasting()
+                      ? host
+                      : new Candidate(
+                          host.node(),
+                          /* could= */ false,
+                          "the job " + shortage.get(),
+                          /* lasting= */ true,
+                          /* keptFor= */ null,
+                          Cause.NODE_UNSUITABLE))
+          .toList();
+    }
+    if (!new NodeSets(spec).onFreeHosts(job, eligibility, capacities).isEmpty()) {
+      return hosts;
+    }
+    // A node with too little free capacity for an even share has an obstacle of its own.
+    return explain(job, new NodeSets(spec).evenShare(), eligibility, capacities).stream()
+        .map(
+            host ->
+                host.could()
+                    ? new Candidate(
+                        host.node(),
+                        /* could= */ false,
+                        "has free capacity, but the job's other nodes are not ready",
+                        /* lasting= */ false,
+                        /* keptFor= */ null,
+                        Cause.NODE_BUSY)
+                    : host)
+        .toList();
+  }
+
+  /** Returns why the nodes could not hold one task of the job even if all were idle. */
+  private static Optional<String> findShortage(
+      JobSpec spec, Eligibility eligibility, List<OfferedCapacity> capacities) {
+    return new NodeSets(spec).findShortage(suitableNodes(eligibility, capacities));
+  }
+
+  /** Returns the nodes that are eligible, or will be without anyone's help. */
+  public static List<NodeState> suitableNodes(
+      Eligibility eligibility, List<OfferedCapacity> capacities) {
+    return capacities.stream()
+        .filter(capacity -> !isLasting(permanentObstacle(eligibility, capacity)))
+        .map(OfferedCapacity::state)
+        .toList();
   }
 
   /** True if some nodes suit a job, but all of those are drained, blocked or otherwise closed. */
@@ -73,9 +131,29 @@ public final class PlacementObstacles {
    */
   public static Optional<String> explainUnschedulable(
       JobSpec spec, List<OfferedCapacity> capacities) {
+    Eligibility eligibility = Eligibility.of(spec);
+    if (!spec.options().isMultiNode()) {
+      return describeObstacles(eligibility, capacities, /* areAllNodes= */ true);
+    }
+    List<OfferedCapacity> unsuitable =
+        capacities.stream()
+            .filter(capacity -> isLasting(permanentObstacle(eligibility, capacity)))
+            .toList();
+    return findShortage(spec, eligibility, capacities)
+        .map(
+            shortage ->
+                "it "
+                    + shortage
+                    + describeObstacles(eligibility, unsuitable, /* areAllNodes= */ false)
+                        .map(text -> "; " + text)
+                        .orElse(""));
+  }
+
+  private static Optional<String> describeObstacles(
+      Eligibility eligibility, List<OfferedCapacity> capacities, boolean areAllNodes) {
     Map<Reason, List<String>> hostsByReason = new LinkedHashMap<>();
     for (OfferedCapacity capacity : capacities) {
-      Reason obstacle = permanentObstacle(Eligibility.of(spec), capacity);
+      Reason obstacle = permanentObstacle(eligibility, capacity);
       if (!isLasting(obstacle)) {
         return Optional.empty();
       }
@@ -83,7 +161,7 @@ public final class PlacementObstacles {
           .computeIfAbsent(obstacle, unused -> new ArrayList<>())
           .add(capacity.state().name().value());
     }
-    if (hostsByReason.size() <= 1
+    if (hostsByReason.size() <= (areAllNodes ? 1 : 0)
         && hostsByReason.keySet().stream()
             .allMatch(reason -> reason.cause() == Cause.NODE_EXCLUDED)) {
       // This reason describes the job, so it needs no node name.

@@ -5,6 +5,7 @@ import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.load.GpuLoads;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -12,15 +13,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
- * Selects the host on which a home requests a reservation for its first job that fits nowhere.
+ * Selects the hosts on which a home requests reservations for its first job that fits nowhere.
  * Without a reservation, smaller jobs would take every freed slot and starve that job. A job that
  * fits in any slot needs no reservation, because it gets the next free one. Not thread-safe.
  */
 public final class ReservationRequests {
   private JobId job;
-  private NodeName host;
+  private Set<NodeName> hosts = Set.of();
 
   /** Hosts on which the job did not fit even when they were idle, despite their reports. */
   private final Set<NodeName> tooSmallHosts = new HashSet<>();
@@ -31,8 +33,14 @@ public final class ReservationRequests {
    */
   private final Set<NodeName> leftHosts = new HashSet<>();
 
-  /** A queue head and the host that should reserve capacity for it. */
-  public record Request(QueueHead head, NodeName host) {}
+  /** A queue head and the capacity that each host should reserve for it. */
+  public record Request(QueueHead head, Map<NodeName, Resources> shares) {}
+
+  /** True if smaller jobs could starve the head. */
+  public static boolean needsReservation(QueueHead head) {
+    return head.spec().options().isMultiNode()
+        || (!Placement.ignoresLoad(head) && !fitsAnySlot(head.spec().resources()));
+  }
 
   /** True if any free slot satisfies the request, apart from labels. */
   public static boolean fitsAnySlot(Resources request) {
@@ -55,19 +63,22 @@ public final class ReservationRequests {
         blockedHeads.stream()
             .filter(
                 blocked ->
-                    capacities.stream().anyMatch(capacity -> isEligible(blocked, capacity.state())))
+                    blocked.spec().options().isMultiNode()
+                        ? !jointShares(blocked, capacities).isEmpty()
+                        : capacities.stream()
+                            .anyMatch(capacity -> isEligible(blocked, capacity.state())))
             .findFirst()
             .orElse(null);
-    if (head == null || Placement.ignoresLoad(head) || fitsAnySlot(head.spec().resources())) {
+    if (head == null || !needsReservation(head)) {
       job = null;
-      host = null;
+      hosts = Set.of();
       tooSmallHosts.clear();
       leftHosts.clear();
       return Optional.empty();
     }
     if (!head.id().equals(job)) {
       job = head.id();
-      host = null;
+      hosts = Set.of();
       tooSmallHosts.clear();
       leftHosts.clear();
     }
@@ -79,12 +90,10 @@ public final class ReservationRequests {
         tooSmallHosts.add(capacity.state().name());
       }
     }
-    NodeName previousHost = host;
-    host = bestHost(home, head, capacities).map(capacity -> capacity.state().name()).orElse(null);
-    if (previousHost != null && !previousHost.equals(host)) {
-      leftHosts.add(previousHost);
-    }
-    return host == null ? Optional.empty() : Optional.of(new Request(head, host));
+    Map<NodeName, Resources> shares = bestShares(home, head, capacities);
+    hosts.stream().filter(host -> !shares.containsKey(host)).forEach(leftHosts::add);
+    hosts = shares.keySet();
+    return shares.isEmpty() ? Optional.empty() : Optional.of(new Request(head, shares));
   }
 
   /** Lets the request return to its earlier hosts. Call this periodically. */
@@ -92,17 +101,59 @@ public final class ReservationRequests {
     leftHosts.clear();
   }
 
-  /**
-   * Returns the host that will be asked for a reservation, if the job needs one and has none yet.
-   */
-  Optional<OfferedCapacity> initialHost(
+  /** Returns the reservations that will be requested, if the job needs any and has none yet. */
+  Map<NodeName, Resources> initialShares(
       NodeName home, QueueHead head, List<OfferedCapacity> capacities) {
-    boolean needsNoReservation =
-        Placement.ignoresLoad(head) || fitsAnySlot(head.spec().resources());
-    return needsNoReservation
-            || capacities.stream().anyMatch(capacity -> capacity.isReservedFor(head.id()))
-        ? Optional.empty()
-        : bestHost(home, head, capacities).filter(capacity -> capacity.reservation() == null);
+    if (!needsReservation(head)
+        || capacities.stream().filter(capacity -> capacity.isReservedFor(head.id())).count()
+            >= head.spec().options().nodeCount()) {
+      return Map.of();
+    }
+    Map<NodeName, Resources> shares = new TreeMap<>(bestShares(home, head, capacities));
+    capacities.stream()
+        .filter(capacity -> capacity.reservation() != null)
+        .forEach(capacity -> shares.remove(capacity.state().name()));
+    return shares;
+  }
+
+  private Map<NodeName, Resources> bestShares(
+      NodeName home, QueueHead head, List<OfferedCapacity> capacities) {
+    return head.spec().options().isMultiNode()
+        ? jointShares(head, capacities)
+        : bestHost(home, head, capacities)
+            .map(OfferedCapacity::state)
+            .map(state -> Map.of(state.name(), state.sized(head.spec().resources())))
+            .orElse(Map.of());
+  }
+
+  /** Leaves a host only for one that is free, because the capacity saved there would be lost. */
+  private Map<NodeName, Resources> jointShares(QueueHead head, List<OfferedCapacity> capacities) {
+    NodeSets sets = new NodeSets(head.spec());
+    JobSpec even = sets.evenShare();
+    Set<NodeName> current = head.id().equals(job) ? hosts : Set.of();
+    Set<NodeName> left = head.id().equals(job) ? leftHosts : Set.of();
+    List<NodeState> nodes =
+        capacities.stream()
+            .sorted(
+                Comparator.comparing(
+                        (OfferedCapacity capacity) ->
+                            capacity.fitCount(head.id(), even) == 0
+                                || left.contains(capacity.state().name()))
+                    .thenComparing(capacity -> !current.contains(capacity.state().name()))
+                    .thenComparing(
+                        capacity ->
+                            capacity.reservation() != null && !capacity.isReservedFor(head.id()))
+                    .thenComparingLong(
+                        capacity -> capacity.readyInMillis(head.id()).orElse(Long.MAX_VALUE))
+                    .thenComparingDouble(capacity -> shortfall(capacity.state(), even.resources()))
+                    .thenComparing(capacity -> capacity.state().name()))
+            .map(OfferedCapacity::state)
+            .filter(NodeState::open)
+            .filter(head.eligibility()::allows)
+            .toList();
+    Map<NodeName, Resources> shares = new TreeMap<>();
+    sets.toReserve(nodes).forEach(share -> shares.put(share.host().node(), share.resources()));
+    return shares;
   }
 
   private Optional<OfferedCapacity> bestHost(
@@ -113,7 +164,7 @@ public final class ReservationRequests {
                 (OfferedCapacity capacity) ->
                     capacity.reservation() != null && !capacity.isReservedFor(head.id())
                         || isSameJob && leftHosts.contains(capacity.state().name()))
-            .thenComparing(capacity -> !isSameJob || !capacity.state().name().equals(host))
+            .thenComparing(capacity -> !isSameJob || !hosts.contains(capacity.state().name()))
             .thenComparingDouble(capacity -> shortfall(capacity.state(), head.spec().resources()))
             .thenComparing(capacity -> !capacity.state().name().equals(home))
             .thenComparing(capacity -> capacity.state().name());
@@ -124,12 +175,12 @@ public final class ReservationRequests {
   }
 
   private static boolean isEligible(QueueHead head, NodeState state) {
-    return state.open() && head.prefers(state) && !awaitsOccupiedGpu(head, state);
+    return state.open() && head.prefers(state) && !awaitsOccupiedGpu(head.spec(), state);
   }
 
   /** Reserving such a node would keep it idle for as long as another program runs. */
-  private static boolean awaitsOccupiedGpu(QueueHead head, NodeState state) {
-    double gpus = state.sized(head.spec().resources()).get(Resources.GPU);
+  static boolean awaitsOccupiedGpu(JobSpec spec, NodeState state) {
+    double gpus = state.sized(spec.resources()).get(Resources.GPU);
     int occupied = gpus > 0 ? GpuLoads.occupiedCount(state.free()) : 0;
     return occupied > 0 && gpus > state.totalAmount(Resources.GPU) - occupied;
   }

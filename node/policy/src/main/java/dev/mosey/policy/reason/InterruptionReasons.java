@@ -30,6 +30,10 @@ public final class InterruptionReasons {
   public static final Reason NOT_ASSIGNED =
       new Reason(Cause.SUPERSEDED, "the task is no longer assigned to this host");
 
+  /** Why the remaining nodes of a multi-node attempt are stopped. */
+  public static final Reason OTHER_NODE_ENDED =
+      new Reason(Cause.SUPERSEDED, "the job has stopped on another of its nodes");
+
   private InterruptionReasons() {}
 
   /** The attempt failed and will be retried. */

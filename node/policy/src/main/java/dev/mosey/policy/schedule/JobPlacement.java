@@ -12,6 +12,7 @@ import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.place.HeldOffers;
 import dev.mosey.policy.place.HeldOffers.Credit;
 import dev.mosey.policy.place.NextJobSelector;
+import dev.mosey.policy.place.NodeSets;
 import dev.mosey.policy.place.OfferedCapacity;
 import dev.mosey.policy.place.PendingPlacements;
 import dev.mosey.policy.place.Placement;
@@ -23,11 +24,13 @@ import dev.mosey.policy.place.WarmHosts;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.NodeRequest;
+import dev.mosey.protocol.job.NodeShare;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.Enquiry;
 import dev.mosey.protocol.wire.Invitation;
 import dev.mosey.protocol.wire.NextJob;
-import dev.mosey.protocol.wire.RoomWish;
 import dev.mosey.protocol.wire.WireMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -70,10 +73,7 @@ final class JobPlacement {
   private final RecentPlacements recentPlacements = new RecentPlacements();
   private final ReservationRequests reservationRequests = new ReservationRequests();
   private final NextJobSelector nextJobSelector = new NextJobSelector();
-  private @Nullable SentRequest sentRequest;
-
-  /** The reservation request that a host holds for this home. */
-  private record SentRequest(NodeName host, Enquiry enquiry, long atMillis) {}
+  private final SentReservations sentReservations;
 
   /** Identifies one in-flight start. */
   private record Start(long number) {}
@@ -81,6 +81,7 @@ final class JobPlacement {
   JobPlacement(NodeName self, PlacementSettings settings) {
     this.self = self;
     this.settings = settings;
+    this.sentReservations = new SentReservations(settings.invitationInterval().toMillis() / 2);
     this.offers =
         new HeldOffers(
             settings.invitationAgeMax().toMillis(), settings.placementTimeout().toMillis());
@@ -122,6 +123,11 @@ final class JobPlacement {
         capacities(cluster, nowMillis).stream()
             .filter(capacity -> head.prefers(capacity.state()))
             .toList();
+    if (head.spec().options().isMultiNode()) {
+      return !new NodeSets(head.spec())
+          .onFreeHosts(head.id(), cluster.eligibility(self, head.spec()), capacities)
+          .isEmpty();
+    }
     return PlacementObstacles.explain(
             head.id(), head.spec(), cluster.eligibility(self, head.spec()), capacities)
         .stream()
@@ -212,13 +218,7 @@ final class JobPlacement {
             policy,
             random,
             nowMillis);
-    hosts.forEach(
-        host ->
-            sender.accept(
-                host,
-                sentRequest != null && host.equals(sentRequest.host())
-                    ? sentRequest.enquiry()
-                    : new Enquiry()));
+    hosts.forEach(host -> sender.accept(host, sentReservations.probeFor(host)));
     return !hosts.isEmpty();
   }
 
@@ -247,7 +247,12 @@ final class JobPlacement {
     roundCount++;
     List<QueueHead> unplacedHeads = pendingPlacements.excludeFrom(heads, nowMillis);
     boolean includeFullHosts =
-        unplacedHeads.stream().anyMatch(head -> head.runsNow() || !head.failedNodes().isEmpty());
+        unplacedHeads.stream()
+            .anyMatch(
+                head ->
+                    head.runsNow()
+                        || !head.failedNodes().isEmpty()
+                        || head.spec().options().isMultiNode());
     List<OfferedCapacity> capacities = new ArrayList<>();
     for (OfferedCapacity capacity : capacities(cluster, nowMillis)) {
       if (cluster.isAllowed(self, capacity.state().name())
@@ -295,7 +300,10 @@ final class JobPlacement {
       }
       Eligibility eligibility = cluster.eligibility(self, head.spec());
       candidates.removeIf(host -> !eligibility.allows(cluster.profileOf(host)));
-      if (!candidates.isEmpty() && head.excludedNodes().containsAll(candidates)) {
+      int eligibleCount = candidates.size();
+      candidates.retainAll(head.excludedNodes());
+      if (!candidates.isEmpty()
+          && eligibleCount - candidates.size() < head.spec().options().nodeCount()) {
         commands.add(new BooksCommand.NoHostLeft(head.id().number(), candidates));
       }
     }
@@ -333,9 +341,11 @@ final class JobPlacement {
    * request is sent when it changes, and renewed periodically so that it does not expire.
    */
   Map<NodeName, Enquiry> reservationUpdates(ClusterView cluster, ClockReading now) {
+    if (sentReservations.awaitsAcceptance(host -> offers.inFlightCount(host) > 0)) {
+      return Map.of();
+    }
     List<OfferedCapacity> capacities = List.of();
-    if (blockedHeads.stream()
-        .anyMatch(head -> !ReservationRequests.fitsAnySlot(head.spec().resources()))) {
+    if (blockedHeads.stream().anyMatch(ReservationRequests::needsReservation)) {
       capacities =
           capacities(cluster, now.bootMillis()).stream()
               .filter(capacity -> cluster.isAllowed(self, capacity.state().name()))
@@ -344,32 +354,7 @@ final class JobPlacement {
     }
     ReservationRequests.Request request =
         reservationRequests.nextRequest(self, blockedHeads, capacities).orElse(null);
-    Map<NodeName, Enquiry> enquiries = new HashMap<>();
-    if (sentRequest != null && (request == null || !request.host().equals(sentRequest.host()))) {
-      enquiries.put(sentRequest.host(), new Enquiry());
-      sentRequest = null;
-    }
-    if (request == null) {
-      return enquiries;
-    }
-    if (sentRequest == null
-        || !request.head().id().equals(sentRequest.enquiry().wish().job())
-        || now.bootMillis() - sentRequest.atMillis()
-            >= settings.invitationInterval().toMillis() / 2) {
-      QueueHead head = request.head();
-      long waitedMillis = Math.max(0, now.epochMillis() - head.sinceMillis());
-      Enquiry enquiry =
-          new Enquiry(
-              new RoomWish(
-                  head.id(),
-                  head.spec().resources().sizedFor(cluster.resourcesOf(request.host())),
-                  head.priority(),
-                  waitedMillis,
-                  head.spec().user()));
-      sentRequest = new SentRequest(request.host(), enquiry, now.bootMillis());
-      enquiries.put(request.host(), enquiry);
-    }
-    return enquiries;
+    return sentReservations.update(request, capacities, cluster, now);
   }
 
   private void recordAssignment(Assignment assignment, ClusterView cluster, long nowMillis) {
@@ -378,22 +363,29 @@ final class JobPlacement {
             .filter(candidate -> candidate.id().number() == assignment.job())
             .findFirst()
             .orElseThrow();
-    Resources request = head.spec().resources();
-    NodeName host = assignment.host().node();
-    if (head.runsNow()) {
-      recentPlacements.add(host, assignment.size(), nowMillis);
+    sentReservations.onPlaced(head);
+    if (assignment.shares().isEmpty()) {
+      recordStarts(
+          head, assignment.host().node(), head.spec(), assignment.size(), cluster, nowMillis);
     }
-    warmHosts.add(head.spec(), host, nowMillis);
+    for (NodeShare share : assignment.shares()) {
+      JobSpec spec = NodeRequest.of(head.spec()).share(head.spec(), share.ranks());
+      recordStarts(head, share.host().node(), spec, 1, cluster, nowMillis);
+    }
+  }
+
+  private void recordStarts(
+      QueueHead head, NodeName host, JobSpec spec, int count, ClusterView cluster, long nowMillis) {
+    if (head.runsNow()) {
+      recentPlacements.add(host, count, nowMillis);
+    }
+    warmHosts.add(spec, host, nowMillis);
     offers.recordPlacement(
-        host,
-        head.id(),
-        head.spec().sizedFor(cluster.resourcesOf(host)),
-        assignment.size(),
-        nowMillis);
-    for (int i = 0; i < assignment.size(); i++) {
+        host, head.id(), spec.sizedFor(cluster.resourcesOf(host)), count, nowMillis);
+    for (int i = 0; i < count; i++) {
       placedCount++;
       Start start = new Start(placedCount);
-      cluster.inFlight().add(start, host, request, nowMillis);
+      cluster.inFlight().add(start, host, spec.resources(), nowMillis);
       Deque<Start> starts = inFlightByHost.computeIfAbsent(host, name -> new ArrayDeque<>());
       starts.addLast(start);
       if (starts.size() > IN_FLIGHT_MAX) {

@@ -6,6 +6,7 @@ import dev.mosey.policy.eligibility.Eligibility.Check;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.place.ProbeSelector;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.NodeRequest;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -75,8 +76,8 @@ final class LoadProbes {
                 self,
                 candidates,
                 hasOffer,
-                head.spec().resources(),
-                taskCount,
+                NodeRequest.smallestShare(head.spec()).resources(),
+                Math.max(taskCount, head.spec().options().nodeCount()),
                 head.runsNow(),
                 probesMax,
                 random)

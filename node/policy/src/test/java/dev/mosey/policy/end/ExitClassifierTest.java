@@ -3,10 +3,12 @@ package dev.mosey.policy.end;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.reason.ExitReasons;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Reason;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -89,5 +91,12 @@ class ExitClassifierTest {
         .isEqualTo(ExitClassifier.TRANSIENT_FAILURE);
     assertThat(ExitClassifier.forDisplay(Exit.code(0).because(reason)).shellStatus())
         .isEqualTo(143);
+  }
+
+  @Test
+  void theEndOfAMultiNodeJobDoesNotHideARejectedWrite() {
+    Exit rejected = Exit.code(125).withReason(new Reason(Cause.OUTPUT_FAILED, "disk full"));
+    assertThat(ExitClassifier.forReport(rejected, false, InterruptionReasons.OTHER_NODE_ENDED))
+        .isEqualTo(rejected);
   }
 }

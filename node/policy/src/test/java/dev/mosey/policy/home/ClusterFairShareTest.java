@@ -241,10 +241,11 @@ class ClusterFairShareTest {
     ReservationRequests.Request request =
         home.reservationRequests.nextRequest(name, matches.blockedHeads(), capacities).orElse(null);
     if (home.reservedHost != null
-        && (request == null || !request.host().equals(home.reservedHost))) {
+        && (request == null
+            || !request.shares().keySet().iterator().next().equals(home.reservedHost))) {
       node(home.reservedHost).reservation.setRequest(name, null, nowMillis);
     }
-    home.reservedHost = request == null ? null : request.host();
+    home.reservedHost = request == null ? null : request.shares().keySet().iterator().next();
     if (request != null) {
       QueueHead head = request.head();
       long waitedMillis = now().epochMillis() - head.sinceMillis();
@@ -255,7 +256,9 @@ class ClusterFairShareTest {
               head.priority(),
               waitedMillis,
               head.spec().user());
-      node(request.host()).reservation.setRequest(name, message, nowMillis);
+      node(request.shares().keySet().iterator().next())
+          .reservation
+          .setRequest(name, message, nowMillis);
     }
   }
 

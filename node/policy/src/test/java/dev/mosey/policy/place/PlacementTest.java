@@ -515,7 +515,7 @@ class PlacementTest {
     assertThat(
             new ReservationRequests()
                 .nextRequest(ALPHA, List.of(large), List.of(olderCpuNode, compatibleNode)))
-        .map(ReservationRequests.Request::host)
+        .map(made -> made.shares().keySet().iterator().next())
         .contains(GAMMA);
   }
 

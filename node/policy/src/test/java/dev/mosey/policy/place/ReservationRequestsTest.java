@@ -33,7 +33,10 @@ class ReservationRequestsTest {
     return requests
         .nextRequest(ALPHA, List.of(head(1, 1, Resources.of(4, 0))), capacities)
         .orElseThrow()
-        .host()
+        .shares()
+        .keySet()
+        .iterator()
+        .next()
         .value();
   }
 

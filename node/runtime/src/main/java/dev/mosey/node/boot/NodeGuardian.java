@@ -1,6 +1,7 @@
 package dev.mosey.node.boot;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.UnsafeSettings;
@@ -14,6 +15,7 @@ import dev.mosey.node.host.GuestDirectories;
 import dev.mosey.node.host.HostDependencies;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.host.state.DurableHostStateStore;
+import dev.mosey.node.host.step.StepRelay;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.load.Calibration;
 import dev.mosey.node.load.GpuMonitor;
@@ -35,6 +37,8 @@ import dev.mosey.node.stream.BlobFetcher;
 import dev.mosey.node.stream.BlobServer;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.host.Guests;
+import dev.mosey.protocol.id.NodeAddress;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.json.Json;
 import java.nio.file.Path;
@@ -223,9 +227,18 @@ final class NodeGuardian {
         services.users());
   }
 
+  private String addressOf(NodeName name) {
+    MembershipView.Node node = dependencies.cluster().view().nodes().get(name);
+    return node == null ? null : NodeAddress.parse(node.address()).host();
+  }
+
   private HostDependencies hostDependencies() {
     NodeStore store = dependencies.store();
+    StepRelay stepRelay = new StepRelay(services.fetcher()::open);
+    services.blobServer().serveSteps((line, in, out, _) -> stepRelay.serve(line, in, out));
     return new HostDependencies(
+        stepRelay,
+        this::addressOf,
         new GpuMonitor(
             Path.of("/"),
             dependencies.deputy()

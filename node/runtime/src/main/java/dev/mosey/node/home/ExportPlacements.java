@@ -28,7 +28,8 @@ final class ExportPlacements {
 
   private void report(OutputStart start) {
     if (listener != null) {
-      listener.onPlaced(start.id(), start.incarnation(), start.host(), start.spec(), start.image());
+      listener.onPlaced(
+          start.id(), start.incarnation(), start.hosts(), start.spec(), start.image());
     }
   }
 
@@ -41,7 +42,7 @@ final class ExportPlacements {
       if (!isPlaced(books, placement)) {
         placements.remove(placement.id());
         if (listener != null) {
-          listener.onRemoved(placement.id());
+          listener.onRemoved(placement.id(), placement.hosts());
         }
       }
     }

@@ -96,10 +96,10 @@ public final class Home {
    */
   public interface PlacementListener {
     /** An attempt has been placed. The image is null if the attempt starts from the beginning. */
-    void onPlaced(ProcessId task, int incarnation, String host, JobSpec spec, Image image);
+    void onPlaced(ProcessId task, int incarnation, List<String> hosts, JobSpec spec, Image image);
 
     /** The attempt that was reported for this task has ended or has been superseded. */
-    void onRemoved(ProcessId task);
+    void onRemoved(ProcessId task, List<String> hosts);
 
     /** All current placements have been reported. The predicate is valid only during the call. */
     void onAllReported(Predicate<ProcessId> isLive);

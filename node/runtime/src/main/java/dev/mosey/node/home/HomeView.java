@@ -306,6 +306,7 @@ public final class HomeView {
    *     automatic
    */
   public record HostLossImpact(
+      String host,
       boolean atHome,
       boolean restarts,
       boolean resumes,
@@ -322,9 +323,11 @@ public final class HomeView {
     if (task == null || !task.isPlaced() || isCancelled(task)) {
       return Optional.empty();
     }
+    NodeName host = books.taskState(view.leasedShare(job, position, now)).host().node();
     return Optional.of(
         new HostLossImpact(
-            task.host().node().equals(books.home()),
+            host.value(),
+            host.equals(books.home()),
             job.spec().restartsWhenLost(),
             task.resumeFrom() != null,
             view.recoveryMillis(job, position, now) / MILLIS_PER_SECOND,

@@ -123,6 +123,9 @@ final class OrderPages {
     if (spec.origin() != null) {
       bytes += Json.bytes(spec.origin()).length;
     }
+    if (spec.options().layout() != null) {
+      bytes += Json.bytes(spec.options()).length;
+    }
     int referenceCount = spec.on().size() + spec.not().size() + spec.after().size();
     return bytes + referenceCount * ORDER_BYTES;
   }

@@ -6,6 +6,7 @@ import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.files.daemon.HostMounts;
 import dev.mosey.node.files.daemon.Resumption;
 import dev.mosey.node.host.state.HostStateStore;
+import dev.mosey.node.host.step.StepRelay;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.keeper.Keeper;
@@ -18,6 +19,7 @@ import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.protocol.id.NodeName;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -55,8 +57,12 @@ import java.util.function.Supplier;
  * @param mounts the mounts of running tasks; null for a host without any
  * @param rollback asks a task's home to roll its files back; null for a host without mounts
  * @param gpuSamples measures the GPUs
+ * @param stepRelay connects the nodes of multi-node tasks
+ * @param nodeAddresses returns a node's host name or IP address, or null if it is unknown
  */
 public record HostDependencies(
+    StepRelay stepRelay,
+    Function<NodeName, String> nodeAddresses,
     GpuSamples gpuSamples,
     Transport transport,
     String machineId,

@@ -8,7 +8,7 @@ import dev.mosey.node.host.java.InProcessWorkload;
 import dev.mosey.node.host.java.WorkerPool;
 import dev.mosey.node.host.java.WorkerWorkload;
 import dev.mosey.node.host.live.LiveProbe;
-import dev.mosey.node.host.step.PlannerSocket;
+import dev.mosey.node.host.step.StepSocket;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.GuestFiles;
 import dev.mosey.node.host.workload.HostHandoverState;
@@ -59,7 +59,7 @@ public final class WorkloadFactory {
   private final GuestFiles files;
   private final WorkloadServices services;
   private final WorkerPool pool;
-  private final PlannerSocket stepSocket;
+  private final StepSocket stepSocket;
   private final EnvironmentCache environments;
   private final GuestBlobs blobs;
   private final Set<String> trustedJars;
@@ -85,8 +85,10 @@ public final class WorkloadFactory {
             dependencies.attachments(),
             dependencies.peerCompatibility(),
             files,
-            dependencies.rollback());
-    this.stepSocket = new PlannerSocket(files.stepSocket());
+            dependencies.rollback(),
+            dependencies.nodeAddresses());
+    this.stepSocket =
+        new StepSocket(files.stepSocket(), dependencies.directory(), dependencies.stepRelay());
     this.pool = new WorkerPool(dependencies.keeper(), dependencies.settings(), files);
     this.environments = new EnvironmentCache(dependencies.blobs());
     this.blobs = new GuestBlobs(dependencies.blobs(), dependencies.blobSource());

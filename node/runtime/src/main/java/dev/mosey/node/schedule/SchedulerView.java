@@ -4,6 +4,7 @@ import dev.mosey.node.schedule.NodeModeFile.Switches;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.MoveEstimate;
+import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.host.GuestView;
@@ -18,6 +19,7 @@ import dev.mosey.policy.schedule.PlacementLoop;
 import dev.mosey.protocol.api.LinkView;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.api.WhyView;
+import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -26,6 +28,7 @@ import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -158,14 +161,30 @@ public record SchedulerView(
    * allowed node has not reported yet.
    */
   public Optional<String> explainUnschedulable(JobSpec spec) {
-    List<OfferedCapacity> capacities = capacities();
-    Set<NodeName> unreportedHosts = new TreeSet<>(cluster.hosts());
-    capacities.forEach(capacity -> unreportedHosts.remove(capacity.state().name()));
-    boolean mayFitUnreportedHost =
-        unreportedHosts.stream().anyMatch(Eligibility.of(spec)::allowsName);
-    return mayFitUnreportedHost
+    return unreportedHosts().stream().anyMatch(Eligibility.of(spec)::allowsName)
         ? Optional.empty()
-        : PlacementObstacles.explainUnschedulable(spec, capacities);
+        : PlacementObstacles.explainUnschedulable(spec, capacities());
+  }
+
+  /** Returns the members that suit the job. One without a load report has unknown memory. */
+  public List<NodeState> suitableNodes(JobSpec spec) {
+    List<OfferedCapacity> members = new ArrayList<>(capacities());
+    for (NodeName name : unreportedHosts()) {
+      Resources total = cluster.profileOf(name).totalResources();
+      int cores = (int) total.get(Resources.NODE_CORES);
+      Resources free = Resources.of(cores, Resources.PLENTY);
+      NodeState idle =
+          new NodeState(
+              new HostId(name, 1), 0, 1, cores, cores, 0, free, 0, 0, /* open= */ true, 0, 0);
+      members.add(new OfferedCapacity(idle.withTotalResources(total), cores, free, 0));
+    }
+    return PlacementObstacles.suitableNodes(cluster.eligibility(self, spec), members);
+  }
+
+  private Set<NodeName> unreportedHosts() {
+    Set<NodeName> hosts = new TreeSet<>(cluster.hosts());
+    capacities().forEach(capacity -> hosts.remove(capacity.state().name()));
+    return hosts;
   }
 
   /**

@@ -75,6 +75,9 @@ public final class BlobServer implements AutoCloseable {
   /** The first word of a request for a snapshot of installed software. */
   public static final String SNAPSHOT = "SNAPSHOT ";
 
+  /** The first word of a request to start tasks of a job step. */
+  public static final String STEP = "STEP ";
+
   private BlobServer(
       Supplier<SSLContext> sslContext,
       BlobStore blobs,
@@ -148,6 +151,11 @@ public final class BlobServer implements AutoCloseable {
   /** Passes connections that begin with {@link #SNAPSHOT} to a service. */
   public void serveSnapshots(Service service) {
     services.put(SNAPSHOT, service);
+  }
+
+  /** Passes connections that begin with {@link #STEP} to a service. */
+  public void serveSteps(Service service) {
+    services.put(STEP, service);
   }
 
   public Attachments attachments() {

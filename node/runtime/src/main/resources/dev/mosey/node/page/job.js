@@ -6,7 +6,7 @@ import { Elements } from "./elements.js";
 import { Failures } from "./failures.js";
 import { FileList } from "./files.js";
 import { amounts, bytes, clock, downtime, duration, local, moveReason, quoted, since } from "./format.js";
-import { jobLink, List, nodeLink, TASK_COLUMNS } from "./lists.js";
+import { hostLinks, jobLink, List, TASK_COLUMNS } from "./lists.js";
 import { isMine } from "./login.js";
 import { Output } from "./output.js";
 import { isOver, PENDING } from "./states.js";
@@ -110,7 +110,7 @@ function Status({ job, why }) {
   const isImpossible = nodes.length > 0 && nodes.every((node) => node.lasting);
   const detail = isImpossible ? "No node can run this job." : stateDetail(job), ran = runSeconds(job);
   return div({ class: "status" },
-    p(stateBadge(job), (job.host || ran > 0) && span(job.host && ["on ", nodeLink(job.host), " "],
+    p(stateBadge(job), (job.host || ran > 0) && span(job.host && ["on ", hostLinks(job), " "],
       ran > 0 && "(" + duration(ran) + ")"),
     detail && span({ class: isImpossible || job.state === "failed" ? "bad" : "quiet" }, detail), progressBar(job)),
     isImpossible && ul({ class: "quiet" }, [...Map.groupBy(nodes, (node) => node.why)].slice(0, OBSTACLES_MAX).map(([reason, group]) =>

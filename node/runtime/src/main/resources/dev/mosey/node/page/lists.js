@@ -1,7 +1,7 @@
 // The columns of the page's tables, and the searchable lists of tasks and migrations.
 import { bytes, clock, count, downtime, duration, local, moveReason } from "./format.js";
 import { a, Component, div, h, h1, input, p, section, small, span } from "./html.js";
-import { countTasks, FAILED, stateName } from "./states.js";
+import { countTasks, FAILED, hostsOf, stateName } from "./states.js";
 import { progressBar, progressShare, runSeconds, stateBadge, stateDetail } from "./status.js";
 import { label } from "./store.js";
 import { matching, sorted, Table } from "./table.js";
@@ -10,12 +10,13 @@ const ROWS_MAX = 300;
 
 export const jobLink = (id, text = id) => a({ href: "#/job/" + id }, text);
 export const nodeLink = (name) => name && a({ href: "#/node/" + name }, name);
+export const hostLinks = (task) => hostsOf(task).map((name, index) => [index > 0 && ", ", nodeLink(name)]);
 
 const numberColumn = (title, value, format, style = "") => ({ title, value, descending: true, style: "numeric " + style,
   render: (item) => value(item) === undefined ? null : format(value(item)) });
 
 export const ID = { title: "ID", style: "id", value: (job) => job.id, render: ({ id }) => id && jobLink(id) };
-export const NODE = { title: "Node", value: (job) => job.host, render: (job) => nodeLink(job.host) };
+export const NODE = { title: "Node", value: (job) => job.host, render: hostLinks };
 const NAME = { title: "Name", style: "name", value: label,
   render: (job) => [jobLink(job.id, label(job)), small({ class: job.cause === "unschedulable" ? "bad" : "" }, stateDetail(job))] };
 const STATE = { title: "State", style: "state", value: (job) => stateName(job.state), render: stateBadge };

@@ -49,3 +49,6 @@ export const STATE_FILTERS = {
   failed: { title: "Failed", matches: hasTasks(FAILED), active: ACTIVE, finished: FAILED },
   finished: { title: "Finished", matches: isOver, finished: FINISHED },
 };
+
+/** Returns all nodes of a task. */
+export const hostsOf = (task) => task.options?.hosts?.split(",") ?? [task.host];

@@ -3,7 +3,7 @@
 import { quoted } from "./format.js";
 import { Listing } from "./listing.js";
 import { parseRoute } from "./route.js";
-import { countByGroup } from "./states.js";
+import { countByGroup, hostsOf } from "./states.js";
 
 const MOVES_MOST = 1000;
 /** For a larger event, such as a cancelled array, rereading the running tasks is cheaper. */
@@ -157,7 +157,10 @@ export class Store {
     const states = {};
     for (const { state } of this.processes.values()) { states[state] = (states[state] || 0) + 1; }
     this.#processStates = states;
-    const guests = Map.groupBy(this.processes.values(), (process) => process.host);
+    const guests = new Map();
+    for (const process of this.processes.values()) {
+      for (const host of hostsOf(process)) { guests.set(host, guests.get(host) ?? []).get(host).push(process); }
+    }
     for (const [host, processes] of guests) {
       const before = this.guests.get(host);
       if (sameList(before, processes)) { guests.set(host, before); }

@@ -30,7 +30,7 @@ export const sorted = (items, order) => order
 export function matching(items, text) {
   const words = text.toLowerCase().match(/\S+/g);
   return !words ? items : items.filter((item) => {
-    const content = [item.id, item.name, item.state, item.state === "frozen" ? "suspended" : "", item.host, item.user, item.from,
+    const content = [item.id, item.name, item.state, item.state === "frozen" ? "suspended" : "", item.options?.hosts ?? item.host, item.user, item.from,
       item.to, item.reason, item.outcome, item.class_name, ...item.command || []].join(" ").toLowerCase();
     return words.every((word) => content.includes(word) || word === String(item.number ?? ""));
   });

@@ -16,6 +16,8 @@ class OutgoingMessagesTest {
   void addsMachineIdToReport() {
     HostDependencies dependencies =
         new HostDependencies(
+            /* stepRelay= */ null,
+            /* nodeAddresses= */ null,
             _ -> false,
             null,
             "this one",

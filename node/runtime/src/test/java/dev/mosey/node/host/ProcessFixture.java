@@ -98,6 +98,8 @@ public final class ProcessFixture implements AutoCloseable {
             CompletableFuture.failedFuture(new IllegalStateException("blob not found: " + blob));
     this.dependencies =
         new HostDependencies(
+            /* stepRelay= */ null,
+            /* nodeAddresses= */ null,
             _ -> false,
             new StubHomeTransport(),
             null,

@@ -87,6 +87,8 @@ final class TwoHostCluster implements AutoCloseable {
     return testKit.spawn(
         ProcessHost.create(
             new HostDependencies(
+                /* stepRelay= */ null,
+                /* nodeAddresses= */ null,
                 _ -> false,
                 new HostTransport(self),
                 null,

@@ -52,6 +52,8 @@ final class Grants {
 
   synchronized boolean allows(AttemptKey attempt, Client client) {
     return matches(byTask.get(attempt.task()), attempt, client)
+        || matches(
+            byTask.get(AttemptKey.secondaryName(attempt.task(), client.host())), attempt, client)
         || matches(byTask.get(AttemptKey.stagedName(attempt.task())), attempt, client);
   }
 

@@ -21,4 +21,9 @@ public record AttemptKey(String task, int incarnation) {
   public static String stagedName(String task) {
     return task + "+";
   }
+
+  /** Returns the name under which a secondary node of a multi-node task has access. */
+  public static String secondaryName(String task, String host) {
+    return task + "@" + host;
+  }
 }

@@ -182,6 +182,8 @@ public final class Books {
       case BooksEvent.MoveAborted e ->
           updateTask(e.job(), e.task(), task -> task.moveAborted(e.move(), e.why()));
       case BooksEvent.Requeued e -> applyRequeued(e);
+      case BooksEvent.ShareEnded e ->
+          updateTask(e.job(), e.task(), task -> task.withGroup(task.group().with(e)));
       case BooksEvent.Cleared e ->
           updateTask(e.job(), e.task(), task -> task.withoutLoss(e.incarnation()));
       case BooksEvent.Checkpointed e ->
@@ -235,7 +237,10 @@ public final class Books {
       for (int position = range.from(); position <= range.to(); position++) {
         TaskState previous = job.taskState(position);
         TaskState base = previous == null ? TaskState.waiting(position, 0, e.at()) : previous;
-        replaceTask(job, base.placed(e.host(), e.incarnation(), e.at(), e.witnesses()));
+        TaskState placed = base.placed(e.host(), e.incarnation(), e.at(), e.witnesses());
+        replaceTask(
+            job,
+            e.shares() == null ? placed : placed.withGroup(new NodeGroup(e.shares(), List.of())));
       }
     }
   }
@@ -256,7 +261,7 @@ public final class Books {
         e.task(),
         task -> {
           if (e.hostLostAt() > 0 && task.host() != null) {
-            lostNodes.recordLoss(task.host().node(), e.hostLostAt(), e.job());
+            lostNodes.recordLoss(task.failedNode(), e.hostLostAt(), e.job());
           }
           return task.requeued(e);
         });
@@ -541,6 +546,14 @@ public final class Books {
     return position < 0 ? null : new TaskKey(id.job(), position);
   }
 
+  /** Like {@link #taskOf(ProcessId)}, but selects this node's share of a multi-node task. */
+  public TaskKey taskOf(ProcessId id, NodeName node) {
+    TaskKey task = taskOf(id);
+    return task != null && index.multiNodeTasks().contains(task)
+        ? task.withShare(Math.max(0, taskState(task).group().indexOf(node)))
+        : task;
+  }
+
   /** Converts a task key to a process ID. The job must exist. */
   public ProcessId processOf(TaskKey task) {
     return new ProcessId(home, task.job(), jobs.get(task.job()).indexOf(task.position()));
@@ -549,7 +562,8 @@ public final class Books {
   /** Returns the task's individual state, or null if it has none. */
   public TaskState taskState(TaskKey task) {
     Job job = jobs.get(task.job());
-    return job == null ? null : job.taskState(task.position());
+    TaskState state = job == null ? null : job.taskState(task.position());
+    return state == null ? null : state.onShare(task.share());
   }
 
   /** Returns the record of node losses, which is used to detect poison tasks. */

@@ -2,6 +2,7 @@ package dev.mosey.policy.home.books;
 
 import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.event.BooksEvent;
+import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.After;
@@ -11,12 +12,14 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
@@ -27,6 +30,7 @@ public final class BooksIndex {
 
   private final QueueOrder queue = new QueueOrder();
   private final Map<NodeName, Set<TaskKey>> tasksByHost = new TreeMap<>();
+  private final Set<TaskKey> multiNodeTasks = new TreeSet<>();
   private final Map<JobId, Set<Long>> dependents = new HashMap<>();
   private final Set<JobId> awaitedStarts = new HashSet<>();
   private final JobsByName jobsByName = new JobsByName();
@@ -168,9 +172,14 @@ public final class BooksIndex {
     }
     if (task.isPlaced()) {
       updateUsage(job, task, 1);
-      tasksByHost
-          .computeIfAbsent(task.host().node(), node -> new TreeSet<>())
-          .add(new TaskKey(job.number(), task.position()));
+      TaskKey key = new TaskKey(job.number(), task.position());
+      if (task.group() != null) {
+        multiNodeTasks.add(key);
+      }
+      forEachHeldHost(
+          key,
+          task,
+          (node, share) -> tasksByHost.computeIfAbsent(node, _ -> new TreeSet<>()).add(share));
     }
   }
 
@@ -180,12 +189,34 @@ public final class BooksIndex {
     }
     if (task != null && task.isPlaced()) {
       updateUsage(job, task, -1);
-      Set<TaskKey> hostTasks = tasksByHost.get(task.host().node());
-      hostTasks.remove(new TaskKey(job.number(), task.position()));
-      if (hostTasks.isEmpty()) {
-        tasksByHost.remove(task.host().node());
+      TaskKey key = new TaskKey(job.number(), task.position());
+      multiNodeTasks.remove(key);
+      forEachHeldHost(
+          key,
+          task,
+          (node, share) -> {
+            Set<TaskKey> hostTasks = tasksByHost.get(node);
+            hostTasks.remove(share);
+            if (hostTasks.isEmpty()) {
+              tasksByHost.remove(node);
+            }
+          });
+    }
+  }
+
+  private static void forEachHeldHost(
+      TaskKey key, TaskState task, BiConsumer<NodeName, TaskKey> action) {
+    List<HostId> hosts = task.hosts();
+    for (int share = 0; share < hosts.size(); share++) {
+      if (task.group() == null || task.group().endOf(share).isEmpty()) {
+        action.accept(hosts.get(share).node(), key.withShare(share));
       }
     }
+  }
+
+  /** Returns the placed tasks that have a {@link NodeGroup}. Callers must not modify the set. */
+  public Set<TaskKey> multiNodeTasks() {
+    return multiNodeTasks;
   }
 
   private static boolean areDependenciesResolved(Job job) {

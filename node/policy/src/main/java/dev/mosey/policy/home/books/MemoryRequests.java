@@ -26,7 +26,10 @@ public final class MemoryRequests {
 
   /** True if the memory needs of the job's later tasks are estimated from its earlier ones. */
   public static boolean usesEstimate(JobSpec spec) {
-    return spec.array() != null && spec.kind() == Kind.COMMAND && spec.resources().memoryMb() == 0;
+    return spec.array() != null
+        && !spec.options().isMultiNode()
+        && spec.kind() == Kind.COMMAND
+        && spec.resources().memoryMb() == 0;
   }
 
   /**

@@ -12,6 +12,7 @@ import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.NodeShare;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Witnesses;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -57,6 +58,7 @@ import java.util.function.UnaryOperator;
  * @param attempts the earlier attempts, oldest first, at most {@link #ATTEMPT_HISTORY_MAX}
  * @param cause the code for {@code why}
  * @param witnesses the latest attempt's witnesses, or null if its host may not extend the lease
+ * @param group the nodes of a placed multi-node task, or null
  */
 @RecordBuilder
 @RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
@@ -89,7 +91,8 @@ public record TaskState(
     boolean again,
     List<Attempt> attempts,
     Cause cause,
-    Witnesses witnesses) {
+    Witnesses witnesses,
+    @JsonInclude(JsonInclude.Include.NON_NULL) NodeGroup group) {
   /** The number of migrations retained per task. Older ones are only in the move ledger. */
   public static final int MOVE_HISTORY_MAX = 32;
 
@@ -230,6 +233,41 @@ public record TaskState(
     return phase == Phase.PLACED;
   }
 
+  /** True if the task is placed, and its attempt is not known to have stopped on {@link #host}. */
+  public boolean holdsHost() {
+    return isPlaced() && (group == null || group.endOf(group.indexOf(host.node())).isEmpty());
+  }
+
+  /** True if the attempt is cancelled, or has already stopped on one of its nodes. */
+  public boolean mustStop() {
+    return cancelled || (group != null && !group.ends().isEmpty());
+  }
+
+  /** Returns the hosts of a placed task, in the order of their shares. */
+  public List<HostId> hosts() {
+    return group == null ? List.of(host) : group.shares().stream().map(NodeShare::host).toList();
+  }
+
+  /** Returns the state with one node's host and witnesses, to which all rules for leases apply. */
+  TaskState onShare(int index) {
+    if (index == 0 || group == null) {
+      return this;
+    }
+    NodeShare share = group.shares().get(index);
+    return toBuilder().host(share.host()).witnesses(share.witnesses()).build();
+  }
+
+  TaskState withGroup(NodeGroup newGroup) {
+    return toBuilder().group(newGroup).build();
+  }
+
+  /** Returns the node to which the end of the attempt is attributed. */
+  NodeName failedNode() {
+    return group == null
+        ? host.node()
+        : group.nodeOf(group.firstFailure().map(BooksEvent.ShareEnded::share).orElse(0));
+  }
+
   TaskState placed(HostId newHost, int newIncarnation, long atMillis, Witnesses newWitnesses) {
     TaskStateBuilder builder =
         toBuilder()
@@ -304,7 +342,7 @@ public record TaskState(
   TaskState requeued(BooksEvent.Requeued e) {
     TaskStateBuilder builder = toBuilder();
     boolean hasRun = phase == Phase.PLACED && e.proof() != Proof.REFUSED;
-    builder.phase(Phase.WAITING);
+    builder.phase(Phase.WAITING).group(null);
     builder.image(e.image());
     if (e.image() == null) {
       clearCheckpoints(builder);
@@ -349,21 +387,24 @@ public record TaskState(
     }
     builder.frozen(hasFreezeRequest() ? frozen : e.frozen());
     builder.freezes(freezes + (builder.frozen() == null || hasFreezeRequest() ? 0 : 1));
-    // Ignore any late result of an attempt that the user has restarted.
-    builder.lapsed(!again && (e.proof() == Proof.LEASE_LAPSED || e.proof() == Proof.FORGOTTEN));
+    // Ignore any late result of an attempt that the user has restarted, or that lost a node.
+    builder.lapsed(
+        !again
+            && group == null
+            && (e.proof() == Proof.LEASE_LAPSED || e.proof() == Proof.FORGOTTEN));
     builder.cancelled(cancelled && !again);
     builder.again(false);
     builder.sinceMillis(e.at());
     builder.why(e.why());
     builder.cause(e.cause());
     builder.notBeforeMillis(e.notBefore());
-    if (e.countsAsFailure() && host != null) {
+    if (e.countsAsFailure() && host != null && group == null) {
       List<NodeName> otherNodes =
           failedOn.stream().filter(node -> !node.equals(host.node())).toList();
       builder.failedOn(appendBounded(otherNodes, host.node(), FAILED_NODES_MAX));
     }
     if (e.hostLostAt() > 0 && host != null) {
-      NodeLoss loss = new NodeLoss(host.node(), incarnation, e.hostLostAt());
+      NodeLoss loss = new NodeLoss(failedNode(), incarnation, e.hostLostAt());
       builder.losses(appendBounded(losses, loss, LOSS_HISTORY_MAX));
     }
     return builder.build();
@@ -481,7 +522,7 @@ public record TaskState(
     clearCheckpoints(builder);
     builder.lapsed(false);
     builder.sinceMillis(atMillis);
-    builder.ending(exit);
+    builder.ending(exit).group(null);
     builder.losses(List.of());
     builder.held(null);
     builder.failedOn(List.of());

@@ -98,21 +98,33 @@ public final class HomeExports implements Home.PlacementListener {
 
   @Override
   public synchronized void onPlaced(
-      ProcessId task, int incarnation, String host, JobSpec spec, Image image) {
-    Placement placement =
-        new Placement(incarnation, host, spec, image == null ? "" : image.blob().sha256());
-    placements.put(task.toString(), placement);
+      ProcessId task, int incarnation, List<String> hosts, JobSpec spec, Image image) {
     if (spec.movesAsItIs()) {
       blockingExecutor.execute(() -> prepareUndoLog(task, spec.user()));
     }
+    for (String host : hosts) {
+      grant(
+          grantName(task, hosts, host),
+          new Placement(incarnation, host, spec, image == null ? "" : image.blob().sha256()));
+    }
+  }
+
+  private static String grantName(ProcessId task, List<String> hosts, String host) {
+    return host.equals(hosts.getFirst())
+        ? task.toString()
+        : AttemptKey.secondaryName(task.toString(), host);
+  }
+
+  private void grant(String name, Placement placement) {
+    placements.put(name, placement);
     sendToServer(
-        ExportKeys.serverName(spec),
-        () -> writeGrant(Frame.of(Control.GRANT), task.toString(), placement));
+        ExportKeys.serverName(placement.spec()),
+        () -> writeGrant(Frame.of(Control.GRANT), name, placement));
   }
 
   @Override
-  public synchronized void onRemoved(ProcessId task) {
-    revoke(task.toString());
+  public synchronized void onRemoved(ProcessId task, List<String> hosts) {
+    hosts.forEach(host -> revoke(grantName(task, hosts, host)));
   }
 
   private void revoke(String name) {
@@ -143,11 +155,8 @@ public final class HomeExports implements Home.PlacementListener {
   /** Lets the target open the task's files. Its processes stay stopped until the commit. */
   private synchronized void grantStaging(Resumption request, JobSpec spec) {
     String name = AttemptKey.stagedName(request.task().toString());
-    Placement placement = new Placement(request.incarnation(), request.stagingHost(), spec, "");
-    placements.put(name, placement);
     stagedTasks.add(request.task().toString());
-    sendToServer(
-        ExportKeys.serverName(spec), () -> writeGrant(Frame.of(Control.GRANT), name, placement));
+    grant(name, new Placement(request.incarnation(), request.stagingHost(), spec, ""));
   }
 
   private void prepareUndoLog(ProcessId task, String user) {
@@ -269,7 +278,9 @@ public final class HomeExports implements Home.PlacementListener {
   }
 
   private synchronized JobSpec specOf(AttemptKey attempt, String host, String user) {
-    Placement placement = placements.get(attempt.task());
+    Placement placement =
+        placements.getOrDefault(
+            AttemptKey.secondaryName(attempt.task(), host), placements.get(attempt.task()));
     if (placement == null || placement.incarnation() < attempt.incarnation()) {
       placement = placements.get(AttemptKey.stagedName(attempt.task()));
     }

@@ -9,6 +9,7 @@ import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobOptions;
+import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.json.Json;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -51,7 +52,9 @@ public final class PublicViews {
     JsonNode options = job.path("options");
     job.retain(JOB_FIELDS);
     if (options instanceof ObjectNode fields
-        && !fields.retain(JobOptions.BLOCKED_TASKS, JobOptions.GPUS).isEmpty()) {
+        && !fields
+            .retain(JobOptions.BLOCKED_TASKS, JobOptions.GPUS, JobOptions.HOSTS, NodeRequest.NODES)
+            .isEmpty()) {
       job.set("options", fields);
     }
     if (hasProgram && !program.isEmpty()) {
@@ -86,7 +89,7 @@ public final class PublicViews {
     } else {
       summary +=
           job.state()
-              + (job.host() == null ? "" : " on " + job.host())
+              + (job.host() == null ? "" : " on " + String.join(",", job.allHosts()))
               + (job.reason() == null
                   ? ""
                   : "; " + PublicReasons.textOf(job.cause(), job.reason()));

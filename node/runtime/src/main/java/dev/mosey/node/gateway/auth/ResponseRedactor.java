@@ -167,7 +167,9 @@ record ResponseRedactor(
                                 ? " was evicted"
                                 : " is "
                                     + job.state()
-                                    + (job.host() == null ? "" : " on " + job.host())));
+                                    + (job.host() == null
+                                        ? ""
+                                        : " on " + String.join(",", job.allHosts()))));
                   } else {
                     body.put("message", id + " has not been evicted (details are private)");
                   }

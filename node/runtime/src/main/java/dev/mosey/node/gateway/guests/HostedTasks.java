@@ -43,7 +43,9 @@ record HostedTasks(List<HostedTask> tasks, List<String> notes) {
   HostedTasks {
     Map<ProcessId, HostedTask> latest = new TreeMap<>();
     tasks.stream()
-        .sorted(Comparator.comparing(task -> task.view().incarnation()))
+        .sorted(
+            Comparator.comparing((HostedTask task) -> task.view().incarnation())
+                .thenComparing(task -> !task.view().options().isSecondary()))
         .forEach(task -> latest.put(task.id(), task));
     tasks = List.copyOf(latest.values());
   }

@@ -256,7 +256,7 @@ public final class JobsApi {
   }
 
   private static boolean isOn(NodeName node, JobView job) {
-    return node.value().equals(job.host());
+    return job.allHosts().contains(node.value());
   }
 
   /**

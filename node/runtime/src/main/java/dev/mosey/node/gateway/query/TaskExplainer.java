@@ -223,7 +223,7 @@ public final class TaskExplainer {
           + ": "
           + PendingReasons.queued(reason.jobsAhead(), Map.of()).text()
           + "; "
-          + describeCapacity(reason, nodes);
+          + describeCapacity(job, reason, nodes);
     }
     boolean isHeld = reasonCode(reason.cause()).equals(Cause.HELD.word());
     String hint = isHeld ? "; run 'mosq release " + job.id() + "' to release it" : "";
@@ -233,7 +233,7 @@ public final class TaskExplainer {
     return job.id() + ": " + reason.reason().text() + hint;
   }
 
-  private static String describeCapacity(PendingReason reason, List<Candidate> nodes) {
+  private static String describeCapacity(JobView job, PendingReason reason, List<Candidate> nodes) {
     if (nodes.stream().anyMatch(Candidate::could)) {
       return "a node has free capacity";
     }
@@ -244,7 +244,11 @@ public final class TaskExplainer {
       return "no suitable node is accepting tasks";
     }
     if (nodes.isEmpty() || !nodes.stream().allMatch(Candidate::lasting)) {
-      return "no suitable node has free capacity" + describeReservation(nodes);
+      int count = job.options().nodeCount();
+      return (count > 1
+              ? "needs free capacity on " + count + " nodes at once"
+              : "no suitable node has free capacity")
+          + describeReservation(nodes);
     }
     Instant retryAt = Instant.ofEpochMilli(reason.retryAtMillis()).truncatedTo(SECONDS);
     return "no node can run it"
@@ -314,7 +318,7 @@ public final class TaskExplainer {
 
   /** Describes the state, the host and a failure's exit status: {@code failed on beta with ...}. */
   private static String describeState(JobView job) {
-    String location = job.host() == null ? "" : " on " + job.host();
+    String location = job.host() == null ? "" : " on " + String.join(",", job.allHosts());
     return switch (job.state()) {
       case "done" -> "succeeded" + location;
       case "failed" ->
@@ -349,12 +353,13 @@ public final class TaskExplainer {
                   + " %1$s is down, run 'mosctl forget %1$s', and the task %2$s"
               : "if %1$s fails, the task %2$s when %1$s is back or after 'mosctl forget %1$s' (no"
                   + " other machine can confirm the failure)";
-      return String.format(format, job.host() == null ? "HOST" : job.host(), outcome);
+      return String.format(format, loss.host(), outcome);
     }
     String condition = "unknown".equals(job.state()) ? "remains unreachable" : "fails";
     return String.format(
         Locale.ROOT,
-        "if its host %s, the task %s within %.0f s",
+        "if %s %s, the task %s within %.0f s",
+        job.options().isMultiNode() ? loss.host() : "its host",
         condition,
         outcome,
         loss.recoverySeconds());

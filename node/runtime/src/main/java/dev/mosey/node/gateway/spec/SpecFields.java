@@ -7,6 +7,7 @@ import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.JobSpecBuilder;
 import dev.mosey.protocol.job.NodeLoss;
+import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.job.SlurmSpec;
 import java.math.BigDecimal;
@@ -65,7 +66,9 @@ public final class SpecFields {
     List<NodeName> allowedNodes = changes.on() == null ? spec.on() : parseNodes(changes.on());
     List<NodeName> excludedNodes = changes.not() == null ? spec.not() : parseNodes(changes.not());
     requireSomeNode(allowedNodes, excludedNodes);
-    Resources resources = ResourceFields.update(spec.resources(), changes);
+    NodeRequest shape = NodeRequest.of(spec);
+    Resources resources =
+        shape.totalOf(ResourceFields.update(shape.submittedFor(spec.resources()), changes));
     return builder
         .on(allowedNodes)
         .not(excludedNodes)

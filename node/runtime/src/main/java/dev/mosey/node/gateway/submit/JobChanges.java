@@ -9,11 +9,13 @@ import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.JobSpecBuilder;
+import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.json.Json;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -132,6 +134,9 @@ final class JobChanges {
 
   /** Returns the changed specification, or throws an {@link ApiException} for an invalid value. */
   JobSpec applyTo(JobSpec spec, Instant now) {
+    if (spec.options().isMultiNode()) {
+      requireSameShape(NodeRequest.of(spec));
+    }
     JobSpecBuilder builder = SpecFields.update(spec, values, now).toBuilder();
     if (values.options().hasClientOptions()) {
       builder.options(
@@ -151,6 +156,21 @@ final class JobChanges {
       throw ApiException.refused("the job's retry_memory requires a memory request to multiply");
     }
     return result;
+  }
+
+  /** Amounts per node can change, but not those that follow the ranks. */
+  private void requireSameShape(NodeRequest shape) {
+    if (fields.stream()
+            .anyMatch(
+                field ->
+                    field.matches("slurm[.](ntasks|cpus_per_task)")
+                        || (field.startsWith("slurm.mem_per_")
+                            && !shape.divided().contains(Resources.MEMORY_MB)))
+        || (values.resources() != null
+            && !Collections.disjoint(values.resources().keySet(), shape.divided()))) {
+      throw ApiException.refused(
+          "cannot change the number or size of a multi-node job's tasks", "submit the job again");
+    }
   }
 
   private boolean setsMemory() {

@@ -10,6 +10,7 @@ import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.text.Nearest;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -22,7 +23,7 @@ final class NodeRequirements {
 
   /**
    * Sets the cores with which an exclusive job counts toward limits and fair share. They are needed
-   * before a host is chosen, so the largest suitable node is assumed.
+   * before a host is chosen, so the largest suitable nodes are assumed.
    */
   static JobSpec withChargedCores(JobSpec spec, Collection<Node> nodes) {
     if (!spec.resources().exclusive()) {
@@ -32,9 +33,10 @@ final class NodeRequirements {
         nodes.stream()
             .map(node -> new NodeProfile.Member(node.name(), node.resources()))
             .filter(Eligibility.of(spec)::allows)
-            .mapToDouble(node -> node.totalResources().get(Resources.NODE_CORES))
-            .max()
-            .orElse(0);
+            .map(node -> node.totalResources().get(Resources.NODE_CORES))
+            .sorted(Comparator.reverseOrder())
+            .limit(spec.options().nodeCount())
+            .reduce(0.0, Double::sum);
     return spec.toBuilder().resources(spec.resources().with(Resources.NODE_CORES, cores)).build();
   }
 
@@ -73,7 +75,9 @@ final class NodeRequirements {
             || spec.after().stream().anyMatch(dependency -> dependency.task() != null);
     boolean isTooOld =
         (usesNewerFields && home.resources().get(Resources.PLACEHOLDER_SUPPORT) == 0)
-            || ((spec.options().usesHomeSystem() || spec.options().failuresMax() > 0)
+            || ((spec.options().usesHomeSystem()
+                    || spec.options().failuresMax() > 0
+                    || spec.options().isMultiNode())
                 && home.resources().get(Resources.VERSION_0_3) == 0);
     if (home.member() && isTooOld) {
       throw ApiException.refused(

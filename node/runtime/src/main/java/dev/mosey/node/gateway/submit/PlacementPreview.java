@@ -30,7 +30,9 @@ final class PlacementPreview {
         .queryScheduler(
             view ->
                 new Preview(
-                    view.bestNodes(spec.resources(), 1, Eligibility.of(spec)),
+                    spec.options().isMultiNode()
+                        ? List.of()
+                        : view.bestNodes(spec.resources(), 1, Eligibility.of(spec)),
                     view.candidates(/* job= */ null, spec, Map.of(), /* requirements= */ null),
                     view.explainUnschedulable(spec)))
         .thenApply(
@@ -46,6 +48,11 @@ final class PlacementPreview {
                           + preview.unschedulableReason().orElse(describeWait(preview.candidates()))
                           + describeUnreachable(spec, cluster)
                       : "the job would start on " + preview.choices().getFirst().node());
+              if (spec.options().isMultiNode()
+                  && preview.candidates().stream().anyMatch(Candidate::could)) {
+                body.put(
+                    "message", "the job would start on " + spec.options().nodeCount() + " nodes");
+              }
               DirectoryRules.singleNodeNotice(spec).ifPresent(note -> body.put("note", note));
               body.put("nodes", preview.candidates());
               return body;

@@ -181,15 +181,21 @@ public final class SubmitApi {
   /** Builds the job and collects the warnings for its submitter; blocks. */
   private SubmitDirectoryCheck.Result check(
       ApiRequest request, SubmitRequest submission, Tunes currentTunes) {
+    JobSpec submitted = buildSpec(submission, request, rules.withTunes(currentTunes));
+    NodeCounts nodeCounts = new NodeCounts(submission);
     SubmitDirectoryCheck.Result result =
         directoryCheck.apply(
             submission,
             SoftwareChoice.withDefault(
-                buildSpec(submission, request, rules.withTunes(currentTunes)),
-                submission.env(),
-                currentTunes),
+                nodeCounts.withFewestNodes(submitted), submission.env(), currentTunes),
             currentTunes.partners());
-    JobSpec spec = NodeRequirements.withChargedCores(result.spec(), clusterQueries.nodes());
+    JobSpec sized =
+        nodeCounts.hasChoice(submitted)
+            ? queries
+                .queryScheduler(view -> nodeCounts.widen(result.spec(), view::suitableNodes))
+                .join()
+            : result.spec();
+    JobSpec spec = NodeRequirements.withChargedCores(sized, clusterQueries.nodes());
     boolean isLocalJob = isHome && request.text("home").orElse(self.value()).equals(self.value());
     SoftwareChoice.Result chosen =
         isLocalJob || !spec.options().usesHomeSystem()
@@ -211,6 +217,7 @@ public final class SubmitApi {
         Stream.of(
                 NodeRequirements.unknownNodeWarning(spec, clusterQueries.nodeNames()),
                 accountCheck.warning(spec),
+                nodeCounts.notice(spec),
                 result.warning(),
                 chosen.warning(),
                 outsidePaths,
@@ -471,7 +478,8 @@ public final class SubmitApi {
         spec.on().isEmpty()
             && spec.excludedNodes().isEmpty()
             && spec.resources().equals(ONE_CORE)
-            && !spec.options().hasClientOptions();
+            && !spec.options().hasClientOptions()
+            && !spec.options().isMultiNode();
     return runsAnywhere
         ? CompletableFuture.completedFuture(Optional.empty())
         : PlacementPreview.unschedulableReason(queries, spec)

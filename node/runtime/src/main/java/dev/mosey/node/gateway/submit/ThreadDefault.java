@@ -33,7 +33,8 @@ public record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecu
       return spec;
     }
     // Otherwise each rank of a launcher would get the whole job's count.
-    boolean isCountPerRank = slurm != null && slurm.ntasks() != null && slurm.ntasks() > 1;
+    boolean isCountPerRank =
+        slurm != null && slurm.ntasks() != null && slurm.ntasks() > spec.options().nodeCount();
     boolean mayBeDivided =
         !isCountPerRank
             && (spec.resources().cores() > 1 || spec.resources().exclusive())

@@ -69,6 +69,7 @@ public final class JobEventPublisher {
       case BooksEvent.ImageLost e ->
           addChangeEvent(e.job(), e.at(), e.why(), /* state= */ null, List.of(Run.of(e.task())));
       case BooksEvent.Opened e -> {}
+      case BooksEvent.ShareEnded e -> {}
       case BooksEvent.Checkpointed e -> {}
       case BooksEvent.DependencyMet e -> {}
       case BooksEvent.SingletonChecked e -> {}

@@ -66,6 +66,7 @@ public final class TaskLogEntries {
           case BooksEvent.Updated e -> null;
           case BooksEvent.SingletonChecked e -> null;
           case BooksEvent.Cleared e -> null;
+          case BooksEvent.ShareEnded e -> null;
           case BooksEvent.Checkpointed e -> null;
           case BooksEvent.CancelAsked e -> null;
           case BooksEvent.DependencyMet e -> null;

@@ -21,6 +21,7 @@ import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.NodeLayout;
 import dev.mosey.protocol.job.NodeLoss;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.TaskNumber;
@@ -173,6 +174,11 @@ final class JobViewAssembler {
       return this;
     }
     fields.incarnation(taskState.incarnation());
+    if (taskState.group() != null) {
+      fields.options(
+          Objects.requireNonNullElse(fields.options(), JobOptions.NONE)
+              .withHosts(NodeLayout.of(taskState.group().shares())));
+    }
     fields.restarts(hasJobFields || taskState.restarts() > 0 ? taskState.restarts() : null);
     fields.moves(taskState.moves().stream().map(JobViewAssembler::moveView).toList());
     fields.attempts(taskState.attempts().stream().map(JobViewAssembler::attemptView).toList());

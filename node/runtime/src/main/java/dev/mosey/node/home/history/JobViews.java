@@ -4,6 +4,7 @@ import dev.mosey.policy.home.BooksView;
 import dev.mosey.policy.home.OutputInactivity;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.RecordedExit;
+import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.InterruptionReasons;
@@ -123,9 +124,11 @@ public final class JobViews {
               ? taskState.holdReason()
               : taskState.reason();
     }
-    boolean isSuspended = isSuspendedForOwner(guest);
+    TaskKey share = view.criticalShare(job, position, now);
+    boolean isSuspended = isSuspendedForOwner(share.share() == 0 ? guest : view.guest(share));
     if (isSuspended) {
-      effectiveReason = InterruptionReasons.ownerActive(taskState.host().node());
+      effectiveReason =
+          InterruptionReasons.ownerActive(taskState.hosts().get(share.share()).node());
     }
     if (recordedExit != null
         && recordedExit.exit() != null

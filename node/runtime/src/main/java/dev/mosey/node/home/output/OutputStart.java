@@ -20,7 +20,7 @@ import java.util.List;
  * @param stdoutOffset the starting offset of stdout
  * @param stderrOffset the starting offset of stderr
  * @param spec the job's spec
- * @param host the node that runs the attempt
+ * @param hosts the nodes that run the attempt
  * @param image the image from which the attempt resumes, or null
  * @param isRecovered true if the attempt was placed before the job records were opened
  */
@@ -30,9 +30,14 @@ public record OutputStart(
     long stdoutOffset,
     long stderrOffset,
     JobSpec spec,
-    String host,
+    List<String> hosts,
     Image image,
     boolean isRecovered) {
+  /** Returns the node that writes the output. */
+  public String host() {
+    return hosts.getFirst();
+  }
+
   /** True if the output must be kept in full because it is copied to a file. */
   public boolean keepsFullOutput() {
     return spec.stdoutFile() != null || spec.stderrFile() != null;
@@ -92,7 +97,9 @@ public record OutputStart(
         image == null ? 0 : image.stdout(),
         image == null ? 0 : image.stderr(),
         job.spec(),
-        task.host() == null ? "" : task.host().node().value(),
+        task.host() == null
+            ? List.of("")
+            : task.hosts().stream().map(host -> host.node().value()).toList(),
         image,
         isRecovered);
   }

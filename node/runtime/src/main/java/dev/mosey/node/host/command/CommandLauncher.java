@@ -1,8 +1,11 @@
 package dev.mosey.node.host.command;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.mosey.node.files.daemon.HostMount;
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.live.CriuCheckpointer;
+import dev.mosey.node.host.step.JobNetwork;
 import dev.mosey.node.host.step.StepEnvironment;
 import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.host.workload.DeviceVariables;
@@ -40,6 +43,11 @@ final class CommandLauncher {
 
   /** The workload's cgroup directory, or null. */
   private Path cgroup;
+
+  /** Null unless the task has several nodes. */
+  private volatile JobNetwork network;
+
+  private volatile boolean choosesInterfaces;
 
   /**
    * The results of the disk access that precedes a spawn.
@@ -89,6 +97,9 @@ final class CommandLauncher {
   WorkloadEvent.Refused prepareDirectories(Blob image, boolean isFirstSpawn) {
     try {
       services.files().createGuestDirectory(request);
+      if (request.spec().options().layout() != null) {
+        prepareNetwork();
+      }
       boolean imageHasFiles =
           checkpointer != null && checkpointer.includesWorkDirectory() && image != null;
       if (checkpointer != null) {
@@ -106,6 +117,18 @@ final class CommandLauncher {
     } catch (IOException | RuntimeException e) {
       return WorkloadEvent.Refused.ofPreparation(e);
     }
+  }
+
+  private void prepareNetwork() throws IOException {
+    JobSpec spec = request.spec();
+    network =
+        JobNetwork.resolve(services.node(), spec.options().layout(), services.nodeAddresses());
+    services.files().users().runAs(spec.user(), () -> network.writeFiles(request.directory()));
+    String script =
+        spec.script() == null
+            ? ""
+            : Files.readString(services.blobs().path(spec.script().sha256()), ISO_8859_1);
+    choosesInterfaces = JobNetwork.choosesInterfaces(spec.command() + script);
   }
 
   boolean hasInputFile() {
@@ -131,6 +154,9 @@ final class CommandLauncher {
     Map<String, String> environment =
         CommandLine.environment(request, services.node().toString(), checkpointDirectory, account);
     StepEnvironment.addTo(environment, request, services.files().stepSocket());
+    if (network != null) {
+      network.addTo(environment, choosesInterfaces);
+    }
     if (services.settings().gpus().hidesUnrequested()) {
       DeviceVariables.hideUnrequestedGpus(environment, spec);
     }
@@ -169,6 +195,9 @@ final class CommandLauncher {
   private List<String> command(Path directory, Path input) throws IOException {
     List<String> commandLine =
         request.spec().script() == null ? CommandLine.of(request) : programFiles.scriptCommand();
+    if (request.spec().options().isSecondary()) {
+      commandLine = StepEnvironment.agentCommand(request);
+    }
     List<String> program = checkpointer == null ? commandLine : checkpointer.command(commandLine);
     if (!usesView()) {
       return program;
@@ -180,11 +209,16 @@ final class CommandLauncher {
                 ? mountedFiles.command(directory, input, isLive, program)
                 : HostMount.commandWithoutMount(directory, isLive ? input : null, isLive, program));
     command.addAll(1, snapshotOptions());
+    if (network != null) {
+      command.add(1, "-n" + services.node() + ":" + request.visiblePath(request.directory()));
+    }
     return command;
   }
 
   private boolean usesView() {
-    return mountedFiles != null || request.snapshot() != null;
+    return mountedFiles != null
+        || request.snapshot() != null
+        || request.spec().options().layout() != null;
   }
 
   private List<String> snapshotOptions() {

@@ -788,7 +788,12 @@ public final class CommandWorkload implements Workload {
     public void onOutput(KeeperWorkload workload, WorkloadStream stream, byte[] bytes) {
       // Output can arrive before the helper's start notification.
       onProgramStarted(workload);
-      streams.onOutput(stream, bytes);
+      if (request.spec().options().isSecondary()) {
+        // The home stores only the first node's output, which includes that of the steps.
+        workload.grantOutput(bytes.length);
+      } else {
+        streams.onOutput(stream, bytes);
+      }
     }
 
     @Override

@@ -530,7 +530,10 @@ public final class GuestProcess {
         && startMonotonicMillis != 0
         && termination.stopReason() == null) {
       long remainingMillis = limitMillis - runMillis();
-      timers.startSingleTimer(new TimeLimit(), Duration.ofMillis(Math.max(1, remainingMillis)));
+      // The first node enforces the limit of a multi-node task.
+      if (!start.spec().options().isSecondary()) {
+        timers.startSingleTimer(new TimeLimit(), Duration.ofMillis(Math.max(1, remainingMillis)));
+      }
       scheduleWarning(start.spec().slurm(), remainingMillis);
     }
   }
@@ -594,7 +597,10 @@ public final class GuestProcess {
   }
 
   private void scheduleWarning(SlurmSpec slurm, long remainingMillis) {
-    if (slurm != null && slurm.signal() != null && !isWarningSent) {
+    if (slurm != null
+        && slurm.signal() != null
+        && !isWarningSent
+        && !(start.spec().options().isSecondary() && Boolean.TRUE.equals(slurm.batch()))) {
       int seconds = slurm.signalSeconds() == null ? DEFAULT_WARNING_SECONDS : slurm.signalSeconds();
       long delayMillis = Math.max(1, remainingMillis - 1000L * seconds);
       timers.startSingleTimer(new TimeLimitWarning(slurm), Duration.ofMillis(delayMillis));

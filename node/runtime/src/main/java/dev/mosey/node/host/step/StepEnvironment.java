@@ -2,6 +2,7 @@ package dev.mosey.node.host.step;
 
 import dev.mosey.node.host.workload.WorkloadRequest;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.NodeLayout;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +13,8 @@ import java.util.stream.IntStream;
 public final class StepEnvironment {
   private static final String SOCKET = "MOSEY_STEP_SOCKET";
   private static final String DIRECTORY = "MOSEY_STEP_DIR";
+  private static final String NODES = "MOSEY_NODES";
+  private static final String ATTEMPT = "MOSEY_STEP_ATTEMPT";
   private static final String COMMANDS = "share/slurm/bin";
 
   private StepEnvironment() {}
@@ -19,15 +22,26 @@ public final class StepEnvironment {
   /** Updates a task's environment. */
   public static void addTo(Map<String, String> environment, WorkloadRequest request, Path socket) {
     JobSpec spec = request.spec();
+    if (spec.attached() == null || spec.attached().beside() == null) {
+      // A job that was submitted from a Slurm job must not use that job's step queue or nodes.
+      environment
+          .keySet()
+          .removeAll(List.of(SOCKET, DIRECTORY, NODES, ATTEMPT, NodeLayout.VARIABLE));
+    }
     if (spec.slurm() == null) {
-      if (spec.attached() == null || spec.attached().beside() == null) {
-        // A job that was submitted from a Slurm job must not use that job's step queue.
-        environment.keySet().removeAll(List.of(SOCKET, DIRECTORY));
-      }
       return;
     }
     environment.put(SOCKET, request.visiblePath(socket).toString());
     environment.put(DIRECTORY, request.visiblePath(request.directory()).toString());
+
+    NodeLayout layout = spec.options().layout();
+    if (layout != null) {
+      environment.put(ATTEMPT, request.directory().getFileName().toString());
+      environment.put(NODES, String.join(",", layout.names()));
+      if (!spec.options().isSecondary()) {
+        environment.put(NodeLayout.VARIABLE, layout.toString());
+      }
+    }
     String installation = System.getProperty("mosey.home");
     if (installation != null) {
       Path commands = request.visiblePath(Path.of(installation, COMMANDS));
@@ -50,5 +64,11 @@ public final class StepEnvironment {
       directories.add(index, commands);
     }
     return String.join(":", directories);
+  }
+
+  /** Returns the main process of a secondary node, which starts the tasks of job steps. */
+  public static List<String> agentCommand(WorkloadRequest request) {
+    Path program = Path.of(System.getProperty("mosey.home", ""), "lib/node/native/mosd-step");
+    return List.of(request.visiblePath(program).toString(), "--mosey-agent");
   }
 }

@@ -2,6 +2,7 @@ package dev.mosey.node.host.workload;
 
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.NodeLayout;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.job.TaskNumber;
@@ -59,6 +60,19 @@ final class SlurmVariables {
     put(environment, Math.max(1, cores / cpusPerTask), "TASKS_PER_NODE");
     put(environment, slurm.ntasks(), "NTASKS", "NPROCS", "TASKS_PER_NODE");
 
+    NodeLayout layout = spec.options().layout();
+    if (layout != null) {
+      // The job's hosts file makes these names resolvable.
+      put(environment, String.join(",", layout.names()), "JOB_NODELIST", "NODELIST");
+      put(environment, layout.nodes().size(), "JOB_NUM_NODES", "NNODES");
+      put(environment, layout.counts(NodeLayout.Node::cores), "JOB_CPUS_PER_NODE");
+      put(
+          environment,
+          layout.counts(
+              node ->
+                  slurm.ntasks() == null ? Math.max(1, node.cores() / cpusPerTask) : node.ranks()),
+          "TASKS_PER_NODE");
+    }
     put(environment, slurm.partition(), "JOB_PARTITION");
     put(environment, slurm.account(), "JOB_ACCOUNT");
     put(environment, slurm.qos(), "JOB_QOS");

@@ -38,4 +38,5 @@ public record WorkloadServices(
     Attachments attachments,
     Supplier<List<MachineCompatibility>> peerCompatibility,
     GuestFiles files,
-    Function<Resumption, CompletableFuture<Resumption.Answer>> rollback) {}
+    Function<Resumption, CompletableFuture<Resumption.Answer>> rollback,
+    Function<NodeName, String> nodeAddresses) {}

@@ -284,13 +284,13 @@ final class TestMount implements AutoCloseable {
 
     private void place() {
       isPlaced = true;
-      home.exports().onPlaced(id, 1, host, taskSpec, null);
+      home.exports().onPlaced(id, 1, List.of(host), taskSpec, null);
     }
 
     /** Has the home supersede the attempt. */
     void revoke() {
       isPlaced = false;
-      home.exports().onRemoved(id);
+      home.exports().onRemoved(id, List.of("host"));
     }
 
     /**

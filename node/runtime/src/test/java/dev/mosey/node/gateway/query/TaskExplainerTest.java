@@ -36,26 +36,32 @@ class TaskExplainerTest {
 
   @Test
   void taskOnHomeRestartsWhenHomeReturns() {
-    assertThat(explainRunning("alpha", new HomeView.HostLossImpact(true, true, false, 0, false)))
+    assertThat(
+            explainRunning(
+                "alpha", new HomeView.HostLossImpact("beta", true, true, false, 0, false)))
         .returns(
             "alpha.1 is running on alpha; if alpha fails, the task restarts when alpha is back"
                 + " (a task on its home node has no lease)",
             WhyView::summary)
         .returns(null, WhyView::recoverySeconds);
     assertThat(
-            explainRunning("alpha", new HomeView.HostLossImpact(true, true, true, 0, false))
+            explainRunning("alpha", new HomeView.HostLossImpact("beta", true, true, true, 0, false))
                 .summary())
         .contains("the task resumes from its checkpoint when alpha is back");
   }
 
   @Test
   void reportsRecoveryTimeOfGuest() {
-    assertThat(explainRunning("beta", new HomeView.HostLossImpact(false, true, false, 10.4, false)))
+    assertThat(
+            explainRunning(
+                "beta", new HomeView.HostLossImpact("beta", false, true, false, 10.4, false)))
         .returns(
             "alpha.1 is running on beta; if its host fails, the task restarts within 10 s",
             WhyView::summary)
         .returns(10.4, WhyView::recoverySeconds);
-    assertThat(explainRunning("beta", new HomeView.HostLossImpact(false, false, false, 10, false)))
+    assertThat(
+            explainRunning(
+                "beta", new HomeView.HostLossImpact("beta", false, false, false, 10, false)))
         .returns(
             "alpha.1 is running on beta; if its host fails, the task is marked as lost within 10 s",
             WhyView::summary)
@@ -67,7 +73,7 @@ class TaskExplainerTest {
     String json = "{\"id\":\"alpha.5\",\"host\":\"beta\",\"state\":\"unknown\"}";
     JobView job = Json.parse(json.getBytes(StandardCharsets.UTF_8), JobView.class);
     Optional<HomeView.HostLossImpact> loss =
-        Optional.of(new HomeView.HostLossImpact(false, true, false, 10, false));
+        Optional.of(new HomeView.HostLossImpact("beta", false, true, false, 10, false));
     assertThat(
             TaskExplainer.explain(job, Optional.empty(), loss, List.of(), Optional.empty())
                 .summary())
@@ -116,7 +122,7 @@ class TaskExplainerTest {
   @Test
   void reportsPredictedAndActualMigrationGain() {
     WhyView explanation =
-        explainRunning("gamma", new HomeView.HostLossImpact(false, true, true, 10, false));
+        explainRunning("gamma", new HomeView.HostLossImpact("beta", false, true, true, 10, false));
     WhyView withMigrations =
         new WhyView(
             explanation.id(),
@@ -151,7 +157,7 @@ class TaskExplainerTest {
   @Test
   void ignoresLedgerEntryWithDifferentTimestamp() {
     WhyView explanation =
-        explainRunning("gamma", new HomeView.HostLossImpact(false, true, true, 10, false));
+        explainRunning("gamma", new HomeView.HostLossImpact("beta", false, true, true, 10, false));
     WhyView withMigrations =
         new WhyView(
             explanation.id(),
@@ -311,7 +317,8 @@ class TaskExplainerTest {
 
   @Test
   void promisesNoRecoveryTimeIfNoNodeCanConfirmLoss() {
-    WhyView why = explainRunning("beta", new HomeView.HostLossImpact(false, true, false, 10, true));
+    WhyView why =
+        explainRunning("beta", new HomeView.HostLossImpact("beta", false, true, false, 10, true));
     assertThat(why.summary()).contains("mosctl forget beta");
     assertThat(why.recoverySeconds()).isNull();
   }

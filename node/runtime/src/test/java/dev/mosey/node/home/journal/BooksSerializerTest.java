@@ -32,9 +32,11 @@ import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.NodeLoss;
+import dev.mosey.protocol.job.NodeShare;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.job.Staging;
+import dev.mosey.protocol.job.Witnesses;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import java.io.IOException;
@@ -249,6 +251,7 @@ class BooksSerializerTest {
                 poisonTaskEvents(),
                 imageLostEvents(),
                 retryDelayEvents(),
+                multiNodeEvents(),
                 updateEvents())
             .flatMap(List::stream)
             .map(Object::getClass)
@@ -418,5 +421,24 @@ class BooksSerializerTest {
     Files.createDirectories(file.getParent());
     Files.write(file, bytes);
     return bytes;
+  }
+
+  private static List<BooksEvent> multiNodeEvents() {
+    List<NodeShare> shares =
+        List.of(
+            new NodeShare(BETA, 2, Resources.of(2, 0), null),
+            new NodeShare(GAMMA, 1, Resources.of(1, 0), new Witnesses(List.of(BETA.node()))));
+    return List.of(
+        new BooksEvent.Placed(17, List.of(BooksEvent.Run.of(2)), BETA, 1, 19, null, shares),
+        new BooksEvent.ShareEnded(17, 2, 0, retryDelayEvents().getFirst()),
+        new BooksEvent.ShareEnded(17, 2, 1, null));
+  }
+
+  @Test
+  void readsMultiNodeEvents() throws IOException {
+    assertThat(
+            serializer.fromBinary(
+                loadGolden("books-record-multi-node", multiNodeEvents()), "books-record/1"))
+        .isEqualTo(new BooksRecord(multiNodeEvents()));
   }
 }

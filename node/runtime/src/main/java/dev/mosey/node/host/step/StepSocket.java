@@ -1,6 +1,9 @@
 package dev.mosey.node.host.step;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.mosey.protocol.attach.StepPlanner;
+import dev.mosey.protocol.id.NodeName;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -12,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
 import java.time.Duration;
 import java.util.Map;
 import java.util.ServiceLoader;
@@ -26,17 +30,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the {@link StepPlanner} on a Unix domain socket, once this host runs a Slurm job. The
- * planner only transforms its input, so any local user may connect.
+ * Serves the {@link StepPlanner} and the {@link StepRelay} on a Unix domain socket, once this host
+ * runs a Slurm job. The planner only transforms its input, so any local user may use it. The relay
+ * serves only the owner of an attempt's directory.
  */
-public final class PlannerSocket implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(PlannerSocket.class);
-  private static final int REQUEST_BYTES_MAX = 1 << 20;
+public final class StepSocket implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(StepSocket.class);
+  private static final String LAUNCH = "launch-1";
+  private static final String AGENT = "agent-1";
   private static final int CONNECTIONS_PER_USER_MAX = 16;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
   private final Path path;
+  private final Path guestsDirectory;
+  private final StepRelay relay;
   private final Supplier<StepPlanner> plannerLoader;
   private final Map<String, Semaphore> connectionsByUser = new ConcurrentHashMap<>();
 
@@ -44,11 +52,18 @@ public final class PlannerSocket implements AutoCloseable {
   private ServerSocketChannel server;
 
   /** Uses the planner of the installed tools. */
-  public PlannerSocket(Path path) {
-    this(path, () -> ServiceLoader.load(StepPlanner.class).findFirst().orElse(null));
+  public StepSocket(Path path, Path guestsDirectory, StepRelay relay) {
+    this(
+        path,
+        guestsDirectory,
+        relay,
+        () -> ServiceLoader.load(StepPlanner.class).findFirst().orElse(null));
   }
 
-  PlannerSocket(Path path, Supplier<StepPlanner> plannerLoader) {
+  StepSocket(
+      Path path, Path guestsDirectory, StepRelay relay, Supplier<StepPlanner> plannerLoader) {
+    this.guestsDirectory = guestsDirectory;
+    this.relay = relay;
     this.path = path;
     this.plannerLoader = plannerLoader;
   }
@@ -102,25 +117,57 @@ public final class PlannerSocket implements AutoCloseable {
   /** A client that is disconnected without a reply tries again. */
   private void answer(SocketChannel channel, StepPlanner planner) {
     try (channel) {
-      String user = channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
+      UserPrincipal user = channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user();
       Semaphore connections =
-          connectionsByUser.computeIfAbsent(user, _ -> new Semaphore(CONNECTIONS_PER_USER_MAX));
+          connectionsByUser.computeIfAbsent(
+              user.getName(), _ -> new Semaphore(CONNECTIONS_PER_USER_MAX));
       if (!connections.tryAcquire()) {
         return;
       }
+      String[] fields;
       try {
         CompletableFuture.delayedExecutor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .execute(() -> closeQuietly(channel));
-        byte[] request = Channels.newInputStream(channel).readNBytes(REQUEST_BYTES_MAX);
-        if (request.length < REQUEST_BYTES_MAX) {
+        byte[] request = Channels.newInputStream(channel).readNBytes(StepRelay.REQUEST_BYTES_MAX);
+        if (request.length == StepRelay.REQUEST_BYTES_MAX) {
+          return;
+        }
+        fields = new String(request, ISO_8859_1).split("\0", 4);
+        if (!fields[0].equals(LAUNCH) && !fields[0].equals(AGENT)) {
           Channels.newOutputStream(channel).write(planner.plan(request));
+          return;
         }
       } finally {
         connections.release();
       }
+      // Every agent keeps a connection open, so these do not count against the limit.
+      Channels.newOutputStream(channel).write(relay(fields, user));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     } catch (IOException | RuntimeException e) {
       LOG.debug("event=step-plan-failed reason=\"{}\"", e.toString());
     }
+  }
+
+  /**
+   * The fields are the kind and the attempt; a launch adds the node and the request for its agent.
+   */
+  private byte[] relay(String[] fields, UserPrincipal user)
+      throws IOException, InterruptedException {
+    String attempt = fields[1];
+    boolean isOwner =
+        attempt.matches("[\\w.-]+-\\d+")
+            && Files.exists(guestsDirectory.resolve(attempt))
+            && Files.getOwner(guestsDirectory.resolve(attempt)).equals(user);
+    if (!isOwner) {
+      return "refused=1\0end=\0".getBytes(ISO_8859_1);
+    }
+    if (fields[0].equals(AGENT)) {
+      return relay.take(attempt);
+    }
+    boolean isDelivered =
+        relay.send(NodeName.of(fields[2]), attempt, fields[3].getBytes(ISO_8859_1));
+    return (isDelivered ? "delivered=1\0end=\0" : "").getBytes(ISO_8859_1);
   }
 
   private static void closeQuietly(Closeable channel) {

@@ -1,0 +1,131 @@
+package dev.mosey.node.gateway.submit;
+
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.place.NodeSets;
+import dev.mosey.protocol.api.SubmitRequest;
+import dev.mosey.protocol.job.JobOptions;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.NodeRequest;
+import dev.mosey.protocol.job.Resources;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/** Gives a submitted job the fewest nodes that its request allows and that can hold it. */
+final class NodeCounts {
+  private final SubmitRequest submission;
+  private final JobOptions options;
+  private final int min;
+  private final int max;
+
+  /** The options must have passed {@link JobOptions#validate}. */
+  NodeCounts(SubmitRequest submission) {
+    this.submission = submission;
+    this.options = submission.options();
+    List<String> range =
+        List.of(options.values().getOrDefault(NodeRequest.NODES, "1").split("-", -1));
+    this.min = Integer.parseInt(range.getFirst());
+    NodeRequest request = NodeRequest.of(options, min);
+    this.max =
+        Math.min(
+            Integer.parseInt(range.getLast()), Math.min(request.ranks(), NodeRequest.NODES_MAX));
+    if (min > NodeRequest.NODES_MAX) {
+      throw ApiException.refused(
+          "a job can have at most " + NodeRequest.NODES_MAX + " nodes",
+          "submit independent tasks as an array");
+    }
+    if (max < min
+        || (long) min * request.ranksPerNodeMax() < request.ranks()
+        || request.required().size() > (min > 1 ? min : 0)) {
+      throw ApiException.refused(
+          "the options nodes, ranks, ranks_per_node and required_nodes contradict each other",
+          "each node needs at least one rank");
+    }
+  }
+
+  /** Returns the job with the fewest nodes that it accepts. */
+  JobSpec withFewestNodes(JobSpec spec) {
+    String conflict = min > 1 ? findConflict(spec) : null;
+    if (conflict != null) {
+      throw ApiException.refused(
+          "a multi-node job cannot use " + conflict, "remove that option, or request one node");
+    }
+    return withNodes(spec.toBuilder().options(spec.options().withNodeCount(1)).build(), min);
+  }
+
+  /** True if the cluster's nodes decide the count. */
+  boolean hasChoice(JobSpec spec) {
+    return max > min && findConflict(spec) == null;
+  }
+
+  /** Adds nodes until the job fits. If the members are too few, it waits for more of their size. */
+  JobSpec widen(JobSpec spec, Function<JobSpec, List<NodeState>> suitableNodes) {
+    return withFewest(
+            spec, job -> new NodeSets(job).findShortage(suitableNodes.apply(job)).isEmpty())
+        .or(
+            () ->
+                withFewest(
+                    spec,
+                    job ->
+                        (job.on().isEmpty() || job.on().size() >= job.options().nodeCount())
+                            && new NodeSets(job).fitsWithMoreNodes(suitableNodes.apply(job))))
+        .orElse(spec);
+  }
+
+  private Optional<JobSpec> withFewest(JobSpec spec, Predicate<JobSpec> fits) {
+    return IntStream.rangeClosed(min, max)
+        .mapToObj(count -> withNodes(spec, count))
+        .filter(fits)
+        .findFirst();
+  }
+
+  /** Warns if a job that named no node count has several, because a plain command uses only one. */
+  String notice(JobSpec spec) {
+    return min == 1 && spec.options().isMultiNode() && !spec.command().getFirst().equals("srun")
+        ? "no single node can hold the job, so it needs  "
+            + spec.options().nodeCount()
+            + "; only srun and mpirun start tasks on the other nodes"
+        : null;
+  }
+
+  private JobSpec withNodes(JobSpec spec, int count) {
+    if (count == 1) {
+      return spec;
+    }
+    return spec.toBuilder()
+        .move(MoveMode.NEVER)
+        .resources(
+            NodeRequest.of(options, count)
+                .totalOf(NodeRequest.of(spec).submittedFor(spec.resources()))
+                .withLabels(List.of(Resources.MOVES_ANY), 0))
+        .options(
+            spec.options()
+                .plus(options)
+                .withNodeCount(count)
+                .withoutLive()
+                .withLiveObstacle("the job has several nodes"))
+        .build();
+  }
+
+  private String findConflict(JobSpec spec) {
+    if (spec.kind() != Kind.COMMAND) {
+      return "--jar";
+    }
+    if (spec.staging() != null) {
+      return "--in or --out";
+    }
+    if (spec.idleLimitMillis() > 0) {
+      return "--idle-limit";
+    }
+    if (spec.startsNow()) {
+      return "an immediate start";
+    }
+    boolean asksToMove = submission.move() != null && !submission.move().matches("(?i)auto|never");
+    return asksToMove || spec.checkpointMillis() > 0 ? "--move or --checkpoint" : null;
+  }
+}

@@ -46,8 +46,11 @@ final class ReplayCommand {
           "Give logged jobs without a time limit F times their run time (default: no limit).");
   private static final Option WIDE =
       Option.value(
-              "--wide", "MODE", "Split or skip logged jobs that fit no machine (default: split).")
-          .of(Values.words("split", "skip"));
+              "--wide",
+              "MODE",
+              "Split logged jobs that fit no machine into arrays, run them whole on several"
+                  + " machines, or skip them (default: split).")
+          .of(Values.words("whole", "split", "skip"));
   private static final Option HOMES =
       Option.value(
           "--homes", "N", "Spread a job log's users over N submit nodes (default: all nodes).");
@@ -166,7 +169,8 @@ final class ReplayCommand {
   private static List<Replay> replays(Parsed<SimulatorInvocation> parsed, JobLog log) {
     double limitFactor =
         parsed.has(LIMIT_FACTOR) ? factor(LIMIT_FACTOR, parsed.text(LIMIT_FACTOR), 1) : 0;
-    boolean splitsWideJobs = parsed.text(WIDE, "split").equals("split");
+    Replay.WideJobs wideJobs =
+        Replay.WideJobs.valueOf(parsed.text(WIDE, "split").toUpperCase(Locale.ROOT));
     int homes = homes(parsed);
     List<Replay> replays = new ArrayList<>();
     for (MachineList machines : clusters(parsed, log)) {
@@ -175,7 +179,7 @@ final class ReplayCommand {
             new Replay(
                 log,
                 machines,
-                new Replay.Settings(factor(LOAD, load, 0.01), limitFactor, splitsWideJobs, homes)));
+                new Replay.Settings(factor(LOAD, load, 0.01), limitFactor, wideJobs, homes)));
       }
     }
     return replays;
@@ -231,9 +235,10 @@ final class ReplayCommand {
     out.printf(
         Locale.ROOT,
         "%nmachines %s, arrival rate x%s; jobs exceeding every machine's cores or memory:"
-            + " %d split, %d skipped%n",
+            + " %d on several nodes, %d split, %d skipped%n",
         first.machines(),
         first.load(),
+        first.multiNodeJobs(),
         first.splitJobs(),
         first.oversizedJobs());
     TextTable table =

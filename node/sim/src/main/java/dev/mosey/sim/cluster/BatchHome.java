@@ -12,6 +12,7 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +60,9 @@ final class BatchHome implements SimulatedHome {
   @Override
   public void recordStart(int task, HostId host) {
     BatchJob job = cluster.tasks.job(task);
+    if (job.isMultiNode() && task != job.firstTask()) {
+      return; // The job records have one task for all nodes.
+    }
     apply(
         new BooksEvent.Placed(
             numberOf(job),
@@ -71,6 +75,9 @@ final class BatchHome implements SimulatedHome {
   @Override
   public void recordFinish(int task) {
     BatchJob job = cluster.tasks.job(task);
+    if (job.isMultiNode() && task != job.firstTask()) {
+      return;
+    }
     apply(
         new BooksEvent.Ended(
             numberOf(job),
@@ -92,7 +99,7 @@ final class BatchHome implements SimulatedHome {
 
   @Override
   public JobSpec specOf(int task) {
-    return books.job(numberOf(cluster.tasks.job(task))).spec();
+    return NodeRequest.smallestShare(books.job(numberOf(cluster.tasks.job(task))).spec());
   }
 
   @Override

@@ -4,7 +4,9 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -43,7 +45,9 @@ final class CentralQueueDriver implements Driver {
 
   @Override
   public void onTaskArrived(int task) {
-    queue.add(task);
+    if (!tasks.isMultiNode(task) || task == tasks.job(task).firstTask()) {
+      queue.add(task);
+    }
     round.setAfter(0);
   }
 
@@ -53,36 +57,40 @@ final class CentralQueueDriver implements Driver {
   }
 
   private void schedule() {
-    Reservation reservation = null;
+    Map<Machine, Reservation> reservations = Map.of();
     int blockedTask = -1;
     int freeCoresMax = cluster.freeCoresMax();
     for (Iterator<Integer> pending = queue.iterator(); freeCoresMax > 0 && pending.hasNext(); ) {
       int task = pending.next();
-      Machine host = tasks.cores(task) > freeCoresMax ? null : bestHost(task, reservation);
-      if (host != null && cluster.start(task, host.number, host.number)) {
+      List<Machine> hosts =
+          tasks.cores(task) > freeCoresMax ? List.of() : bestHosts(task, reservations);
+      if (hosts.size() == tasks.job(task).nodeCount()) {
+        cluster.synchronize(task, hosts);
+        for (int i = 0; i < hosts.size(); i++) {
+          cluster.start(task + i, hosts.get(i).number, hosts.get(i).number);
+        }
         pending.remove();
         freeCoresMax = cluster.freeCoresMax();
-        reservation = reservation == null ? null : reserveOn(reservation.machine(), blockedTask);
+        reservations =
+            blockedTask < 0 ? reservations : reserve(blockedTask, reservations.keySet().stream());
       } else if (!backfills) {
         return;
-      } else if (reservation == null) {
+      } else if (blockedTask < 0) {
         blockedTask = task;
-        reservation = reserve(task);
+        reservations = reserve(task, Stream.of(cluster.machines));
       }
     }
   }
 
-  private Machine bestHost(int task, Reservation reservation) {
-    Machine best = null;
-    for (Machine machine : cluster.machines) {
-      boolean isReserved = reservation != null && reservation.machine() == machine;
-      if (cluster.fits(task, machine)
-          && (!isReserved || canBackfill(task, reservation))
-          && (best == null || PREFERENCE.compare(machine, best) < 0)) {
-        best = machine;
-      }
-    }
-    return best;
+  private List<Machine> bestHosts(int task, Map<Machine, Reservation> reservations) {
+    return Stream.of(cluster.machines)
+        .filter(machine -> cluster.fits(task, machine))
+        .filter(
+            machine ->
+                !reservations.containsKey(machine) || canBackfill(task, reservations.get(machine)))
+        .sorted(PREFERENCE)
+        .limit(tasks.job(task).nodeCount())
+        .toList();
   }
 
   private boolean canBackfill(int task, Reservation reservation) {
@@ -94,17 +102,30 @@ final class CentralQueueDriver implements Driver {
             && tasks.memoryMb(task) <= reservation.spareMb();
   }
 
-  private Reservation reserve(int task) {
-    return Stream.of(cluster.machines)
-        .filter(machine -> machine.spec.canHold(tasks.cores(task), tasks.memoryMb(task)))
-        .map(machine -> reserveOn(machine, task))
-        .min(
-            Comparator.comparingLong(Reservation::startsInMillis)
-                .thenComparingInt(reservation -> -reservation.machine().freeCores()))
-        .orElseThrow();
+  /** A multi-node job starts when the last of its machines is free. */
+  private Map<Machine, Reservation> reserve(int task, Stream<Machine> machines) {
+    List<Reservation> soonest =
+        machines
+            .filter(machine -> machine.spec.canHold(tasks.cores(task), tasks.memoryMb(task)))
+            .map(machine -> reserveOn(machine, task, 0))
+            .sorted(
+                Comparator.comparingLong(Reservation::startsInMillis)
+                    .thenComparingInt(reservation -> -reservation.machine().freeCores()))
+            .limit(tasks.job(task).nodeCount())
+            .toList();
+    long startsInMillis =
+        soonest.stream()
+            .mapToLong(Reservation::startsInMillis)
+            .filter(millis -> millis != NEVER)
+            .max()
+            .orElse(0);
+    return soonest.stream()
+        .collect(
+            Collectors.toMap(
+                Reservation::machine, own -> reserveOn(own.machine(), task, startsInMillis)));
   }
 
-  private Reservation reserveOn(Machine machine, int task) {
+  private Reservation reserveOn(Machine machine, int task, long earliestMillis) {
     List<Integer> byEndTime =
         machine
             .runningTasks()
@@ -113,12 +134,12 @@ final class CentralQueueDriver implements Driver {
             .toList();
     int spareCores = machine.freeCores() - tasks.cores(task);
     long spareMb = machine.freeMb() - tasks.memoryMb(task);
-    long startsInMillis = 0;
+    long startsInMillis = earliestMillis;
     for (int running : byEndTime) {
       if (spareCores >= 0 && spareMb >= 0 && endsInMillis(running) > startsInMillis) {
         break;
       }
-      startsInMillis = endsInMillis(running);
+      startsInMillis = Math.max(startsInMillis, endsInMillis(running));
       if (startsInMillis == NEVER) {
         break;
       }

@@ -409,7 +409,7 @@ final class LiveDriver implements Driver, StepClock.Listener {
         cluster.isFirstAttempt(task),
         bytes,
         bytes,
-        MoveMode.CHECKPOINT,
+        cluster.tasks.isMultiNode(task) ? MoveMode.NEVER : MoveMode.CHECKPOINT,
         /* locked= */ false,
         /* settled= */ true,
         node.backoffDeadlines.containsKey(task),

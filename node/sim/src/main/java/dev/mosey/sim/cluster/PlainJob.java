@@ -1,6 +1,7 @@
 package dev.mosey.sim.cluster;
 
 import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
@@ -29,19 +30,20 @@ public final class PlainJob {
     return of("u", command, request, graceMillis, leaseMillis, moveMode, nodeLoss);
   }
 
-  /** Returns the specification of a batch job, which is an array if it has several tasks. */
+  /** Returns the specification of a batch job, which is an array if it has independent tasks. */
   static JobSpec of(BatchJob job, Resources request) {
     return of(
             job.user(),
             "true",
-            request,
+            request.times(job.nodeCount()),
             GRACE_MILLIS,
             SimulatedCluster.LEASE_MILLIS,
             MoveMode.CHECKPOINT,
             NodeLoss.RESTART)
         .toBuilder()
         .timeLimitMillis(job.timeLimitMillis())
-        .array(job.taskCount() > 1 ? ArraySpec.parse("1-" + job.taskCount()) : null)
+        .options(JobOptions.NONE.withNodeCount(job.nodeCount()))
+        .array(job.taskCount() > job.nodeCount() ? ArraySpec.parse("1-" + job.taskCount()) : null)
         .build();
   }
 

@@ -230,6 +230,14 @@ final class SimulatedCluster {
     return true;
   }
 
+  /** Slows the pending tasks of a multi-node job to the speed of its slowest machine. */
+  void synchronize(int firstTask, List<Machine> hosts) {
+    double slowest = hosts.stream().mapToDouble(host -> host.spec.speed()).min().orElseThrow();
+    for (int i = 0; i < hosts.size(); i++) {
+      remainingSeconds[firstTask + i] *= hosts.get(i).spec.speed() / slowest;
+    }
+  }
+
   private void runOn(int task, Machine host) {
     if (tasks.isBatch() && !fits(task, host)) {
       throw new Violation("task " + task + " overcommits machine " + host.number, nowMillis());

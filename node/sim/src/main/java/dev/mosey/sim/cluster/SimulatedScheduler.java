@@ -31,6 +31,9 @@ import java.util.stream.Stream;
 
 /** Connects the daemon's {@link PlacementLoop} to one session of a simulated node. */
 final class SimulatedScheduler implements PlacementLoop.Environment {
+  private static final Resources FEATURES =
+      Resources.NONE.with(Resources.VERSION_0_3, Resources.PLENTY);
+
   final PlacementLoop loop;
   private final SimulatedNode node;
   private final SimulatedCluster cluster;
@@ -48,8 +51,7 @@ final class SimulatedScheduler implements PlacementLoop.Environment {
     this.cluster = cluster;
     this.driver = driver;
     this.network = network;
-    this.loop =
-        new PlacementLoop(node.host, network.settings, _ -> Resources.NONE, driver.random, this);
+    this.loop = new PlacementLoop(node.host, network.settings, _ -> FEATURES, driver.random, this);
     loop.cluster().setLoads(() -> network.loadsOf(node));
     loop.onMembersChanged(network.members, unreachable);
     publishGuests();
@@ -140,6 +142,12 @@ final class SimulatedScheduler implements PlacementLoop.Environment {
     Set<Long> refusedJobs = new HashSet<>();
     Set<NodeName> unresponsiveHosts = new HashSet<>();
     for (Assignment assignment : assignments) {
+      if (!assignment.shares().isEmpty()) {
+        if (!startOnAllNodes(assignment)) {
+          refusedJobs.add(assignment.job());
+        }
+        continue;
+      }
       SimulatedNode host = driver.node(assignment.host().node());
       if (states.containsKey(host.name)) {
         cluster.recorder.recordReportAge(states.get(host.name).ageMillis());
@@ -163,6 +171,30 @@ final class SimulatedScheduler implements PlacementLoop.Environment {
       loop.onQueueChanged(heads, node.home.pendingCount(), unresponsiveHosts);
     }
     publishQueue();
+  }
+
+  /** If one host refuses, the others accept the task and release it at once. */
+  private boolean startOnAllNodes(Assignment assignment) {
+    int firstTask = (int) assignment.job() - 1;
+    List<SimulatedNode> hosts =
+        assignment.hosts().stream().map(host -> driver.node(host.node())).toList();
+    List<SimulatedNode> accepting =
+        hosts.stream().filter(host -> driver.canAdmit(host.name, firstTask)).toList();
+    boolean isComplete = accepting.size() == hosts.size();
+    if (isComplete) {
+      cluster.synchronize(firstTask, hosts.stream().map(host -> host.machine).toList());
+    }
+    for (int i = 0; i < accepting.size(); i++) {
+      SimulatedScheduler host = accepting.get(i).scheduler;
+      if (!isComplete) {
+        host.acceptedByHome.merge(node.name, 1L, Long::sum);
+      } else if (!host.accept(firstTask + i, node)) {
+        throw new Violation(
+            "task " + firstTask + " started on only some nodes", cluster.nowMillis());
+      }
+    }
+    hosts.forEach(host -> host.scheduler.publishGuests());
+    return isComplete;
   }
 
   private boolean accept(int task, SimulatedNode sender) {

@@ -58,6 +58,10 @@ public final class Tasks {
     return !jobsByTask.isEmpty();
   }
 
+  boolean isMultiNode(int task) {
+    return isBatch() && job(task).isMultiNode();
+  }
+
   /** Returns the job of a batch task. */
   public BatchJob job(int task) {
     return jobsByTask.get(task);

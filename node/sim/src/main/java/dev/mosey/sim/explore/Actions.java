@@ -12,9 +12,12 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.FrozenBy;
+import dev.mosey.protocol.job.NodeShare;
+import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.Report;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Enumerates the actions that are enabled in a state, in a deterministic order. */
 final class Actions {
@@ -255,11 +258,17 @@ final class Actions {
   }
 
   static void place(ExploredState next, long job, HostId host) {
+    List<NodeShare> shares =
+        Stream.of(host, next.otherHost(next.host(host.node())).id())
+            .filter(_ -> next.profile.multiNode)
+            .map(id -> new NodeShare(id, 1, Resources.of(1, 0), /* witnesses= */ null))
+            .toList();
     next.mutableHome()
         .handle(
             next,
             List.of(
-                new BooksCommand.Place(List.of(new Assignment(job, List.of(Run.of(0)), host)))));
+                new BooksCommand.Place(
+                    List.of(new Assignment(job, List.of(Run.of(0)), host, shares)))));
   }
 
   private void addCancellations() {

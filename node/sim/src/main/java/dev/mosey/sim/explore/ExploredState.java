@@ -138,7 +138,7 @@ final class ExploredState implements ModelEnvironment {
   private void startFirstTask() {
     Actions.place(this, 1, hostA.id());
     // The first exchange grants the lease, and the second reports the start.
-    for (int exchange = 0; exchange < 2; exchange++) {
+    for (int exchange = 0; exchange < (profile.multiNode ? 3 : 2); exchange++) {
       hosts().forEach(host -> Actions.sendReport(this, host.name));
       while (!inFlight.isEmpty()) {
         InFlightMessage envelope = inFlight.getFirst();
@@ -187,6 +187,19 @@ final class ExploredState implements ModelEnvironment {
   }
 
   private JobSpec spec(int jobNumber) {
+    if (profile.multiNode) {
+      return PlainJob.of(
+              "p" + jobNumber,
+              Resources.of(2, 0),
+              1_000,
+              profile.leaseSteps * HOST_STEP_MILLIS,
+              MoveMode.NEVER,
+              NodeLoss.RESTART)
+          .toBuilder()
+          .onExpiry(profile.onExpiry)
+          .options(JobOptions.NONE.withNodeCount(2))
+          .build();
+    }
     if (jobNumber == 1 && profile.shortLeaseSteps > 0) {
       return PlainJob.of(
               "p1",

@@ -35,6 +35,12 @@ final class FairSchedule {
     schedule.state.mutableHome().resumeDisk(schedule.state);
     schedule.runUntil(schedule::areFreezesComplete, "was not frozen");
     schedule.thawAll();
+    if (startState.profile.multiNode) {
+      // The tasks may have to take turns on the hosts.
+      schedule.runUntil(
+          schedule::exitCommandsUntilFinished, "never had all its nodes, or was not cleaned up");
+      return;
+    }
     schedule.runUntil(schedule::areAllRunning, "did not start, or a migration did not complete");
     schedule.exitAllWorkloads();
     schedule.runUntil(schedule::isFinished, "did not finish, or was not cleaned up");
@@ -158,11 +164,22 @@ final class FairSchedule {
     for (HostNode sharedHost : state.hosts()) {
       HostNode host = state.mutableHost(sharedHost.name);
       for (ModelWorkload workload : List.copyOf(host.workloads)) {
-        if (!workload.isDying() && !workload.isSuspended()) {
+        if (!workload.isDying()
+            && !workload.isSuspended()
+            && !host.hostMachine
+                .guest(workload.id(), workload.incarnation())
+                .spec()
+                .options()
+                .isSecondary()) {
           host.exitWorkload(workload, 0, state.nowAt(host.name));
         }
       }
     }
+  }
+
+  private boolean exitCommandsUntilFinished() {
+    exitAllWorkloads();
+    return isFinished();
   }
 
   private boolean isFinished() {

@@ -387,11 +387,11 @@ final class HomeNode {
   }
 
   /** Checks that the home has recorded the outcome of a guest that its host discards. */
-  void checkDropped(Guest guest) {
+  void checkDropped(Guest guest, NodeName host) {
     Job job = books().job(guest.id().job());
-    TaskState task = job == null ? null : job.taskState(0);
+    TaskState task = job == null ? null : books().taskState(books().taskOf(guest.id(), host));
     boolean isStillAssigned =
-        task != null && task.isPlaced() && task.incarnation() == guest.incarnation();
+        task != null && task.holdsHost() && task.incarnation() == guest.incarnation();
     if (isStillAssigned && !isFromLostRecords(job.number(), guest.incarnation())) {
       throw new InvariantViolation(
           "a host discarded an exit status that the home node had not recorded");

@@ -239,6 +239,10 @@ final class HostNode {
         }
       }
       case HostEffect.StopWorkload e -> {
+        if (hostMachine.guest(e.id(), e.incarnation()).spec().options().isSecondary()
+            && environment.killMillis() == 0) {
+          return stopAgent(e, now);
+        }
         return kill(findWorkload(e.id(), e.incarnation()), 15, environment, now);
       }
       case HostEffect.KillWorkload e -> {
@@ -269,6 +273,19 @@ final class HostNode {
       case HostEffect.GuestsChanged() -> {}
     }
     return null;
+  }
+
+  /** The home tells an ordered stop from a failure by the reason, which the daemon adds. */
+  private HostInput stopAgent(HostEffect.StopWorkload stop, ClockReading now) {
+    return !workloads.remove(findWorkload(stop.id(), stop.incarnation()))
+        ? null
+        : new HostInput.WorkloadExited(
+            stop.id(),
+            stop.incarnation(),
+            Exit.signal(15).withReason(stop.reason()),
+            OutputEnds.NONE,
+            now.epochMillis(),
+            /* outputAcknowledged= */ true);
   }
 
   private HostInput start(HostEffect.StartWorkload effect, ClockReading now) {
@@ -351,7 +368,7 @@ final class HostNode {
       spool.remove(effect.id());
     }
     if (guest != null) {
-      environment.home(effect.id().home()).checkDropped(guest);
+      environment.home(effect.id().home()).checkDropped(guest, name);
       if (guest.image() != null) {
         images.remove(guest.image().blob().sha256());
       }

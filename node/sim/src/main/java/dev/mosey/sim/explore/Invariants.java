@@ -1,8 +1,10 @@
 package dev.mosey.sim.explore;
 
+import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.host.Guest;
+import dev.mosey.protocol.id.ProcessId;
 
 /**
  * The invariants of every explored state. {@link HomeNode} checks the invariants of journal events.
@@ -13,17 +15,19 @@ final class Invariants {
   static void check(ExploredState state) {
     for (Job job : state.home.books().jobs()) {
       int runningCount = 0;
+      checkJointStart(state, job);
       for (HostNode host : state.hosts()) {
         for (ModelWorkload workload : host.workloads) {
           if (workload.id().job() == job.number() && workload.countsAsRunning()) {
             runningCount++;
-            checkAssignment(job, host, workload, host.hostMachine.oldestGuestSession());
+            checkAssignment(
+                state.home.books(), host, workload, host.hostMachine.oldestGuestSession());
           }
         }
         for (ModelWorkload workload : host.partitionedWorkloads) {
           if (workload.id().job() == job.number() && workload.countsAsRunning()) {
             runningCount++;
-            checkAssignment(job, host, workload, 0);
+            checkAssignment(state.home.books(), host, workload, 0);
           }
         }
         checkGuests(job, host);
@@ -38,13 +42,33 @@ final class Invariants {
                   .anyMatch(guest -> guest.phase() == Guest.Phase.LEFT))) {
         throw new InvariantViolation("the task lost its host to a migration that cannot succeed");
       }
-      if (runningCount > 1) {
+      if (runningCount > job.spec().options().nodeCount()) {
         throw new InvariantViolation(
             "two attempts of " + state.processId(job.number()) + " are running");
       }
     }
     if (state.home.books().jobs().size() != state.profile.tasks) {
       throw new InvariantViolation("an acknowledged job was lost");
+    }
+  }
+
+  /** Checks that the command of a multi-node task never runs on a partial allocation. */
+  private static void checkJointStart(ExploredState state, Job job) {
+    TaskState task = job.taskState(0);
+    ProcessId id = state.processId(job.number());
+    if (task == null
+        || task.group() == null
+        || state.host(task.host().node()).findWorkload(id, task.incarnation()) == null) {
+      return;
+    }
+    HostNode other = state.host(task.group().nodeOf(1));
+    Guest guest = other.hostMachine.guest(id, task.incarnation());
+    boolean neverStarted =
+        guest == null
+            ? other.id().equals(task.hosts().getLast()) && task.group().endOf(1).isEmpty()
+            : guest.startedAtMillis() == 0;
+    if (neverStarted) {
+      throw new InvariantViolation(id + " runs without its node " + other.name);
     }
   }
 
@@ -63,11 +87,11 @@ final class Invariants {
 
   /** Checks that a running workload matches the host and attempt in the job records. */
   private static void checkAssignment(
-      Job job, HostNode host, ModelWorkload workload, long oldestSession) {
-    TaskState task = job.taskState(0);
+      Books books, HostNode host, ModelWorkload workload, long oldestSession) {
+    TaskState task = books.taskState(books.taskOf(workload.id(), host.name));
     boolean isAssigned =
         task != null
-            && task.isPlaced()
+            && task.holdsHost()
             && task.host().node().equals(host.name)
             && task.host().session() >= oldestSession
             && task.incarnation() == workload.incarnation();

@@ -84,6 +84,9 @@ public final class Profile implements Cloneable {
   /** If true, the second host cannot restore the task, which must keep its process and slot. */
   boolean targetFailsRestores;
 
+  /** If true, every task needs both hosts at once. */
+  boolean multiNode;
+
   /** The number of time steps. Leases still valid after the last step never expire. */
   int timeSteps;
 

@@ -275,6 +275,59 @@ public final class Profiles {
   public static final Profile ALL_ONE_NODE =
       ALL.with("all-one-node", profile -> profile.homeIsHost = true);
 
+  /** A task on both hosts starts and exits at any point. */
+  public static final Profile MULTI_NODE =
+      Profile.of(
+          "multi-node",
+          profile -> {
+            profile.multiNode = true;
+            profile.placements = 1;
+            profile.exits = 1;
+            profile.leaseSteps = 2;
+            profile.statesMax = 100_000;
+          });
+
+  /** A task runs on both hosts, and their leases expire at any point. */
+  public static final Profile MULTI_NODE_EXPIRY =
+      Profile.of(
+          "multi-node-expiry",
+          profile -> {
+            profile.multiNode = true;
+            profile.startsRunning = true;
+            profile.leaseSteps = 2;
+            profile.timeSteps = 2;
+            profile.statesMax = 100_000;
+            profile.livenessInterval = 500;
+          });
+
+  /** Like {@link #ALL}, with two tasks that compete for the only slots of both hosts. */
+  public static final Profile ALL_MULTI_NODE =
+      ALL.with(
+          "all-multi-node",
+          profile -> {
+            profile.multiNode = true;
+            profile.slots = 1;
+            profile.migrations = 0;
+          });
+
+  /** Like {@link #ALL_MULTI_NODE}, with a running task whose first host is its home. */
+  public static final Profile ALL_MULTI_NODE_RUNNING =
+      ALL_MULTI_NODE.with(
+          "all-multi-node-running",
+          profile -> {
+            profile.homeIsHost = true;
+            profile.startsRunning = true;
+          });
+
+  /** Like {@link #ALL_MULTI_NODE}, with a running task whose hosts extend each other's leases. */
+  public static final Profile ALL_MULTI_NODE_EXTENDED =
+      ALL_MULTI_NODE.with(
+          "all-multi-node-extended",
+          profile -> {
+            profile.onExpiry = ExpiryAction.EXTEND;
+            profile.startsRunning = true;
+          });
+
   /** Like {@link #ALL}, with one slot per host. */
   public static final Profile ALL_PREFETCH = ALL.with("all-ahead", profile -> profile.slots = 1);
 

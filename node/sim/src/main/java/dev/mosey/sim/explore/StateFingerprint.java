@@ -209,7 +209,16 @@ final class StateFingerprint {
     add(links.shortLeases().isConfirmed(taskKey) ? 1 : 0);
     add(links.hostsMissingImage(taskKey).hashCode());
     add(Math.min(3, links.fetchFailures(taskKey)));
-    Grant grant = links.leases().latestGrant(taskKey, task.incarnation());
+    addGrant(links.leases().latestGrant(taskKey, task.incarnation()), now);
+    if (task.group() != null) {
+      addHost(task.hosts().getLast());
+      add(task.group().ends().toString().hashCode());
+      add(links.hasRun(taskKey.withShare(1), task.incarnation()) ? 1 : 0);
+      addGrant(links.leases().latestGrant(taskKey.withShare(1), task.incarnation()), now);
+    }
+  }
+
+  private void addGrant(Grant grant, long now) {
     add(grant != null && grant.isExtensible() ? 1 : 0);
     add(
         grant == null

@@ -1,5 +1,6 @@
 package dev.mosey.sim.replay;
 
+import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.sim.cluster.BatchJob;
 import dev.mosey.sim.cluster.MachineSpec;
@@ -13,6 +14,7 @@ import dev.mosey.sim.trace.LoggedJob;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /**
  * Converts a job log into a scenario for given machines, so that all policies get the same tasks.
@@ -28,6 +30,7 @@ public final class Replay {
   private final double slowestSpeed;
   private final Map<String, Integer> homesByUser = new HashMap<>();
   private final Tasks tasks = new Tasks();
+  private int multiNodeJobs;
   private int splitJobs;
   private int oversizedJobs;
 
@@ -36,10 +39,17 @@ public final class Replay {
    *
    * @param load multiplies the arrival rate
    * @param limitFactor gives jobs without a time limit this multiple of their run time; 0 for none
-   * @param splitsWideJobs true to split jobs that fit no machine, false to skip them
+   * @param wideJobs what becomes of jobs that fit no machine
    * @param homes the maximum number of machines on which users submit
    */
-  public record Settings(double load, double limitFactor, boolean splitsWideJobs, int homes) {}
+  public record Settings(double load, double limitFactor, WideJobs wideJobs, int homes) {}
+
+  /** The values of {@code --wide}. */
+  public enum WideJobs {
+    WHOLE,
+    SPLIT,
+    SKIP
+  }
 
   public Replay(JobLog log, MachineList machines, Settings settings) {
     this.log = log;
@@ -58,7 +68,12 @@ public final class Replay {
 
   private void add(LoggedJob job) {
     int taskCount =
-        fits(job.cores(), job.memoryMb()) || !settings.splitsWideJobs() ? 1 : splitCount(job);
+        switch (settings.wideJobs()) {
+          case WHOLE -> nodeCount(job);
+          case SPLIT -> fits(job.cores(), job.memoryMb()) ? 1 : splitCount(job);
+          case SKIP -> 1;
+        };
+    boolean isMultiNode = taskCount > 1 && settings.wideJobs() == WideJobs.WHOLE;
     int cores = Math.ceilDiv(job.cores(), taskCount);
     double memoryMb = job.memoryMb() / taskCount;
     if (!fits(cores, memoryMb)) {
@@ -70,10 +85,11 @@ public final class Replay {
           log.name() + " has more than " + TASKS_MAX + " tasks on the machines " + machines.text(),
           "use a shorter log, larger machines or --wide skip");
     }
-    splitJobs += taskCount > 1 ? 1 : 0;
+    multiNodeJobs += isMultiNode ? 1 : 0;
+    splitJobs += taskCount > 1 && !isMultiNode ? 1 : 0;
     int homeCount = Math.min(settings.homes(), machines.machines().size());
     tasks.addJob(
-        new BatchJob(job.user(), tasks.size(), taskCount, cores, timeLimitMillis(job)),
+        new BatchJob(job.user(), tasks.size(), taskCount, cores, timeLimitMillis(job), isMultiNode),
         (job.submitSeconds() - log.jobs().getFirst().submitSeconds()) / settings.load(),
         job.runSeconds(),
         (int) Math.ceil(memoryMb),
@@ -82,6 +98,23 @@ public final class Replay {
 
   private boolean fits(int cores, double memoryMb) {
     return machineTypes.stream().anyMatch(machine -> machine.canHold(cores, memoryMb));
+  }
+
+  /** Returns the fewest machines that hold equal shares of the job, or 1 if none do. */
+  private int nodeCount(LoggedJob job) {
+    return IntStream.rangeClosed(1, Math.min(job.cores(), NodeRequest.NODES_MAX))
+        .filter(
+            count ->
+                machines.machines().stream()
+                        .filter(
+                            machine ->
+                                machine.canHold(
+                                    Math.ceilDiv(job.cores(), count), job.memoryMb() / count))
+                        .limit(count)
+                        .count()
+                    == count)
+        .findFirst()
+        .orElse(1);
   }
 
   /** Sizes the tasks for the median machine, so that they do not all wait for a few large ones. */
@@ -118,6 +151,7 @@ public final class Replay {
         QueueStatistics.of(scenario(), result),
         machines.text(),
         settings.load(),
+        multiNodeJobs,
         splitJobs,
         oversizedJobs,
         log.skipped().values().stream().mapToInt(Integer::intValue).sum(),

@@ -84,6 +84,24 @@ class ExplorerTest {
   }
 
   @Test
+  void invariantsHoldForMultiNodeTask() {
+    assertThat(assertInvariantsHold(Profiles.MULTI_NODE).isComplete()).isTrue();
+    assertThat(assertInvariantsHold(Profiles.MULTI_NODE_EXPIRY).isComplete()).isTrue();
+  }
+
+  @Test
+  void invariantsHoldOnWalksOfCompetingMultiNodeTasks() {
+    for (Profile profile :
+        List.of(
+            Profiles.ALL_MULTI_NODE,
+            Profiles.ALL_MULTI_NODE_RUNNING,
+            Profiles.ALL_MULTI_NODE_EXTENDED)) {
+      Explorer.Result result = Explorer.walk(profile, 1, 1_000, 150);
+      assertThat(result.violation()).as(result.describe(profile.name)).isNull();
+    }
+  }
+
+  @Test
   void absentHomeLosesNoWork() {
     assertThat(assertInvariantsHold(Profiles.ABSENT_HOME).isComplete()).isTrue();
   }
@@ -99,6 +117,10 @@ class ExplorerTest {
           assertNeeds(Profiles.ABSENT_HOME, rule, "work was lost");
       case HOST_CONFIRMS_SHORT_LEASE -> assertNeeds(Profiles.SHORT_LEASE, rule, runsTwice);
       case TARGET_RESTORES_FIRST -> assertNeeds(Profiles.FAILED_RESTORE, rule, "lost its host");
+      case COMMAND_AWAITS_ALL_NODES ->
+          assertNeeds(Profiles.MULTI_NODE, rule, "runs without its node");
+      case END_AWAITS_ALL_NODES ->
+          assertNeeds(Profiles.MULTI_NODE, rule, "but the job records say");
     }
   }
 

@@ -324,4 +324,9 @@ public record JobText(JsonValue json) {
         ? Exit.NOT_SAVED_DESCRIPTION
         : exit.text(ExitKey.WHY);
   }
+
+  /** Returns all nodes of a task, separated by commas, or the default if it has none. */
+  public static String hosts(JsonValue task, String defaultValue) {
+    return task.get(JobKey.OPTIONS).text(JobOptions.HOSTS, task.text(JobKey.HOST, defaultValue));
+  }
 }

@@ -191,7 +191,9 @@ record ClusterSnapshot(
 
   /** Returns the running and paused tasks on a node. */
   List<JsonValue> tasksOn(String node) {
-    return tasks.stream().filter(task -> node.equals(task.text(JobKey.HOST))).toList();
+    return tasks.stream()
+        .filter(task -> List.of(JobText.hosts(task, "").split(",", -1)).contains(node))
+        .toList();
   }
 
   List<JsonValue> migrationsOf(String id) {

@@ -193,7 +193,7 @@ final class DetailRenderer {
             "placement",
             "host %s, home %s, attempt %s"
                 .formatted(
-                    task.text(JobKey.HOST, "-"),
+                    JobText.hosts(task, "-"),
                     task.text(JobKey.HOME, "-"),
                     task.text(JobKey.INCARNATION, "-"))));
     addResources(lines, job);

@@ -116,7 +116,7 @@ public final class Mosps {
       double cpuSeconds = item.number(JobKey.CPU_SECONDS);
       double cpuPercent = 100 * cpuSeconds / job.runSeconds(now);
       List<String> cells = new ArrayList<>(List.of(job.id(), item.text(JobKey.USER, "-")));
-      cells.add(item.text(JobKey.HOST));
+      cells.add(JobText.hosts(item, /* defaultValue= */ null));
       cells.add(job.blockedCount() > 0 ? "blocked" : job.state());
       cells.add(
           Double.isFinite(cpuPercent) && cpuPercent >= 0 ? Math.round(cpuPercent) + "%" : "-");

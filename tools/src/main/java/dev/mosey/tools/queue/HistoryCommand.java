@@ -171,7 +171,7 @@ final class HistoryCommand {
       cells.add(formatExit(item.get(JobKey.EXIT)));
       cells.add(Units.formatDuration(job.runSeconds(Instant.EPOCH)));
       cells.add(Units.formatDuration(item.number(JobKey.CPU_SECONDS)));
-      cells.add(item.text(JobKey.HOST));
+      cells.add(JobText.hosts(item, /* defaultValue= */ null));
       if (wide) {
         cells.addAll(
             List.of(

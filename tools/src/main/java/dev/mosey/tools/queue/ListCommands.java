@@ -257,7 +257,7 @@ final class ListCommands {
             job.isOnHost() || job.isFinished()
                 ? job.runSeconds(now)
                 : Units.secondsSince(item.text(JobKey.SUBMITTED), now);
-        cells.add(item.text(JobKey.HOST));
+        cells.add(JobText.hosts(item, /* defaultValue= */ null));
         cells.add(item.text(JobKey.NAME));
         cells.add(Units.formatDuration(seconds));
         cells.add(context.localizeTimes(item.text(JobKey.REASON)));

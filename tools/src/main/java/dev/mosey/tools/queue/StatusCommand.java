@@ -132,7 +132,7 @@ final class StatusCommand {
     activeJobs.stream()
         .filter(job -> job.isOnHost() && !isFrozen(job) && job.json().has(JobKey.HOST))
         .filter(job -> job.blockedCount() == 0)
-        .forEach(job -> hosts.add(job.json().text(JobKey.HOST)));
+        .forEach(job -> hosts.addAll(List.of(JobText.hosts(job.json(), "").split(",", -1))));
     StringBuilder line = new StringBuilder().append(runningCount).append(" running");
     if (hosts.size() > HOST_NAMES_MAX) {
       line.append(" on ").append(hosts.size()).append(" nodes");
@@ -174,7 +174,7 @@ final class StatusCommand {
             List.of(
                 job.id(),
                 displayState(job),
-                job.json().text(JobKey.HOST, "-"),
+                JobText.hosts(job.json(), "-"),
                 Units.formatDuration(job.runSeconds(now)),
                 job.isArray()
                     ? job.taskProgress()

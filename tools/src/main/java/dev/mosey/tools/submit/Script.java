@@ -1,5 +1,6 @@
 package dev.mosey.tools.submit;
 
+import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
@@ -250,6 +251,8 @@ final class Script {
                 amounts.keySet().removeIf(resource -> replacesNeeds && !resource.equals("cores"));
                 amounts.putAll(body.get(name).members());
                 body.put(name, amounts);
+              } else if (name.equals("options")) {
+                body.put(name, mergeNodeOptions(value, body.get(name)));
               } else if (!name.equals("gpu_type") || !replacesNeeds) {
                 body.entries().putIfAbsent(name, value);
               }
@@ -398,5 +401,26 @@ final class Script {
       }
       throw failure;
     }
+  }
+
+  /** The resource options of mosq would change the meaning of a multi-node header. */
+  private Map<String, JsonValue> mergeNodeOptions(JsonValue header, JsonValue own) {
+    boolean isResized =
+        Stream.of(
+                SubmitOptions.NODES, SubmitOptions.CORES, SubmitOptions.MEMORY, SubmitOptions.NEED)
+            .anyMatch(
+                option ->
+                    context.arguments().has(option)
+                        || directives.stream().anyMatch(line -> line.options().has(option)));
+    if (isResized
+        && (own.has(NodeRequest.NODES) || !header.text(NodeRequest.NODES).startsWith("1-"))) {
+      throw Failure.usage(
+          "cannot combine --nodes, --cores, --memory or --need with the nodes and tasks of #SBATCH"
+              + " lines",
+          "override those lines with the options of sbatch");
+    }
+    Map<String, JsonValue> options = new LinkedHashMap<>(isResized ? Map.of() : header.members());
+    options.putAll(own.members());
+    return options;
   }
 }

@@ -8,6 +8,7 @@ import static dev.mosey.tools.submit.SubmitOptions.GPU_TYPE;
 import static dev.mosey.tools.submit.SubmitOptions.SINGLETON;
 
 import dev.mosey.protocol.job.JobOptions;
+import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parsed;
@@ -336,6 +337,12 @@ public final class SubmitCommand {
   private JsonValue.Members buildBody(SubmittedTasks tasks) {
     JsonValue.Members body = updatableFields(/* allowsZero= */ false);
     tasks.addTo(body);
+    Long nodes = arguments.number(SubmitOptions.NODES, 1, NodeRequest.NODES_MAX);
+    if (nodes != null && nodes > 1) {
+      JsonValue.Members options = new JsonValue.Members().put(NodeRequest.NODES, nodes.toString());
+      options.entries().putAll(body.get("options").members());
+      body.put("options", options);
+    }
     body.put("kind", arguments.has(JAR) ? "java" : "command");
 
     body.put("env", new ExportedEnvironment(context).variables());

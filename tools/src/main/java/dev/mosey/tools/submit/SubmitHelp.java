@@ -84,7 +84,6 @@ public final class SubmitHelp {
             "use --cores N for one parallel program, or --array 1-N for N separate tasks")
         .hint("--cpus-per-task, --cpus, --cpu, --ncpus, --threads", "use --cores N")
         .hint("--resource, --resources", "use --need NAME=N")
-        .hint("-N, --nodes", "a task runs on one node; use --exclusive for all of its cores")
         .hint(
             "-o, --output",
             "use --stdout FILE for the job's output; -o sets the format of mosq's own output")

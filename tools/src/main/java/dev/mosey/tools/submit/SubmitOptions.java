@@ -13,6 +13,11 @@ public final class SubmitOptions {
       Option.value("-p, --priority", "N", "Set the priority; lower starts sooner (default: 50).");
   public static final Option CORES =
       Option.value("-c, --cores", "N", "Request N cores per task (default: 1).");
+  static final Option NODES =
+      Option.value(
+          "-N, --nodes",
+          "N",
+          "Give each task N nodes, for mpirun or srun. Resources then count per node.");
   public static final Option MEMORY =
       Option.value("-m, --mem, --memory", "SIZE", "Request memory per task, e.g. 2G.");
   static final Option ARRAY =
@@ -239,6 +244,7 @@ public final class SubmitOptions {
         .optionGroup("Job arrays", ARRAY, EACH_LINE, NULL, EACH, CHUNK, MAX_FAILURES)
         .optionGroup(
             "When and where to start",
+            NODES,
             PRIORITY,
             AFTER_ANY,
             AFTER_NOT_OK,

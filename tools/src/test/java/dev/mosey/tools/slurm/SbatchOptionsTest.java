@@ -50,6 +50,14 @@ class SbatchOptionsTest extends ToolTestBase {
         "--tasks-per-node=4 | resources | {\"cores\":8}",
         "--nodes=-4 -n 2 | resources | {\"cores\":4}",
         "-N 2 -n 1 | resources | {\"cores\":2}",
+        "-N 1 -n 3 | options |",
+        "-n 4 | options.nodes | 1-4",
+        "-n 7 --ntasks-per-node=4 | options.nodes | 2-7",
+        "-N 3 --ntasks-per-node=2 | options.ranks | 6",
+        "-N 2 -n 3 --mem-per-cpu=10 | resources | {\"cores\":6,\"memory_mb\":60}",
+        "-N 2 --mem=10 -G 4 | resources | {\"cores\":4,\"memory_mb\":10,\"gpu\":2}",
+        "-N 2 -n 4 --gpus-per-task=1 | options.divided | cores,gpu",
+        "-N 2 -w beta | options.required_nodes | beta",
         "-O -n 8 | resources | {\"cores\":2}",
         "--mincpus=5 | resources | {\"cores\":5}",
         "--gres=gpu:0 | resources | {\"cores\":2}",
@@ -106,8 +114,8 @@ class SbatchOptionsTest extends ToolTestBase {
   @CsvSource(
       delimiter = '|',
       value = {
-        "-N 2 | --nodes=2 is not supported: a task runs on a single node",
-        "-n 8 --ntasks-per-node=4 | needs several nodes",
+        "-N 3-2 | expected a positive number or a range",
+        "-N 2 -G 3 | cannot be divided evenly",
         "-w beta -x beta | --exclude=beta excludes every requested node",
         "-N x | invalid value 'x' for --nodes",
         "--open-mode= | invalid value '' for --open-mode",
@@ -125,7 +133,7 @@ class SbatchOptionsTest extends ToolTestBase {
         "--mem=much | invalid value 'much' for --mem: expected a size",
         "-d after:1+5 | a dependency cannot have a delay",
         "-d afterok:1?afterok:2 | cannot be combined with '?'",
-        "-C [a*2] | a task runs on a single node",
+        "-C [a*2] | have the same constraints",
         "--open-mode=write | invalid value 'write' for --open-mode: expected append or truncate",
         "--container=x | --container is not supported",
         "--signal=USR3 | invalid signal 'USR3' for --signal",
@@ -147,11 +155,12 @@ class SbatchOptionsTest extends ToolTestBase {
 
   @Test
   void reportsScriptErrorWithLineNumber() throws IOException {
-    Files.writeString(directory.resolve("job.sh"), "#!/bin/sh\n#SBATCH -c 2\n#SBATCH -N 2\ntrue\n");
+    Files.writeString(
+        directory.resolve("job.sh"), "#!/bin/sh\n#SBATCH -c 2\n#SBATCH --bb=x\ntrue\n");
     assertThat(cli.run("sbatch job.sh").err())
-        .startsWith("sbatch: job.sh:3: --nodes=2 is not supported");
+        .startsWith("sbatch: job.sh:3: --bb is not supported");
     assertThat(cli.run("mosq submit --script job.sh").err())
-        .startsWith("mosq: job.sh:3: --nodes=2 is not supported");
+        .startsWith("mosq: job.sh:3: --bb is not supported");
   }
 
   @Test

@@ -52,7 +52,6 @@ class SbatchTableTest extends ToolTestBase {
   /** The options whose sample value changes only what sbatch prints or waits for. */
   private static final Set<String> LOCAL_OPTIONS =
       Set.of(
-          "nodes",
           "clusters",
           "deadline",
           "uid",

@@ -68,9 +68,6 @@ public final class JobUpdate {
               + " is not supported: Mosey starts low values first, unlike Slurm",
           "use Nice=N, 'scontrol top ID' or 'mosq priority N ID'");
     }
-    if (!settings.getOrDefault("NumNodes", "1").matches("1(-\\d+)?")) {
-      throw invalid("NumNodes", "a job runs on one node");
-    }
   }
 
   public void apply(JobActions actions) {
@@ -88,6 +85,10 @@ public final class JobUpdate {
   }
 
   private JsonValue.Members changes(SlurmJob job) {
+    if (settings.containsKey("NumNodes")
+        && !settings.get("NumNodes").matches(job.nodeCount() + "(-\\d+)?")) {
+      throw invalid("NumNodes", "the number of nodes cannot change after submission");
+    }
     JsonValue.Members body = new JsonValue.Members();
     JsonValue.Members slurm = new JsonValue.Members();
     JsonValue.Members resources = new JsonValue.Members();
@@ -131,7 +132,7 @@ public final class JobUpdate {
             case "OverSubscribe" -> body.put("exclusive", !isEnabled(key));
             case "Requeue" -> body.put("node_loss", isEnabled(key) ? "restart" : "fail");
             default -> {
-              // The constructor has checked NumNodes, and Priority=0 is a separate request.
+              // NumNodes has been checked, and Priority=0 is a separate request.
             }
           }
         });

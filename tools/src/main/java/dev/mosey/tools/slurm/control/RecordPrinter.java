@@ -47,7 +47,8 @@ public final class RecordPrinter {
       ReqNodeList={ReqNodes} ExcNodeList={ExcNodes}
       NodeList={NodeList}
       {batchHost}
-      NumNodes=1 NumCPUs={NumCPUs} NumTasks={NumTasks} CPUs/Task={cpus-per-task} ReqB:S:C:T=0:0:*:*
+      NumNodes={NumNodes} NumCPUs={NumCPUs} \
+      NumTasks={NumTasks} CPUs/Task={cpus-per-task} ReqB:S:C:T=0:0:*:*
       TRES={tres-alloc}
       Socks/Node=* NtasksPerN:B:S:C=0:0:*:* CoreSpec=*
       MinCPUsNode={MinCPUs} MinMemoryNode={MinMemory} MinTmpDiskNode=0
@@ -85,7 +86,7 @@ public final class RecordPrinter {
       AllowGroups=ALL AllowAccounts=ALL AllowQos=ALL
       AllocNodes=ALL Default={default} QoS=N/A
       DefaultTime=NONE DisableRootJobs=NO ExclusiveUser=NO GraceTime=0 Hidden=NO
-      MaxNodes=1 MaxTime=UNLIMITED MinNodes=0 LLN=NO MaxCPUsPerNode=UNLIMITED
+      MaxNodes=128 MaxTime=UNLIMITED MinNodes=0 LLN=NO MaxCPUsPerNode=UNLIMITED
       Nodes={NodeList}
       PriorityJobFactor=1 PriorityTier=1 RootOnly=NO ReqResv=NO OverSubscribe=NO
       OverTimeLimit=NONE PreemptMode=OFF

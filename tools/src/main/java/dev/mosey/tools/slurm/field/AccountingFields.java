@@ -93,11 +93,11 @@ public final class AccountingFields {
       case "CPUTime" -> SlurmText.duration(job.elapsedSeconds() * job.cores());
       case "CPUTimeRAW" -> Long.toString(job.elapsedSeconds() * job.cores());
       case "TotalCPU" -> SlurmText.cpuTime(job.cpuSeconds());
-      case "NodeList" -> isAllocated ? job.host() : "None assigned";
-      case "NNodes", "ReqNodes" -> "1";
-      case "AllocNodes" -> isAllocated ? "1" : "0";
+      case "NodeList" -> isAllocated ? String.join(",", job.hosts()) : "None assigned";
+      case "NNodes", "ReqNodes" -> Integer.toString(job.nodeCount());
+      case "AllocNodes" -> isAllocated ? format(job, "NNodes") : "0";
       case "NCPUS", "AllocCPUS", "ReqCPUS" -> Long.toString(job.cores());
-      case "NTasks" -> job.setting("ntasks", "1");
+      case "NTasks" -> job.setting("ntasks", format(job, "NNodes"));
       case "ReqMem" -> size(job.memoryMb() * 1024, 'M');
       case "ReqTRES" -> join(new TreeMap<>(trackedResources(job)));
       case "AllocTRES" -> isAllocated ? format(job, "ReqTRES") : "";
@@ -111,7 +111,7 @@ public final class AccountingFields {
     };
   }
 
-  private String size(long kilobytes, char recordedUnit) {
+  String size(long kilobytes, char recordedUnit) {
     if (!unit.isEmpty()) {
       return SlurmText.size(kilobytes, unit.charAt(0));
     }
@@ -125,7 +125,7 @@ public final class AccountingFields {
     if (job.memoryMb() > 0) {
       resources.put("mem", format(job, "ReqMem"));
     }
-    resources.put("node", 1);
+    resources.put("node", job.nodeCount());
     resources.put("billing", job.cores());
     job.genericResources().forEach((name, count) -> resources.put("gres/" + name, count));
     return resources;

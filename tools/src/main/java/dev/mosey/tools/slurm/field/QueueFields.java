@@ -44,7 +44,7 @@ public final class QueueFields {
           ExitCode,DerivedExitCode EXITCODE; ElapsedRaw ELAPSEDRAW; TotalCPU TOTALCPU
           CPUTime CPUTIME; CPUTimeRAW CPUTIMERAW; MaxRSS MAXRSS
           Command,o COMMAND; WorkDir,Z WORK_DIR; StdIn STDIN; StdOut STDOUT; StdErr STDERR
-          NumNodes,D,Nodes,NNodes NODES 1; MaxNodes MAX_NODES 1; Cluster CLUSTER mosey
+          NumNodes,D,Nodes,NNodes NODES; MaxNodes MAX_NODES; Cluster CLUSTER mosey
           admin_comment ADMIN_COMMENT (null); system_comment SYSTEM_COMMENT (null)
           AllocSID ALLOC_SID 0; AssocID ASSOC_ID 0; BoardsPerNode BOARDS_PER_NODE 0
           BurstBuffer BURST_BUFFER (null); BurstBufferState BURST_BUFFER_STATE (null)
@@ -122,9 +122,10 @@ public final class QueueFields {
       case "ReasonList" ->
           switch (job.state()) {
             case PD, F, TO, OOM -> "(" + job.reason() + ")";
-            default -> job.host();
+            default -> format(job, "NodeList");
           };
-      case "NodeList" -> job.host();
+      case "NodeList" -> String.join(",", job.hosts());
+      case "NumNodes", "MaxNodes" -> accounting.format(job, "NNodes");
       case "BatchHost" -> job.host().isEmpty() ? "n/a" : job.host();
       case "AllocNodes" -> json.text(JobKey.HOME, "");
       case "ReqNodes" -> SlurmText.hostList(json.texts(JobKey.ON));
@@ -137,10 +138,10 @@ public final class QueueFields {
       case "PendingTime" -> Long.toString(job.pendingSecondsSince(job.submitted()));
       case "TimeUsed", "TimeLimit", "TimeLeft" -> SlurmText.shortDuration(seconds(job, field));
       case "NumCPUs", "MaxCPUs" -> Long.toString(job.cores());
-      case "NumTasks" -> job.setting("ntasks", "1");
+      case "NumTasks" -> accounting.format(job, "NTasks");
       case "MinCPUs", "cpus-per-task" ->
           job.setting("cpus_per_task", json.has(JobKey.SLURM) ? "1" : Long.toString(job.cores()));
-      case "MinMemory" -> accounting.format(job, "ReqMem");
+      case "MinMemory" -> accounting.size(job.memoryMb() / job.nodeCount() * 1024, 'M');
       case "tres-per-node" -> genericResources(job);
       case "tres-alloc" -> AccountingFields.join(accounting.trackedResources(job));
       case "OverSubscribe" -> json.isTrue(JobKey.EXCLUSIVE) ? "NO" : "OK";
@@ -206,7 +207,7 @@ public final class QueueFields {
                       + name
                       + (hasType ? ":" + job.json().text(JobKey.GPU_TYPE) : "")
                       + ":"
-                      + count);
+                      + Math.ceilDiv(count, job.nodeCount()));
             });
     return entries.isEmpty() ? "N/A" : String.join(",", entries);
   }

@@ -126,7 +126,7 @@ public final class JobCriteria {
 
   /** True if a fully fetched row passes the node filter. */
   public boolean matchesNode(SlurmJob row) {
-    return matches("nodelist", List.of(row.host()));
+    return matches("nodelist", row.hosts());
   }
 
   private boolean matches(String key, Collection<String> values) {

@@ -185,7 +185,11 @@ public final class JobLookup {
       }
     }
     Map<String, Object> resources = new HashMap<>(row.json().get(JobKey.RESOURCES).members());
-    resources.put(Resources.CORES, Math.max(row.cores(), slotsByNode.getOrDefault(row.host(), 0L)));
+    resources.put(
+        Resources.CORES,
+        Math.max(
+            row.cores(),
+            row.hosts().stream().mapToLong(host -> slotsByNode.getOrDefault(host, 0L)).sum()));
     return row.withFields(Map.of("resources", resources));
   }
 

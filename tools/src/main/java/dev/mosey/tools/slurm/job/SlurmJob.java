@@ -3,6 +3,7 @@ package dev.mosey.tools.slurm.job;
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.ExitKey;
@@ -321,6 +322,16 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
   /** Returns the current or last node, or the empty string. */
   public String host() {
     return run().text(JobKey.HOST, "");
+  }
+
+  /** Returns all of the job's nodes, starting with {@link #host}. */
+  public List<String> hosts() {
+    return List.of(JobText.hosts(run(), "").split(",", -1));
+  }
+
+  public int nodeCount() {
+    return Integer.parseInt(
+        json.get(JobKey.OPTIONS).text(NodeRequest.NODES, Integer.toString(hosts().size())));
   }
 
   /** Returns the labels that the job requires, apart from its partition; empty if none. */

@@ -5,18 +5,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
- * The resources that Slurm options request for a job or step on one node.
+ * The resources that Slurm options request for a job or step.
  *
+ * @param nodes the least number of nodes; if above 1, {@link NodeSpread} says which amounts count
+ *     per node
  * @param cores the cores of all tasks together; the minimum if the job is exclusive
  * @param memoryMb the memory of all tasks together, or 0 for no request
  * @param gpuType the GPU type, or null for any
  * @param named the amounts of generic resources other than GPUs
  */
 public record Allocation(
+    int nodes,
     int tasks,
     int cpusPerTask,
     int cores,
@@ -26,18 +27,16 @@ public record Allocation(
     Map<String, Long> named,
     boolean isExclusive) {
   private static final int COUNT_MAX = 1_000_000;
-  private static final String SINGLE_NODE = "a task runs on a single node";
-  private static final Pattern NODE_RANGE = Pattern.compile("(\\d{1,9})(?:-(\\d{1,9})?)?");
   private static final List<String> GPU_OPTIONS =
       List.of("gres", "gpus", "gpus-per-node", "gpus-per-socket", "gpus-per-task");
 
   /**
-   * Derives the counts that the options leave open from those that they give.
+   * Derives, for one node, the counts that the options leave open from those that they give.
    *
-   * @throws Failure a usage error if a value is invalid or several nodes are needed
+   * @throws Failure a usage error if a value is invalid
    */
   public static Allocation of(OptionValues values) {
-    requireSingleNode(values);
+
     long gpus = Math.max(gpuCount(values, "gres"), gpuCount(values, "gpus"));
     gpus = Math.max(gpus, gpuCount(values, "gpus-per-node"));
     if (values.has("gpus-per-socket")) {
@@ -59,6 +58,7 @@ public record Allocation(
     cores = Math.max(cores, gpus * minimum(values, "cpus-per-gpu"));
     cores = bounded(Math.max(cores, minimum(values, "mincpus")), "cores");
     return new Allocation(
+        /* nodes= */ 1,
         tasks,
         cpusPerTask,
         (int) cores,
@@ -71,40 +71,14 @@ public record Allocation(
 
   /** Returns the task count if the options give or imply one, or else null. */
   Integer requestedTasks(OptionValues values) {
-    return values.has("ntasks") || values.has("ntasks-per-node") || tasks > 1 ? tasks : null;
-  }
-
-  private static void requireSingleNode(OptionValues values) {
-    Matcher range = NODE_RANGE.matcher(values.text("nodes", "1").replaceFirst("^-", "1-"));
-    int minNodes = range.matches() ? Integer.parseInt(range.group(1)) : 0;
-    if (minNodes == 0 || (range.group(2) != null && Integer.parseInt(range.group(2)) < minNodes)) {
-      throw values.invalid("nodes", "expected a positive number or a range such as 1-4");
-    }
-    int tasks = values.count("ntasks", 0);
-    // Slurm reduces the node count to the task count.
-    if (minNodes > 1 && tasks != 1) {
-      throw values.unsupported(
-          "nodes",
-          SINGLE_NODE,
-          "to run independent tasks on several nodes, submit an array with '-a 1-"
-              + minNodes
-              + "'");
-    }
-    if (!values.has("nodes") && tasks > values.count("ntasks-per-node", tasks)) {
-      throw Failure.usage(
-          values.describe("ntasks")
-              + " with "
-              + values.describe("ntasks-per-node")
-              + " needs several nodes, but multi-node jobs are not supported",
-          "remove --ntasks-per-node to run all tasks on one node");
-    }
+    return values.has("ntasks") || values.has("ntasks-per-node") || tasks > nodes ? tasks : null;
   }
 
   private static int minimum(OptionValues values, String key) {
     return "0".equals(values.text(key)) ? 0 : values.count(key, 0);
   }
 
-  private static int bounded(long count, String unit) {
+  static int bounded(long count, String unit) {
     if (count < 0 || count > COUNT_MAX) {
       throw Failure.usage("cannot request more than " + COUNT_MAX + " " + unit, /* hint= */ null);
     }
@@ -120,7 +94,7 @@ public record Allocation(
         : Gres.parseGpus(values.source(key), values.text(key));
   }
 
-  private static long gpuCount(OptionValues values, String key) {
+  static long gpuCount(OptionValues values, String key) {
     long count = 0;
     for (Gres request : requests(values, key)) {
       count += request.name().equals(Gres.GPU) ? bounded(request.count(), "GPUs") : 0;

@@ -15,12 +15,18 @@ public final class AllocationOptions {
   private static final List<SlurmOption> RESOURCES =
       List.of(
           value("-c, --cpus-per-task", "N", "Request N cores per task (default: 1)."),
-          value("-n, --ntasks", "N", "Request cores for N tasks, all on one node."),
-          value("-N, --nodes", "MIN[-MAX]", "Request nodes. A job that needs several is rejected."),
+          value(
+              "-n, --ntasks",
+              "N",
+              "Request cores for N tasks, on the fewest nodes that can hold them."),
+          value(
+              "-N, --nodes",
+              "MIN[-MAX]",
+              "Request MIN nodes, or up to MAX if the tasks need more."),
           value(
               "--ntasks-per-node, --tasks-per-node",
               "N",
-              "Same as --ntasks, unless that is given."),
+              "Request N tasks on each node; with --ntasks, at most N."),
           value("--mincpus", "N", "Request at least N cores."),
           flag("-O, --overcommit", "Let all tasks share the cores of one task."),
           optional(
@@ -32,12 +38,12 @@ public final class AllocationOptions {
           value(
                   "--mem",
                   "SIZE",
-                  "Request memory, in MB or with a suffix K, M, G or T. The size 0 sets no limit.")
+                  "Request memory per node, in MB or with a suffix K, M, G or T. 0 sets no limit.")
               .conflictingWith("mem-per-cpu", "mem-per-gpu"),
           value("--mem-per-cpu", "SIZE", "Request memory per core.")
               .conflictingWith("mem", "mem-per-gpu"),
           value("-G, --gpus", "N|TYPE:N", "Request N GPUs."),
-          value("--gpus-per-node", "N|TYPE:N", "Same as --gpus."),
+          value("--gpus-per-node", "N|TYPE:N", "Request N GPUs on each node."),
           value("--gpus-per-socket", "N|TYPE:N", "Request N GPUs for each of --sockets-per-node."),
           value("--gpus-per-task", "N|TYPE:N", "Request N GPUs per task."),
           value("--cpus-per-gpu", "N", "Request N cores per GPU."),
@@ -75,7 +81,7 @@ public final class AllocationOptions {
               "-C, --constraint",
               "LABELS",
               "Run on a node with these labels, e.g. 'ssd&(intel|amd)'."),
-          value("-w, --nodelist", "LIST", "Run on any one of these nodes, e.g. 'node[01-04]'.")
+          value("-w, --nodelist", "LIST", "Choose among these nodes, e.g. 'node[01-04]'.")
               .overriding("nodefile"),
           value("-F, --nodefile", "FILE", "Read --nodelist from FILE.").overriding("nodelist"),
           value("-x, --exclude", "LIST", "Do not run on these nodes."),

@@ -44,7 +44,8 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
         withOneMemoryOption(options, context)
             .withoutEmpty(RECORDED_OPTIONS)
             .withoutEmpty(List.of("job-name", "dependency", "begin", "mail-user", "deadline"));
-    Allocation allocation = Allocation.of(values);
+    NodeSpread spread = new NodeSpread(values);
+    Allocation allocation = spread.allocation();
     SubmitterChecks.checkIdentity(values);
     SubmitterChecks.checkDeadline(values, context);
     if (values.has("mem") && allocation.memoryMb() == 0 && !allocation.isExclusive()) {
@@ -75,6 +76,13 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
             .put("resources", resources(values, allocation, context))
             .put("notify", MailCommand.of(values, context::printNote));
     fields.entries().putAll(NodeSelection.fields(values, context).entries());
+    spread.addTo(fields);
+    context.printNoteIfAny(spread.notice());
+    for (String key : List.of("contiguous", "no-kill", "switches")) {
+      if (allocation.nodes() > 1 && values.has(key)) {
+        context.printNote("ignoring " + values.describe(key) + ", which has no effect in Mosey");
+      }
+    }
     fields.entries().putAll(Dependencies.fields(values.text("dependency", ""), context).entries());
     if (!Set.of("mosey", "all").containsAll(values.list("clusters"))) {
       context.printNote("ignoring " + values.describe("clusters") + ": submitting to this cluster");

@@ -62,7 +62,9 @@ public final class Constraints {
     }
     if (text.startsWith("*", position) && !read(NODE_COUNT).equals("*1")) {
       throw Failure.usage(
-          "--constraint=" + text + " is not supported: a task runs on a single node",
+          "--constraint="
+              + text
+              + " is not supported: all of a job's nodes have the same constraints",
           "remove the node count after '*'");
     }
     return clauses;

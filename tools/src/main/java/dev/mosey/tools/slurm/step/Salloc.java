@@ -73,7 +73,7 @@ public final class Salloc {
             Salloc::run,
             "salloc queues a job, runs COMMAND in it, and releases the resources when COMMAND"
                 + " exits. Each srun that COMMAND starts is a step of that job. Unlike in Slurm's"
-                + " default configuration, COMMAND runs on the allocated node.")
+                + " default configuration, COMMAND runs on the first allocated node.")
         .operands(
             Operand.any(
                 "COMMAND",

@@ -9,7 +9,7 @@ import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.run.AttachedRun.Connection;
-import dev.mosey.tools.slurm.option.Allocation;
+import dev.mosey.tools.slurm.option.NodeSpread;
 import dev.mosey.tools.slurm.option.OptionValues;
 import dev.mosey.tools.slurm.option.SlurmCommand;
 import dev.mosey.tools.slurm.option.SlurmOption;
@@ -32,7 +32,7 @@ public final class Srun {
             "Run parallel tasks as a job step (Slurm-compatible)",
             Srun::run,
             "Inside a job, srun waits until the job's other steps leave enough cores, memory and"
-                + " GPUs, and then runs the tasks on the job's node. Options that only affect"
+                + " GPUs, and then runs the tasks on the job's nodes. Options that only affect"
                 + " scheduling, such as --dependency, are ignored there with a notice. Outside a"
                 + " job, srun first queues a job of the requested size.",
             "srun passes on stdin, stdout, stderr and signals. The tasks of an MPICH or Open MPI"
@@ -64,8 +64,9 @@ public final class Srun {
     } else {
       SrunOptions.checkJobId(options, /* enclosingJob= */ null);
     }
-    int tasks = Allocation.of(options).tasks();
+    int tasks = new NodeSpread(options).tasks();
     TaskSettings.validate(options, tasks);
+    StepResources.requireFirstNode(options);
     SrunOptions.notices(options, caller.environment()).forEach(context::printNote);
     OptionValues values = ForegroundJob.withDefaultName(options, options.operands().getFirst());
     try (LocalFiles files = new LocalFiles(caller, values, tasks)) {

@@ -86,7 +86,7 @@ final class SrunOptions {
                   "Fail unless resources are free within SECONDS (default: 1).")
               .env("SLURM_IMMEDIATE"),
           value("--jobid", "ID", "Name the enclosing job. For another job, use 'mosq exec'."),
-          value("-r, --relative", "N", "Start on the job's node N, which must be 0."),
+          value("-r, --relative", "N", "Skip the job's first N nodes."),
           value(
                   "--cpu-bind, --cpu_bind",
                   "TYPE",

@@ -2,6 +2,7 @@ package dev.mosey.tools.slurm.step;
 
 import dev.mosey.protocol.attach.StepPlanner;
 import dev.mosey.protocol.job.ByteText;
+import dev.mosey.protocol.job.NodeLayout;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Help;
@@ -96,9 +97,15 @@ public final class SrunPlanner implements StepPlanner {
     if (!jobOnly.isEmpty()) {
       plan.note("ignoring options that apply only to a new job: " + String.join(" ", jobOnly));
     }
-    StepResources resources = new StepResources(values, environment);
-    TaskSettings.addTo(plan, values, resources.tasks(), placeholderValues(values, environment));
-    resources.addTo(plan);
+    if (environment.containsKey(NodeLayout.VARIABLE)) {
+      MultiNodeStep step = new MultiNodeStep(values, environment);
+      TaskSettings.addTo(plan, values, step.tasks(), placeholderValues(values, environment));
+      step.addTo(plan);
+    } else {
+      StepResources resources = new StepResources(values, environment);
+      TaskSettings.addTo(plan, values, resources.tasks(), placeholderValues(values, environment));
+      resources.addTo(plan);
+    }
     return plan.put("command", arguments.size() - values.operands().size())
         .put("directory", values.text("chdir"))
         .set("SLURM_JOB_NAME", values.text("job-name"))

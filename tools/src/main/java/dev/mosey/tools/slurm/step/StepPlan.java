@@ -13,6 +13,9 @@ import dev.mosey.tools.output.Table;
  *   tasks, gpus_per_task             the number of tasks, and the GPUs that each sees (0: all)
  *   cpus, memory_mb, gpus            the resources to reserve, unless overlap is set
  *   job_cpus, job_memory_mb, job_gpus
+ *   node                             in a multi-node job: NAME CPUS MB GPUS TASKS-MAX REQUIRED
+ *   nodes, task_cpus, task_...       the step's number of nodes; further resources for each task
+ *   set_tasks_per_node, exact        whether to set SLURM_TASKS_PER_NODE, and SLURM_CPUS_ON_NODE
  *   queue_seconds, limit_seconds     the longest time to wait for resources, and to run
  *   straggler_seconds                the time that tasks may run after the first has exited
  *   input, output, error             file patterns in which only %s, %t and %% remain

@@ -1,5 +1,6 @@
 package dev.mosey.tools.slurm.step;
 
+import dev.mosey.protocol.job.NodeLayout;
 import dev.mosey.tools.slurm.option.OptionValues;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +70,9 @@ record StreamMode(String text) {
 
   private static String replacement(String letter, int width, Map<String, String> variables) {
     String job = variables.getOrDefault("SLURM_JOB_ID", "");
+    if (letter.matches("[Nn]") && variables.containsKey(NodeLayout.VARIABLE)) {
+      return "%" + width + letter; // Each node fills in its own value.
+    }
     return switch (letter) {
       case "A" -> pad(variables.getOrDefault("SLURM_ARRAY_JOB_ID", job), width);
       case "a" -> pad(variables.getOrDefault("SLURM_ARRAY_TASK_ID", NO_ARRAY_INDEX), width);

@@ -34,9 +34,7 @@ final class TaskSettings {
       throw Failure.usage(
           "a step can have at most " + TASKS_MAX + " tasks", "submit an array with 'sbatch -a'");
     }
-    if (!values.text("relative", "0").equals("0")) {
-      throw values.unsupported("relative", "a job has only node 0", /* hint= */ null);
-    }
+
     String mpi = values.text("mpi", "pmi2");
     if (!mpi.matches("none|pmi2|pmix(_v\\d)?|openmpi|cray_shasta")) {
       throw values.invalid("mpi", "expected none, pmi2, pmix or list");

@@ -124,4 +124,31 @@ class SrunPlannerTest {
                       ".*(PMI_|_MSG).*|SLURM_(CONF|DEBUG_FLAGS|DIST_PLANESIZE|TEST_EXEC)"));
     }
   }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          true                       | tasks=3; nodes=2; node=a 4 90 1 2 0; node=b 2 90 1 1 0
+          -n1 true                   | nodes=1; task_cpus=2
+          -n1 -w b true              | node=a 4 90 1 0 0; node=b 2 90 1 1 1
+          -n6 true                   | node=a 4 90 1 4 0; node=b 2 90 1 2 0
+          -n1 -c3 true               | node=b 2 90 1 0 0
+          --ntasks-per-node=1 true   | tasks=2
+          -n2 --gpus-per-task=1 true | task_gpus=1; node=a 4 90 1 1 0
+          -o %N-%2n true             | output=%0N-%2n
+          -N1 -n1 -r1 orted          | overlap=1; node=a 4 90 1 0 0
+          -n7 true                   | exit=1
+          -N3 true                   | exit=1
+          -w c true                  | exit=1
+          --mem=91 true              | exit=1
+          --gpus-per-task=1 true     | exit=1
+          -n1 -w b --pty sh          | exit=2
+          """)
+  void limitsTheTasksOnEachNode(String arguments, String fields) {
+    String job = " SLURM_NTASKS=3 SLURM_CPUS_PER_TASK=2 MOSEY_STEP_NODES=a:2:4:90:1,b:1:2:90:1";
+    assertThat(reply("step-1 " + arguments.split(" ").length + " " + arguments + job))
+        .contains(fields.split("; "));
+  }
 }

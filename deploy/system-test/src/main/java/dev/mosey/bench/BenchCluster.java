@@ -40,9 +40,10 @@ final class BenchCluster implements AutoCloseable {
   }
 
   /** Starts one node that reports this many cores, whatever the machine has. */
-  static BenchCluster withOneNode(Path distribution, int cores) throws IOException {
+  static BenchCluster withCores(Path distribution, int nodes, int cores) throws IOException {
     String count = Integer.toString(cores);
-    return new BenchCluster(distribution, 1, Map.of("MOSD_LOAD_CORES", count, "MOSD_SLOTS", count));
+    return new BenchCluster(
+        distribution, nodes, Map.of("MOSD_LOAD_CORES", count, "MOSD_SLOTS", count));
   }
 
   private BenchCluster(Path distribution, int nodeCount, Map<String, String> settings)

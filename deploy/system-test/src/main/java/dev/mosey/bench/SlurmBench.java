@@ -26,9 +26,14 @@ final class SlurmBench {
 
   private static final Map<String, String> SUITE_LABELS =
       Map.of(
-          "scripts", "twelve scripts",
-          "make", "a makefile's 25 programs by srun",
-          "snakemake", "a Snakefile's 25 jobs");
+          "scripts",
+          "twelve scripts",
+          "wide",
+          "five two-node jobs by srun",
+          "make",
+          "a makefile's 25 programs by srun",
+          "snakemake",
+          "a Snakefile's 25 jobs");
 
   private final BenchCluster cluster;
   private final Path distribution;
@@ -66,6 +71,7 @@ final class SlurmBench {
         bench.warmUp("make");
         bench.compare("make", ", warm", slurm, WARM_ROUNDS);
       }
+      bench.compare("wide", "", slurm, quick ? 1 : WARM_ROUNDS);
       bench.compare("snakemake", "", slurm, rounds);
     } finally {
       slurm.ifPresent(SlurmCluster::close);
@@ -117,11 +123,11 @@ final class SlurmBench {
                     samples.median(),
                     "s",
                     rounds)));
-    if (slurm.isPresent() && suite.equals("make")) {
+    if (slurm.isPresent() && suite.matches("make|wide")) {
       double ratio = times.get("").median() / times.get(BASELINE).median();
       report.add(
           new BenchResult(
-              NAME, "make: time relative to Slurm" + suffix, ratio, "x", "< 1", rounds));
+              NAME, suite + ": time relative to Slurm" + suffix, ratio, "x", "< 1", rounds));
     }
     if (slurm.isPresent()) {
       report.add(

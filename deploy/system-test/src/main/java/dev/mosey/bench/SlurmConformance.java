@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * Runs cases for options, job steps, filters, signals and output formats on equal one-node clusters
- * of Slurm and Mosey. Slurm supplies the expected output. See {@code slurm-cases.sh}.
+ * Runs cases for options, job steps, filters, signals and output formats on equal clusters of Slurm
+ * and Mosey. Slurm supplies the expected output. See {@code slurm-cases.sh}.
  */
 final class SlurmConformance {
   private static final List<String> TOPICS = List.of("options", "steps", "listings");
@@ -33,14 +33,20 @@ final class SlurmConformance {
    * Reports the number of differing cases per topic, and prints the differences. Requires Slurm.
    */
   static void run(Path distribution, BenchReport report) throws IOException, InterruptedException {
-    try (BenchCluster mosey = BenchCluster.withOneNode(distribution, CORES)) {
+    run(distribution, report, 1, TOPICS);
+    run(distribution, report, 3, List.of("nodes"));
+  }
+
+  private static void run(Path distribution, BenchReport report, int nodes, List<String> topics)
+      throws IOException, InterruptedException {
+    try (BenchCluster mosey = BenchCluster.withCores(distribution, nodes, CORES)) {
       SlurmCluster slurm =
           SlurmCluster.start(
                   Files.createTempDirectory("mosey-bench-slurm-"), mosey.nodeNames(), CORES)
               .orElseThrow();
       try {
-        for (String topic : TOPICS) {
-          report.step("comparing " + topic + ", topic", TOPICS.indexOf(topic) + 1, TOPICS.size());
+        for (String topic : topics) {
+          report.step("comparing " + topic + ", topic", topics.indexOf(topic) + 1, topics.size());
           report.add(new SlurmConformance(mosey, slurm, distribution).compare(topic));
         }
       } finally {

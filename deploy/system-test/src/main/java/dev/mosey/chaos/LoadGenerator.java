@@ -73,6 +73,8 @@ final class LoadGenerator implements Runnable {
           Kind.SUSPENDING,
           Kind.EXTENDING,
           Kind.EXTENDING,
+          Kind.MULTI_NODE,
+          Kind.MULTI_NODE,
           Kind.FAILING,
           Kind.FILES);
 
@@ -334,6 +336,11 @@ final class LoadGenerator implements Runnable {
         command.addAll(0, List.of("env", WitnessLog.SUSPENDS_VARIABLE));
         request.remove("lease_seconds");
         request.put("move", kind == Kind.SUSPENDING ? "restart" : "never");
+      }
+      case MULTI_NODE -> {
+        command.addAll(0, List.of("srun", "-Q", "-N1", "-n1", "-r1"));
+        request.put("options", Map.of("nodes", "2"));
+        request.put("retries", FULL_DISK_RETRIES);
       }
       case ONCE -> {
         request.put("move", "never");

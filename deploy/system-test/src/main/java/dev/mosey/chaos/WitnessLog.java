@@ -102,6 +102,8 @@ final class WitnessLog {
     LIVE,
     /** Runs at most once, and is lost if its host fails. */
     ONCE,
+    /** Has two nodes, and runs as a job step on the second. */
+    MULTI_NODE,
     /** Always fails after its last step, and is retried. */
     FAILING,
     /** Receives its script as an input file and returns its output as a result file. */

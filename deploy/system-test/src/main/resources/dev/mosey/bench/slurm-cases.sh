@@ -1,7 +1,7 @@
 #!/bin/bash
 # Usage: slurm-cases.sh FILE CASE
 # Runs the function CASE of FILE in the current directory, with the Slurm commands on the PATH.
-# The cluster has one node, $NODE, with four CPUs, in the partition $PARTITION. A case must print
+# The nodes, of which $NODE is the first, have four CPUs, in the partition $PARTITION. A case must print
 # the same under Slurm and Mosey, so it prints no job IDs or times. Stderr is not compared.
 
 # await COMMAND...: polls until the command succeeds, and aborts the case after two minutes.

@@ -140,6 +140,9 @@ public record JobNetwork(NodeName self, SequencedMap<String, InetAddress> addres
         || environment.keySet().stream().anyMatch(JobNetwork::choosesInterfaces)) {
       return;
     }
+    // Open MPI 5's launcher refuses to use only the loopback interface.
+    List<String> variables =
+        first.isLoopbackAddress() ? INTERFACE_VARIABLES.subList(0, 1) : INTERFACE_VARIABLES;
     IntStream.iterate(
             PREFIX_LENGTH_MAX, length -> length >= PREFIX_LENGTH_MIN, length -> length - 1)
         .mapToObj(length -> new Subnet(first.getHostAddress(), length))
@@ -149,8 +152,6 @@ public record JobNetwork(NodeName self, SequencedMap<String, InetAddress> addres
                     .map(InetAddress::getHostAddress)
                     .allMatch(subnet::contains))
         .findFirst()
-        .ifPresent(
-            subnet ->
-                INTERFACE_VARIABLES.forEach(name -> environment.put(name, subnet.toString())));
+        .ifPresent(subnet -> variables.forEach(name -> environment.put(name, subnet.toString())));
   }
 }

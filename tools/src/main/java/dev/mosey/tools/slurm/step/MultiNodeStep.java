@@ -137,7 +137,7 @@ final class MultiNodeStep {
       plan.set("SLURM_NTASKS", tasks())
           .set("SLURM_NPROCS", tasks())
           .set("SLURM_NNODES", spread.nodesMin())
-          .flag("set_tasks_per_node", tasks() > 1);
+          .flag("set_tasks_per_node", true);
     }
     plan.note(spread.notice())
         .put("nodes", spread.nodesMin())

@@ -30,6 +30,8 @@ final class SlurmBench {
           "twelve scripts",
           "wide",
           "five two-node jobs by srun",
+          "wide-batch",
+          "from sbatch -N2 until both tasks have run",
           "make",
           "a makefile's 25 programs by srun",
           "snakemake",
@@ -70,8 +72,10 @@ final class SlurmBench {
       if (!quick) {
         bench.warmUp("make");
         bench.compare("make", ", warm", slurm, WARM_ROUNDS);
+        bench.warmUp("wide");
       }
       bench.compare("wide", "", slurm, quick ? 1 : WARM_ROUNDS);
+      bench.compare("wide-batch", "", slurm, quick ? 1 : WARM_ROUNDS);
       bench.compare("snakemake", "", slurm, rounds);
     } finally {
       slurm.ifPresent(SlurmCluster::close);
@@ -123,7 +127,7 @@ final class SlurmBench {
                     samples.median(),
                     "s",
                     rounds)));
-    if (slurm.isPresent() && suite.matches("make|wide")) {
+    if (slurm.isPresent() && suite.matches("make|wide.*")) {
       double ratio = times.get("").median() / times.get(BASELINE).median();
       report.add(
           new BenchResult(

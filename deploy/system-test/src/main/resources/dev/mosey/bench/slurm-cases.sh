@@ -32,7 +32,7 @@ is_idle() {
 # batch ARG...: submits a job, waits for it and prints its output.
 batch() {
   local id
-  id=$(sbatch --parsable -o "$PWD/batch-%j.out" "$@") || return
+  id=$(sbatch --parsable -o "$PWD/batch-%A.out" "$@") || return
   await finished "$id"
   cat "batch-$id.out"
 }

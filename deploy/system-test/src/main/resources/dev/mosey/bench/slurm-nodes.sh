@@ -36,7 +36,7 @@ case_streams_and_status() {
 echo data | srun -l cat | sort
 echo data | srun -l -i 2 cat
 srun -o 'out-%n-%t' printenv SLURMD_NODENAME; grep . out-*
-srun -o all printenv SLURM_PROCID; sort all
+srun -o ranks printenv SLURM_PROCID; sort ranks
 srun sh -c 'exit $((SLURM_PROCID * 2))'; echo $?
 srun -N4 true || echo refused
 srun -w other true || echo refused

@@ -1,5 +1,5 @@
 #!/bin/bash
-# slurm.sh scripts|make|wide|snakemake: does work by Slurm's commands in an empty folder, and prints what came of it: the same whoever's
+# slurm.sh scripts|make|wide|wide-batch|snakemake: does work by Slurm's commands in an empty folder, and prints what came of it: the same whoever's
 # commands are first on the PATH. What may differ, as numbers of jobs and names of nodes, is left out.
 set -u
 
@@ -203,6 +203,7 @@ case ${1-} in
   scripts) scripts ;;
   make) by_make ;;
   wide) for _ in 1 2 3 4 5; do srun -Q -N2 printenv SLURM_PROCID | sort; done ;;
+  wide-batch) mkfifo started && sbatch -Q -N2 --wrap 'srun printenv SLURM_PROCID >started' && sort started ;;
   snakemake) by_snakemake ;;
-  *) echo "usage: slurm.sh scripts|make|wide|snakemake" >&2; exit 2 ;;
+  *) echo "usage: slurm.sh scripts|make|wide|wide-batch|snakemake" >&2; exit 2 ;;
 esac

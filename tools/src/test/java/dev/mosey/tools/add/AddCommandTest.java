@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.protocol.key.InvitationLine;
 import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.key.KeyMaterial;
+import dev.mosey.protocol.option.Help;
 import dev.mosey.tools.CliRunner.CliResult;
 import dev.mosey.tools.TestKeys;
 import dev.mosey.tools.ToolTestBase;
@@ -32,7 +33,7 @@ class AddCommandTest extends ToolTestBase {
       """
       #!/bin/sh
       case $1 in
-        --version) echo "moskey of Mosey 0.2" ;;
+        --version) echo "moskey of Mosey %s" ;;
         show) cat "$HOME/key" 2>/dev/null ;;
         join)
           read -r line
@@ -48,7 +49,9 @@ class AddCommandTest extends ToolTestBase {
   @BeforeEach
   void install() throws IOException {
     writeScript("programs/ssh", fakeSshScript(directory));
-    writeScript("mosey/bin/moskey", MOSKEY);
+    writeScript(
+        "mosey/bin/moskey",
+        MOSKEY.replace("%s", String.valueOf(Help.class.getPackage().getImplementationVersion())));
     writeScript(
         "mosey/bin/mosixd", "#!/bin/sh\n[ $1 != status ] || cat \"$HOME/nodes\" 2>/dev/null\n");
     writeScript("mosey/bin/mos_checkconf", "#!/bin/sh\n! cat \"$HOME/invalid\" 2>/dev/null\n");

@@ -126,7 +126,7 @@ class ScriptTest extends ToolTestBase {
   @ParameterizedTest
   @CsvSource({"UTF-8, false", "UTF-8, true", "UTF-16LE, true", "UTF-16BE, true", "UTF-16LE, false"})
   void convertsWindowsScriptToUnixFormat(String encoding, boolean hasBom) throws IOException {
-    String script = "#!/usr/bin/python3\n#MOSEY --name Größe\nprint('Größe')\n";
+    String script = "#!/bin/sh\n#MOSEY --name Größe\necho Größe\n";
     String windowsText = (hasBom ? "\ufeff" : "") + script.replace("\n", "\r\n");
     Files.write(directory.resolve("job.py"), windowsText.getBytes(Charset.forName(encoding)));
     node.on("HEAD /blobs/" + sha256(script), 200, "");

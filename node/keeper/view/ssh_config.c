@@ -23,6 +23,7 @@ static void cover_file(const char *name, const char *copies) {
   snprintf(copy, sizeof copy, "%s/ssh-%s", copies, name);
   /* ssh would reject a file that everyone can write outside the namespace too. */
   if (stat(path, &file) < 0 || !S_ISREG(file.st_mode) || file.st_uid == getuid() || (file.st_mode & S_IWOTH)) return;
+  unlink(copy); /* "mosq exec" uses the directory of its task, whose mount keeps the earlier copy */
   int in = open(path, O_RDONLY | O_CLOEXEC), out = open(copy, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
   if (in >= 0 && out >= 0 && sendfile(out, in, NULL, (size_t)file.st_size) == file.st_size) mount(copy, path, NULL, MS_BIND, NULL);
   if (in >= 0) close(in);

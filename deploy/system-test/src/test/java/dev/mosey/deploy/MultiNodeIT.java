@@ -209,6 +209,8 @@ class MultiNodeIT {
                 for rank in 0 1 2; do sh await running$rank; done; pwd
                 """)
             .getFirst();
+    assertThat(run("beta", "mosq exec faults -- srun --overlap hostname"))
+        .containsExactlyInAnyOrderElementsOf(NODES);
     run("beta", "mosixd restart");
     run(
         "alpha",

@@ -209,8 +209,9 @@ final class CommandLauncher {
                 ? mountedFiles.command(directory, input, isLive, program)
                 : HostMount.commandWithoutMount(directory, isLive ? input : null, isLive, program));
     command.addAll(1, snapshotOptions());
-    if (network != null) {
-      command.add(1, "-n" + services.node() + ":" + request.visiblePath(request.directory()));
+    String networkDirectory = StepEnvironment.networkDirectory(request);
+    if (networkDirectory != null) {
+      command.add(1, "-n" + services.node() + ":" + networkDirectory);
     }
     return command;
   }
@@ -218,7 +219,7 @@ final class CommandLauncher {
   private boolean usesView() {
     return mountedFiles != null
         || request.snapshot() != null
-        || request.spec().options().layout() != null;
+        || StepEnvironment.networkDirectory(request) != null;
   }
 
   private List<String> snapshotOptions() {

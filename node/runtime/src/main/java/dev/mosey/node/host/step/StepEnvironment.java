@@ -71,4 +71,20 @@ public final class StepEnvironment {
     Path program = Path.of(System.getProperty("mosey.home", ""), "lib/node/native/mosd-step");
     return List.of(request.visiblePath(program).toString(), "--mosey-agent");
   }
+
+  /**
+   * Returns the directory with the {@link JobNetwork} files of the task, or of the task that {@code
+   * mosq exec} joins; null if that task has a single node.
+   */
+  public static String networkDirectory(WorkloadRequest request) {
+    JobSpec spec = request.spec();
+    if (spec.attached() != null && spec.attached().beside() != null) {
+      return request.environment().containsKey(ATTEMPT)
+          ? request.environment().get(DIRECTORY)
+          : null;
+    }
+    return spec.options().layout() == null
+        ? null
+        : request.visiblePath(request.directory()).toString();
+  }
 }

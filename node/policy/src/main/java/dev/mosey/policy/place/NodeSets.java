@@ -81,7 +81,7 @@ public final class NodeSets {
                 case 1 -> "only 1 is";
                 default -> "only " + nodes.size() + " are";
               }
-              + " suitable");
+              + " up and suitable");
     }
     List<Choice> choices =
         nodes.stream()

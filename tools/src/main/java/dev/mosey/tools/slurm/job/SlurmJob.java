@@ -187,7 +187,7 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
       case DEPENDENCY -> "Dependency";
       case ARRAY_LIMIT -> "JobArrayTaskLimit";
       case USER_LIMIT -> "AssociationResourceLimit";
-      case UNSCHEDULABLE, NODE_UNSUITABLE -> "BadConstraints";
+      case UNSCHEDULABLE, NODE_UNSUITABLE -> nodeCount() > 1 ? "ReqNodeNotAvail" : "BadConstraints";
       case NODE_CLOSED, NODE_EXCLUDED, NODE_FAILING, NO_DIRECTORY, NO_USER, NO_SPACE ->
           "ReqNodeNotAvail";
       case OTHER -> inferPendingReason();

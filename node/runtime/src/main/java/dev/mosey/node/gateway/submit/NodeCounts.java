@@ -87,9 +87,9 @@ final class NodeCounts {
   /** Warns if a job that named no node count has several, because a plain command uses only one. */
   String notice(JobSpec spec) {
     return min == 1 && spec.options().isMultiNode() && !spec.command().getFirst().equals("srun")
-        ? "no single node can hold the job, so it needs  "
+        ? "no single node can hold the job, so it needs "
             + spec.options().nodeCount()
-            + "; only srun and mpirun start tasks on the other nodes"
+            + " nodes; only srun and mpirun start tasks on the other nodes"
         : null;
   }
 

@@ -219,6 +219,16 @@ class SbatchOptionsTest extends ToolTestBase {
   }
 
   @Test
+  void omitsOnlyAnOptionalNodeCountForAnOlderNode() {
+    node.on("HEAD /blobs/*", "").on("POST /jobs", 400, "{}");
+    cli.run("sbatch -n 4 --wrap true");
+    assertThat(body().has("options")).isFalse();
+    assertThat(body().get("resources").text("cores")).isEqualTo("4");
+    cli.run("sbatch -N 2-3 -n 4 --wrap true");
+    assertThat(body().get("options").text("nodes")).isEqualTo("2-3");
+  }
+
+  @Test
   void reportsConflictingMemoryOptions() throws IOException {
     assertThat(submit("--mem=1G --mem-per-cpu=5").err()).contains("ignoring --mem-per-cpu=5");
     assertThat(body().get("resources").text("memory_mb")).isEqualTo("1024");

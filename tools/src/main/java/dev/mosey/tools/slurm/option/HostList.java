@@ -36,6 +36,9 @@ public final class HostList {
       if (entry.contains("[") || entry.contains("]")) {
         throw invalid(text, "unmatched or empty brackets");
       }
+      if (entry.length() > NAME_LENGTH_MAX) {
+        throw invalid(text, "a name is too long");
+      }
       if (names.size() == NAMES_MAX) {
         throw invalid(text, "more than " + NAMES_MAX + " names");
       }

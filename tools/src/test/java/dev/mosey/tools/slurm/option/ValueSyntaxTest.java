@@ -55,6 +55,12 @@ class ValueSyntaxTest {
     assertThatThrownBy(() -> HostList.expand(text)).isInstanceOf(Failure.class);
   }
 
+  @Test
+  void rejectsHostNameWithLongSuffix() {
+    assertThatThrownBy(() -> HostList.expand("n[1-9]" + "x".repeat(300)))
+        .hasMessageEndingWith("a name is too long");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = ';',

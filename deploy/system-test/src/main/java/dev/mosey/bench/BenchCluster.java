@@ -39,7 +39,7 @@ final class BenchCluster implements AutoCloseable {
     this(distribution, nodeCount, Map.of());
   }
 
-  /** Starts one node that reports this many cores, whatever the machine has. */
+  /** Starts nodes that each report this many cores, whatever the machine has. */
   static BenchCluster withCores(Path distribution, int nodes, int cores) throws IOException {
     String count = Integer.toString(cores);
     return new BenchCluster(

@@ -42,7 +42,7 @@ public final class Sbatch {
                     + " the script's first command. SBATCH_* variables override these lines, and"
                     + " the command line overrides both. The job is named after the script, and"
                     + " gets the usual SLURM_* variables.",
-                "Each job or array task runs on a single node. Partitions correspond to node"
+                "A job gets the fewest nodes that its options allow. Partitions correspond to node"
                     + " labels; the default partition 'mosey' contains all nodes.",
                 "SLURM_UMASK sets the job's umask, and SLURM_EXIT_ERROR replaces the exit status of"
                     + " a failed submission. SLURM_CONF, SLURM_DEBUG_FLAGS and"

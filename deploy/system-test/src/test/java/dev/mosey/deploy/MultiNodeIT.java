@@ -177,13 +177,21 @@ class MultiNodeIT {
         """
         for n in 4 5 9; do salloc -Q -n $n printenv SLURM_JOB_NUM_NODES; done
         mosq submit --nodes 3 --follow -- srun hostname | grep -v '[.]' | sort | xargs
-        sbatch -n13 -J never --wrap true 2>&1 | grep -o 'needs 4 nodes'; scancel -n never
+        sbatch -n13 -J never --wrap true 2>&1 | grep -oE 'so it needs . nodes|only . are up' | sort
+        scancel -n never
         mosq submit --nodes 2 --move restart -- true; echo refused $?
         mosq submit --nodes 3 --wait -- ./typo >&2; echo typo $?
         """;
     assertThat(run("alpha", script))
         .containsExactly(
-            "1", "2", "3", "alpha beta gamma", "needs 4 nodes", "refused 1", "typo 127");
+            "1",
+            "2",
+            "3",
+            "alpha beta gamma",
+            "only 3 are up",
+            "so it needs 4 nodes",
+            "refused 1",
+            "typo 127");
   }
 
   @Test

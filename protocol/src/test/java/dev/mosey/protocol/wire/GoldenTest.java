@@ -53,6 +53,11 @@ class GoldenTest {
       String name = "wire/" + WireMessage.nameOf(message).replace('/', '-');
       samples.add(new Sample(name, WireMessage.class, message));
     }
+    samples.add(
+        new Sample(
+            "wire/order-time-limit",
+            Orders.Order.class,
+            GoldenSamples.of(Orders.Order.TimeLimit.class)));
     for (Class<?> view :
         List.of(
             JobView.class,

@@ -1,5 +1,6 @@
 package dev.mosey.policy.home;
 
+import static dev.mosey.policy.place.PlacementFixtures.onlyHost;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.BalancePolicy;
@@ -241,11 +242,10 @@ class ClusterFairShareTest {
     ReservationRequests.Request request =
         home.reservationRequests.nextRequest(name, matches.blockedHeads(), capacities).orElse(null);
     if (home.reservedHost != null
-        && (request == null
-            || !request.shares().keySet().iterator().next().equals(home.reservedHost))) {
+        && (request == null || !onlyHost(request).equals(home.reservedHost))) {
       node(home.reservedHost).reservation.setRequest(name, null, nowMillis);
     }
-    home.reservedHost = request == null ? null : request.shares().keySet().iterator().next();
+    home.reservedHost = request == null ? null : onlyHost(request);
     if (request != null) {
       QueueHead head = request.head();
       long waitedMillis = now().epochMillis() - head.sinceMillis();
@@ -256,9 +256,7 @@ class ClusterFairShareTest {
               head.priority(),
               waitedMillis,
               head.spec().user());
-      node(request.shares().keySet().iterator().next())
-          .reservation
-          .setRequest(name, message, nowMillis);
+      node(onlyHost(request)).reservation.setRequest(name, message, nowMillis);
     }
   }
 

@@ -238,8 +238,7 @@ class BackfillTest {
     Optional<ReservationRequests.Request> reservationRequest =
         home.reservationRequests.nextRequest(
             home.name, matches.blockedHeads(), hosts.stream().map(this::capacityOf).toList());
-    NodeName targetHost =
-        reservationRequest.map(made -> made.shares().keySet().iterator().next()).orElse(null);
+    NodeName targetHost = reservationRequest.map(PlacementFixtures::onlyHost).orElse(null);
     boolean changed = false;
     for (Host host : hosts) {
       NodeName name = host.id.node();

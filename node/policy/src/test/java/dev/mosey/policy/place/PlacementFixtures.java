@@ -1,5 +1,7 @@
 package dev.mosey.policy.place;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
@@ -16,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Factory methods for queue heads and capacity offers. */
-final class PlacementFixtures {
+public final class PlacementFixtures {
   static final NodeName ALPHA = NodeName.of("alpha");
   static final NodeName BETA = NodeName.of("beta");
   static final NodeName GAMMA = NodeName.of("gamma");
@@ -89,5 +91,10 @@ final class PlacementFixtures {
             1_000,
             60_000);
     return new OfferedCapacity(state, slots, free, 0);
+  }
+
+  public static NodeName onlyHost(ReservationRequests.Request request) {
+    assertThat(request.shares()).hasSize(1);
+    return request.shares().keySet().iterator().next();
   }
 }

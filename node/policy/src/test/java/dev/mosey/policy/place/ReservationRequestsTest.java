@@ -32,11 +32,8 @@ class ReservationRequestsTest {
             .toList();
     return requests
         .nextRequest(ALPHA, List.of(head(1, 1, Resources.of(4, 0))), capacities)
+        .map(PlacementFixtures::onlyHost)
         .orElseThrow()
-        .shares()
-        .keySet()
-        .iterator()
-        .next()
         .value();
   }
 

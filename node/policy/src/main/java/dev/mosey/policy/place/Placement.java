@@ -179,7 +179,8 @@ public final class Placement {
     }
     int placedCount =
         spread(head, 0, taskCount, capacity -> capacity.fitCount(head.id(), head.spec()));
-    if (placedCount < taskCount) {
+    // A failure limit cancels only the tasks that the home still has.
+    if (placedCount < taskCount && head.spec().options().failuresMax() == 0) {
       placedCount +=
           spread(
               head,

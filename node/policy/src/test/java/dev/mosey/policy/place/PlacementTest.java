@@ -19,6 +19,8 @@ import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobOptions;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -515,7 +517,7 @@ class PlacementTest {
     assertThat(
             new ReservationRequests()
                 .nextRequest(ALPHA, List.of(large), List.of(olderCpuNode, compatibleNode)))
-        .map(made -> made.shares().keySet().iterator().next())
+        .map(PlacementFixtures::onlyHost)
         .contains(GAMMA);
   }
 
@@ -562,5 +564,14 @@ class PlacementTest {
               .keySet());
     }
     assertThat(hosts).hasSize(3);
+  }
+
+  @Test
+  void doesNotPrefetchArrayWithFailureLimit() {
+    JobSpec spec =
+        head(1, 9, ONE_CORE).spec().toBuilder().options(JobOptions.NONE.withFailuresMax(3)).build();
+    Matches matches =
+        match(List.of(head(1, spec, Set.of(), new Run(0, 8))), withPrefetch("alpha", 1, 4));
+    assertThat(tasksPerNode(matches)).containsOnly(Map.entry("alpha", 1));
   }
 }

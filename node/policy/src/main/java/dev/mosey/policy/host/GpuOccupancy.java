@@ -79,7 +79,11 @@ final class GpuOccupancy {
     guests.stream()
         .filter(Guest::bodyThere)
         .forEach(guest -> indicesByTask.compute(guest.id(), (_, _) -> indicesOf(guest, capacity)));
-    return new GpuUse(views, indicesByTask);
+    return new GpuUse(
+        views,
+        indicesByTask,
+        DeviceAllocator.unassignedPart(capacity.devices(), withheld(guests), guests)
+            .get(Resources.GPU));
   }
 
   /** Returns the indices of a guest's GPUs, separated by commas, or null if it has none. */

@@ -9,8 +9,10 @@ import java.util.Map;
  * A snapshot of a host's GPUs.
  *
  * @param indicesByTask the GPUs of each task that has some, separated by commas
+ * @param withheld the amount that neither tasks hold nor the host offers
  */
-public record GpuUse(List<GpuView> measured, Map<ProcessId, String> indicesByTask) {
+public record GpuUse(
+    List<GpuView> measured, Map<ProcessId, String> indicesByTask, double withheld) {
   /** A host without GPUs. */
-  public static final GpuUse NONE = new GpuUse(List.of(), Map.of());
+  public static final GpuUse NONE = new GpuUse(List.of(), Map.of(), 0);
 }

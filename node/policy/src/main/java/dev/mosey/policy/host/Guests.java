@@ -54,7 +54,10 @@ public record Guests(
             .mapToDouble(guest -> guest.demand() - Loads.demand(guest.spec().resources()))
             .sum();
     Resources reported =
-        gpus.measured().isEmpty() ? free : free.plus(GpuLoads.toResources(gpus.measured()));
+        gpus.measured().isEmpty()
+            ? free
+            : free.plus(GpuLoads.toResources(gpus.measured()))
+                .with(GpuLoads.WITHHELD, gpus.withheld());
     return cores == 0 ? reported : reported.with(Loads.UNDECLARED, cores);
   }
 }

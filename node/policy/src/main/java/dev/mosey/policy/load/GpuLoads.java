@@ -14,6 +14,9 @@ import java.util.Map;
 public final class GpuLoads {
   private static final String PREFIX = "device:";
 
+  /** The entry for the amount of GPUs that is neither allocated nor free. */
+  public static final String WITHHELD = PREFIX + "withheld";
+
   private GpuLoads() {}
 
   /** Returns the entries. Each value is raised by 1, because resources omit zeros. */

@@ -167,6 +167,7 @@ class DeviceAllocatorTest {
     host.handle(sample(90, 60), now);
     assertThat(host.gpuUse().measured()).singleElement().matches(GpuView::occupied);
     assertThat(host.freeResources().get("gpu")).as("not subtracted twice").isZero();
+    assertThat(host.gpuUse().withheld()).as("a task holds it").isZero();
     host.handle(
         new HostInput.WorkloadExited(id, 1, Exit.code(0), Report.OutputEnds.NONE, 1, true), now);
     host.handle(sample(90, 0), now);
@@ -178,6 +179,7 @@ class DeviceAllocatorTest {
     host.handle(
         new HostInput.WorkloadExited(next, 1, Exit.code(0), Report.OutputEnds.NONE, 1, true), now);
     assertThat(host.freeResources().get("gpu")).as("the memory's owner is unknown").isZero();
+    assertThat(host.gpuUse().withheld()).isOne();
     host.handle(sample(0, 0), now);
     assertThat(host.freeResources().get("gpu")).isOne();
     host.handle(sample(90, 0), now);

@@ -196,8 +196,9 @@ public final class NodesApi {
     boolean isUp = isSelf || node.reachable();
     BooksId books =
         isSelf ? localIdentity.books() : node.hello() == null ? null : node.hello().books();
+    Resources published = node.member() ? node.resources() : Resources.NONE;
     Map<String, Double> resources =
-        isSelf ? features.resources() : node.resources().withoutLabels().amounts();
+        isSelf ? features.resources() : published.withoutLabels().amounts();
     return new NodeView(
         node.name().value(),
         isUp ? "up" : "away",
@@ -228,7 +229,7 @@ public final class NodesApi {
         isSelf ? localState.migrationGainSummary() : null,
         isSelf ? loads.ages() : null,
         localState.excludedHosts().get(node.name()),
-        isSelf ? features.labels() : node.resources().labels(),
+        isSelf ? features.labels() : published.labels(),
         resources,
         isUp && report != null ? Mode.explain(report.mode()) : null,
         isSelf ? localState.marginFactor() : null,
@@ -249,7 +250,7 @@ public final class NodesApi {
     amounts.putIfAbsent(Resources.MEMORY_MB, (double) report.memoryTotalMb());
     amounts.replaceAll((name, total) -> total - report.free().get(name));
     amounts.computeIfPresent(
-        Resources.GPU, (_, amount) -> amount - GpuLoads.occupiedCount(report.free()));
+        Resources.GPU, (_, amount) -> amount - report.free().get(GpuLoads.WITHHELD));
     amounts.values().removeIf(amount -> amount <= 0 || report.running() == 0);
     return amounts;
   }

@@ -97,12 +97,7 @@ public final class NodeActionsApi {
   private CompletableFuture<ApiResponse> performAction(
       ApiRequest request, NodeName node, String action) {
     if (!clusterQueries.isSelf(node)) {
-      // The node finishes the migrations that are under way at the deadline before it replies.
-      return clusterQueries.forward(
-          node,
-          request,
-          NodeEvacuation.MOVE_TIMEOUT.plusSeconds(
-              parseOptions(request).deadlineSeconds().longValue()));
+      return forward(request, node, action);
     }
     return switch (action) {
       case "block" -> respondAfter(setMode(Mode.BLOCKED), "is blocked and accepts no new tasks");
@@ -140,6 +135,20 @@ public final class NodeActionsApi {
               "valid actions: stay nostay lstay nolstay block noblock isolate rejoin expel drain"
                   + " undrain shutdown restart forget backup setspeed adopt");
     };
+  }
+
+  private CompletableFuture<ApiResponse> forward(ApiRequest request, NodeName node, String action) {
+    // The node finishes the migrations that are under way at the deadline before it replies.
+    Duration timeout =
+        NodeEvacuation.MOVE_TIMEOUT.plusSeconds(
+            parseOptions(request).deadlineSeconds().longValue());
+    if (!action.equals("restart") && !action.equals("shutdown")) {
+      return clusterQueries.forward(node, request, timeout);
+    }
+    // A daemon that exits has no time to connect for its reply, so any other reply comes first.
+    return clusterQueries
+        .forward(node, ApiRequest.get(request.target()), Duration.ZERO)
+        .thenCompose(_ -> clusterQueries.forward(node, request, timeout));
   }
 
   private CompletableFuture<ApiResponse> trust(ApiRequest request) {

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,7 +31,11 @@ public final class PeerGateways {
 
   private final Transport transport;
   private final Duration timeout;
-  private final AtomicLong lastCallId = new AtomicLong();
+
+  /** Starts at random, because a reply to the previous daemon must not complete a new call. */
+  private final AtomicLong lastCallId =
+      new AtomicLong(ThreadLocalRandom.current().nextLong(1L << 52));
+
   private final Map<Long, CompletableFuture<ApiResponse>> pendingCalls = new ConcurrentHashMap<>();
 
   public PeerGateways(Transport transport, Duration timeout) {

@@ -225,6 +225,13 @@ class MultiNodeIT {
         "mosixd restart; cd " + directory + "; rm running*; touch first; sh await running2");
 
     testbed.machines().powerOff("gamma");
+    run(
+        "alpha",
+        """
+        mosq submit -J absent --on gamma -c 4 true
+        until mosq why absent | grep -q '^gamma.*unreachable'; do sleep 0.2; done
+        mosq cancel absent
+        """);
     run("gamma", "mosixd start");
 
     assertThat(run("alpha", "mosq wait faults >&2; grep -x '[a-z]*' " + directory + "/out | xargs"))

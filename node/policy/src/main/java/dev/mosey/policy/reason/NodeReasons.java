@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 /** Reasons why a node does not run a job. Callers show them next to the node's name. */
 public final class NodeReasons {
   public static final Reason CLOSED = new Reason(Cause.NODE_CLOSED, "not accepting guests");
+  public static final Reason UNREACHABLE = new Reason(Cause.NODE_CLOSED, "unreachable");
   public static final Reason EXCLUDED = new Reason(Cause.NODE_EXCLUDED, "excluded by the job");
   public static final Reason NOT_A_HOST = new Reason(Cause.NODE_UNSUITABLE, "does not run tasks");
 
@@ -29,7 +30,8 @@ public final class NodeReasons {
       new Reason(Cause.NODE_BUSY, "the job is exclusive, and other tasks are running");
   public static final Reason TOO_OLD =
       new Reason(
-          Cause.NODE_UNSUITABLE, "needs a newer Mosey for --exclusive or placeholders in --env");
+          Cause.NODE_UNSUITABLE,
+          "needs a newer Mosey for several nodes, --exclusive or placeholders in --env");
   public static final Reason TASK_FAILED_THERE =
       new Reason(Cause.NODE_FAILING, "the task has already failed on this node");
 

@@ -241,7 +241,7 @@ public final class ClusterLifecycle {
     MembershipView.Node node = view.nodes().get(name);
     return name.equals(dependencies.settings().name())
         ? dependencies.settings().machine().namedResources()
-        : node == null ? Resources.NONE : node.resources();
+        : node == null || !node.member() ? Resources.NONE : node.resources();
   }
 
   /**

@@ -4,10 +4,12 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import dev.mosey.node.cluster.address.PeerLocator;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.json.Json;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -34,6 +36,7 @@ public final class MemberFile {
    * @param hostName the host name of its machine, or null if unknown
    * @param hostOnly true if it lacks the home role, so that it has no jobs to lose
    * @param awaySinceMillis when it became unreachable, in epoch milliseconds, or 0
+   * @param resources the resources that it last published; older versions stored none
    */
   public record KnownMember(
       NodeName name,
@@ -41,9 +44,14 @@ public final class MemberFile {
       String storeId,
       String hostName,
       boolean hostOnly,
-      long awaySinceMillis) {
+      long awaySinceMillis,
+      Resources resources) {
+    public KnownMember {
+      resources = Objects.requireNonNullElse(resources, Resources.NONE);
+    }
+
     KnownMember withAwaySince(long millis) {
-      return new KnownMember(name, address, storeId, hostName, hostOnly, millis);
+      return new KnownMember(name, address, storeId, hostName, hostOnly, millis, resources);
     }
 
     PeerLocator.Peer toPeer() {

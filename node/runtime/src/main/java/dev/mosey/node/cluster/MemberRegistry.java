@@ -121,7 +121,8 @@ final class MemberRegistry {
                         storeId,
                         hostNameOf(name),
                         !member.hasRole(NodeSettings.HOME),
-                        /* awaySinceMillis= */ 0));
+                        /* awaySinceMillis= */ 0,
+                        PekkoConfig.parseResources(member.getRoles())));
               }
             });
     knownMembers.remove(self);
@@ -295,7 +296,8 @@ final class MemberRegistry {
             hello.books().storeId(),
             hello.details().hostName(),
             /* hostOnly= */ false,
-            /* awaySinceMillis= */ 0));
+            /* awaySinceMillis= */ 0,
+            Resources.NONE));
   }
 
   MembershipView view(boolean isMember, long nowMillis, List<Reason> connectivityProblems) {
@@ -328,7 +330,9 @@ final class MemberRegistry {
               reachable ? 0 : unreachableSinceMillis.getOrDefault(name, 0L),
               lastHello == null ? null : lastHello.hello(),
               member != null && member.hasRole(NodeSettings.HOME),
-              member == null ? Resources.NONE : PekkoConfig.parseResources(member.getRoles())));
+              member == null
+                  ? knownMembers.get(name).resources()
+                  : PekkoConfig.parseResources(member.getRoles())));
     }
     unreachableSinceMillis.keySet().retainAll(names);
     return new MembershipView(self, isMember, nodes, connectivityProblems);

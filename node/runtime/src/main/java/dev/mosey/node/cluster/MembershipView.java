@@ -41,8 +41,7 @@ public record MembershipView(
    *     reachable
    * @param hello its latest hello, or null if none has arrived
    * @param isHome true if it is a member with the home role
-   * @param resources its labels and total resources other than cores and memory; empty while it is
-   *     not a member
+   * @param resources its labels and total resources other than cores and memory, as last published
    */
   public record Node(
       NodeName name,

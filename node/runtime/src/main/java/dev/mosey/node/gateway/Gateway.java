@@ -276,6 +276,7 @@ public final class Gateway {
         dependencies.output(),
         new TaskInputs(dependencies.blobs().store()),
         software::withNote,
+        clusterQueries::nodes,
         blockingExecutor);
   }
 

@@ -7,6 +7,7 @@ import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.Hello;
 import java.util.List;
 import java.util.Optional;
@@ -85,7 +86,9 @@ class KnownMembersTest {
     assertThat(refusal(BETA, BETA_ADDRESS, "new")).isEqualTo(JoinReasons.nameReserved(BETA));
     assertThat(refusal(BETA, BETA_ADDRESS, "old")).isNull();
     assertThat(refusal(BETA, BETA_ADDRESS, "new", NodeName.of("gamma"))).isNull();
-    file.write(List.of(new MemberFile.KnownMember(BETA, BETA_ADDRESS, "old", null, true, 0)));
+    file.write(
+        List.of(
+            new MemberFile.KnownMember(BETA, BETA_ADDRESS, "old", null, true, 0, Resources.NONE)));
     assertThat(refusal(BETA, BETA_ADDRESS, "new")).isNull();
   }
 
@@ -102,5 +105,16 @@ class KnownMembersTest {
     assertThat(registry.hasMoved(helloOfDaemon("original", 2))).isTrue();
     assertThat(registry.hasMoved(helloOfDaemon("copy", 2))).isFalse();
     assertThat(registry.recordHello(helloOfDaemon("original", 0))).isFalse();
+  }
+
+  @Test
+  void remembersResourcesOfAbsentMember() {
+    assertThat(restart().view(true, 1, List.of()).nodes().get(BETA).resources())
+        .isEqualTo(Resources.NONE);
+    Resources large = Resources.NONE.with(Resources.NODE_CORES, 64);
+    file.write(
+        List.of(new MemberFile.KnownMember(BETA, BETA_ADDRESS, "old", null, true, 0, large)));
+    file.write(restart().membersToStore());
+    assertThat(restart().view(true, 1, List.of()).nodes().get(BETA).resources()).isEqualTo(large);
   }
 }

@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -67,7 +68,8 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
             .put(
                 "time_limit_seconds",
                 values.has("time")
-                    ? SlurmTimes.limitSeconds(values.source("time"), values.text("time"))
+                    ? Objects.requireNonNullElse(
+                        SlurmTimes.limitSeconds(values.source("time"), values.text("time")), 0L)
                     : null)
             .put("begin", begin(values, context.caller()))
             .put("hold", values.has("hold") ? true : null)
@@ -93,7 +95,7 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
       }
     }
     // The signal is still recorded, because an update may add a limit.
-    if (values.has("signal") && !fields.has("time_limit_seconds")) {
+    if (values.has("signal") && !(fields.number("time_limit_seconds") > 0)) {
       context.printNote(
           values.describe("signal") + " takes effect only if the job has a time limit (--time)");
     }

@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.query;
 
+import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.OutputPart;
 import dev.mosey.node.home.HomeView;
@@ -28,6 +29,7 @@ import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -36,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -52,6 +55,7 @@ public final class HomeReader implements JobReader {
   private final OutputStore output;
   private final TaskInputs inputs;
   private final UnaryOperator<JobView> addNote;
+  private final Supplier<Collection<MembershipView.Node>> members;
   private final Executor blockingExecutor;
 
   public HomeReader(
@@ -60,6 +64,7 @@ public final class HomeReader implements JobReader {
       OutputStore output,
       TaskInputs inputs,
       UnaryOperator<JobView> addNote,
+      Supplier<Collection<MembershipView.Node>> members,
       Executor blockingExecutor) {
     this.queries = queries;
     this.outlook = new QueueOutlook(queries);
@@ -67,6 +72,7 @@ public final class HomeReader implements JobReader {
     this.output = output;
     this.inputs = inputs;
     this.addNote = addNote;
+    this.members = members;
     this.blockingExecutor = blockingExecutor;
   }
 
@@ -409,7 +415,10 @@ public final class HomeReader implements JobReader {
               isRunningAndMovable
                   ? schedulerView.restoreRequirements(NodeName.of(view.host()), spec.get())
                   : pendingReason.map(PendingReason::requiredMachine).orElse(null);
-          return schedulerView.candidates(job, spec.get(), refusals, compatibility);
+          return TaskExplainer.withUnreachable(
+              schedulerView.candidates(job, spec.get(), refusals, compatibility),
+              spec.get(),
+              members.get());
         });
   }
 

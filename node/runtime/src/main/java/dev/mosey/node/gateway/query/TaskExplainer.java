@@ -2,10 +2,14 @@ package dev.mosey.node.gateway.query;
 
 import static java.time.temporal.ChronoUnit.SECONDS;
 
+import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.home.HomeView;
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.policy.home.queue.PendingReason;
 import dev.mosey.policy.place.PlacementObstacles;
+import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MoveView;
@@ -19,10 +23,14 @@ import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobOptions;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.load.LoadReport;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -128,6 +136,33 @@ public final class TaskExplainer {
         explanation.recoverySeconds(),
         explanation.figures(),
         stayReason);
+  }
+
+  /** Adds a row for each unreachable node, of which the scheduler knows nothing. */
+  static List<Candidate> withUnreachable(
+      List<Candidate> candidates, JobSpec spec, Collection<MembershipView.Node> members) {
+    Map<String, Candidate> rows = new LinkedHashMap<>();
+    candidates.forEach(row -> rows.put(row.node(), row));
+    Eligibility eligibility = Eligibility.of(spec);
+    for (MembershipView.Node node : members) {
+      if (!node.reachable()) {
+        Reason reason =
+            eligibility
+                .findObstacle(NodeProfile.named(node.name()))
+                .map(Eligibility.Obstacle::reason)
+                .orElse(NodeReasons.UNREACHABLE);
+        rows.putIfAbsent(
+            node.name().value(),
+            new Candidate(
+                node.name().value(),
+                /* could= */ false,
+                reason.text(),
+                /* lasting= */ true,
+                /* keptFor= */ null,
+                reason.cause()));
+      }
+    }
+    return List.copyOf(rows.values());
   }
 
   /** Appends a remark to the summary, if there is one. */

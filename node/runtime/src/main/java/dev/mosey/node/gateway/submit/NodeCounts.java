@@ -1,7 +1,10 @@
 package dev.mosey.node.gateway.submit;
 
+import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.policy.place.NodeSets;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.job.JobOptions;
@@ -10,6 +13,7 @@ import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.job.Resources;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -61,6 +65,18 @@ final class NodeCounts {
   /** True if the cluster's nodes decide the count. */
   boolean hasChoice(JobSpec spec) {
     return max > min && findConflict(spec) == null;
+  }
+
+  /** True if one node can hold the job, but every such node is unreachable. */
+  boolean awaitsLargeNode(JobSpec spec, Collection<MembershipView.Node> nodes) {
+    Eligibility eligibility = Eligibility.of(spec);
+    List<MembershipView.Node> large =
+        nodes.stream()
+            .filter(node -> node.resources().get(Resources.NODE_CORES) >= spec.resources().cores())
+            .filter(
+                node -> eligibility.allows(new NodeProfile.Member(node.name(), node.resources())))
+            .toList();
+    return min == 1 && !large.isEmpty() && large.stream().noneMatch(MembershipView.Node::reachable);
   }
 
   /** Adds nodes until the job fits. If the members are too few, it waits for more of their size. */

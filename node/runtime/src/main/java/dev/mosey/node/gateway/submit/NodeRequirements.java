@@ -31,6 +31,7 @@ final class NodeRequirements {
     }
     double cores =
         nodes.stream()
+            .filter(Node::member)
             .map(node -> new NodeProfile.Member(node.name(), node.resources()))
             .filter(Eligibility.of(spec)::allows)
             .map(node -> node.totalResources().get(Resources.NODE_CORES))

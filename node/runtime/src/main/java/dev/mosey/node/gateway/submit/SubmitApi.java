@@ -25,6 +25,7 @@ import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.place.HomeSelector;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.SubmitRequest;
@@ -175,7 +176,35 @@ public final class SubmitApi {
         .thenCompose(
             checkResult ->
                 sendToHome(request, submission, checkResult.spec())
-                    .thenApply(response -> withWarning(response, checkResult.warning())));
+                    .thenCompose(
+                        response ->
+                            timeLimitNotice(submission, response)
+                                .thenApply(
+                                    notice ->
+                                        withWarning(
+                                            response,
+                                            joinNotes(
+                                                    Optional.ofNullable(checkResult.warning()),
+                                                    notice)
+                                                .orElse(null)))));
+  }
+
+  /** Reports that the home has limited a job that explicitly requested no time limit. */
+  private CompletableFuture<Optional<String>> timeLimitNotice(
+      SubmitRequest submission, ApiResponse response) {
+    if (response.status() != 201 || !Objects.equals(submission.timeLimitSeconds(), 0.0)) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return jobs.find(ProcessId.parse(Json.parse(response.body(), SubmitResponse.class).id()))
+        .exceptionally(_ -> Optional.empty()) // The job has been accepted regardless.
+        .thenApply(
+            job ->
+                job.map(JobView::timeLimitSeconds)
+                    .map(
+                        seconds ->
+                            "the time limit is "
+                                + ExitReasons.formatLimit(Math.round(seconds * 1000))
+                                + ", the most that you may request (mosd.books.each-user.time)"));
   }
 
   /** Builds the job and collects the warnings for its submitter; blocks. */
@@ -191,6 +220,7 @@ public final class SubmitApi {
             currentTunes.partners());
     JobSpec sized =
         nodeCounts.hasChoice(submitted)
+                && !nodeCounts.awaitsLargeNode(result.spec(), clusterQueries.nodes())
             ? queries
                 .queryScheduler(view -> nodeCounts.widen(result.spec(), view::suitableNodes))
                 .join()

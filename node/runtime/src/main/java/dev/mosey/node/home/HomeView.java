@@ -602,4 +602,18 @@ public final class HomeView {
         .map(task -> task.host().node())
         .collect(Collectors.toSet());
   }
+
+  /** True if a placed task of the job started longer ago than its time limit. */
+  public boolean hasOverdueTask(long jobNumber) {
+    Job job = books.job(jobNumber);
+    return job != null
+        && job.taskStates().stream()
+            .filter(TaskState::isPlaced)
+            .anyMatch(
+                task -> {
+                  long limitMillis = job.specOf(task.position()).timeLimitMillis();
+                  return limitMillis > 0
+                      && view.runMillis(job, task.position(), now) >= limitMillis;
+                });
+  }
 }

@@ -19,6 +19,7 @@ import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.JobSpec;
@@ -165,20 +166,24 @@ public final class UpdateApi {
     if (limitMillis == update.base().timeLimitMillis()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    return queries
-        .queryHome(view -> view.hostsOf(update.job()))
-        .thenApply(
-            hosts ->
-                hosts.isEmpty() || Job.acceptsTimeLimit(update.base(), limitMillis)
-                    ? NodeRequirements.checkTimeLimitChange(
-                        update.spec(),
-                        clusterQueries.nodes().stream()
-                            .filter(
-                                node ->
-                                    hosts.contains(node.name())
-                                        && !clusterQueries.isSelf(node.name()))
-                            .toList())
-                    : Optional.of("running tasks with a longer time limit keep it"));
+    return queries.queryHome(
+        view ->
+            view.hasOverdueTask(update.job())
+                ? Optional.of(
+                    "a task has passed its earlier time limit; unless it was suspended for that"
+                        + " long, it is already being terminated")
+                : checkHosts(update, view.hostsOf(update.job())));
+  }
+
+  private Optional<String> checkHosts(BooksCommand.Update update, Set<NodeName> hosts) {
+    if (!hosts.isEmpty() && !Job.acceptsTimeLimit(update.base(), update.spec().timeLimitMillis())) {
+      return Optional.of("running tasks with a longer time limit keep it");
+    }
+    return NodeRequirements.checkTimeLimitChange(
+        update.spec(),
+        clusterQueries.nodes().stream()
+            .filter(node -> hosts.contains(node.name()) && !clusterQueries.isSelf(node.name()))
+            .toList());
   }
 
   private CompletableFuture<ApiResponse> apply(

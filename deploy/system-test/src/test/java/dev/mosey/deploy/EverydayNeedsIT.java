@@ -39,6 +39,7 @@ class EverydayNeedsIT {
   private static final String CONFIG =
       """
       mosd.slots = 4
+      mosd.books.each-user.time = 2h
       mosd.resource.gpu.devices = [GPU-a, GPU-b]
       mosd.processes.gpu { measure-every = 500ms, hide = true }
       """;
@@ -113,8 +114,10 @@ class EverydayNeedsIT {
                 $s -c 3 mosrun sh t nested
                 $s sh t later; mosq retry last -c 2; mosq logs -f last
                 sbatch -W -o t1 -n 2 -c 2 --wrap 'srun sh t rank; srun -n 1 -c 4 sh t wide
-                  srun -n 4 sh t narrow; export OMP_NUM_THREADS=5; srun -c 1 sh t script'
-                sbatch -W -o t2 -n 4 --wrap 'sh t tasks'; cat t1 t2
+                  srun -n 4 sh t narrow; OMP_NUM_THREADS=5; srun -c 1 sh t script'
+                sbatch -W -o t2 -n 4 --wrap 'sh t tasks'
+                sbatch -W -o t3 -n 2 -c 2 --wrap 'export OMP_NUM_THREADS=2; srun -c 1 sh t same'
+                cat t1 t2 t3
                 """))
         .contains(
             "plain=/;",
@@ -129,6 +132,7 @@ class EverydayNeedsIT {
             "wide=4/;",
             "narrow=1/;",
             "script=5/;",
+            "same=2/;",
             "tasks=/;");
   }
 
@@ -143,6 +147,20 @@ class EverydayNeedsIT {
         """);
     assertThat(run("mosq update long -t 1s || true")).contains("already run");
     run("touch end; mosq wait long");
+  }
+
+  @Test
+  void warnsOfTimeLimitsThatDoNotApply() {
+    assertThat(run("sbatch -t UNLIMITED --wrap true")).contains("each-user.time");
+    assertThat(run("sbatch --wrap true")).doesNotContain("each-user.time");
+    assertThat(
+            run(
+                """
+                mosq submit -J late --on beta -t 2s --grace 1m -- sh -c \\
+                  'trap "echo term" TERM; until [ -e late ]; do sleep 0.1; done'
+                await 'mosq logs late' ^term; mosq update late -t 1h; touch late
+                """))
+        .contains("already being terminated");
   }
 
   @Test

@@ -18,11 +18,15 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 
 /** Decides whether a job's tasks get {@link ThreadVariables}. */
 public record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecutor) {
   /** A script on a stalled mount does not delay the submission further. */
   private static final long TIMEOUT_SECONDS = 3;
+
+  private static final Pattern OWN_COUNT =
+      Pattern.compile("(?m)^[^#\\n]*\\bexport +OMP_NUM_THREADS=");
 
   /** Blocks. */
   JobSpec apply(SubmitRequest request, JobSpec spec) {
@@ -30,6 +34,9 @@ public record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecu
     SlurmSpec slurm = spec.slurm();
     boolean isExplicit = slurm == null ? setsCores(request) : slurm.cpusPerTask() != null;
     if (!isExplicit || spec.kind() != Kind.COMMAND || ThreadVariables.areOverridden(environment)) {
+      return spec;
+    }
+    if (slurm != null && exportsCountForSteps(spec)) {
       return spec;
     }
     // Otherwise each rank of a launcher would get the whole job's count.
@@ -57,10 +64,7 @@ public record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecu
 
   private boolean startsRanks(JobSpec spec, Map<String, String> environment) {
     try {
-      String script =
-          spec.script() == null
-              ? null
-              : blobs.readStart(spec.script(), ProgramFinder.SCRIPT_BYTES_MAX);
+      String script = readScript(spec);
       return users.callAs(
           spec.user(),
           () ->
@@ -72,5 +76,21 @@ public record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecu
     } catch (IOException | InvalidPathException unusable) {
       return true; // Without the variables, the job runs as it would outside Mosey.
     }
+  }
+
+  /** A step could not tell such a count from an equal default, and would replace it. */
+  private boolean exportsCountForSteps(JobSpec spec) {
+    try {
+      String code = Objects.requireNonNullElse(readScript(spec), String.join(" ", spec.command()));
+      return code.contains("srun") && OWN_COUNT.matcher(code).find();
+    } catch (IOException unreadable) {
+      return false;
+    }
+  }
+
+  private String readScript(JobSpec spec) throws IOException {
+    return spec.script() == null
+        ? null
+        : blobs.readStart(spec.script(), ProgramFinder.SCRIPT_BYTES_MAX);
   }
 }

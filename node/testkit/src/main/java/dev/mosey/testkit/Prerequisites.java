@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.stream.Stream;
 
 /** Skips a test that needs more than the README's packages and an ordinary account. */
 public final class Prerequisites {
@@ -44,5 +46,17 @@ public final class Prerequisites {
     } catch (IOException notInstalled) {
       return false;
     }
+  }
+
+  /** Skips the test on an older version of Linux. */
+  public static void assumeKernel(int major, int minor) {
+    int[] version =
+        Stream.of(System.getProperty("os.version").split("\\D+"))
+            .limit(2)
+            .mapToInt(Integer::parseInt)
+            .toArray();
+    assumeTrue(
+        Arrays.compare(version, new int[] {major, minor}) >= 0,
+        "needs Linux " + major + "." + minor);
   }
 }

@@ -19,6 +19,7 @@ public final class Errno extends RuntimeException {
   public static final int ENAMETOOLONG = 36;
   public static final int ENOSYS = 38;
   public static final int ELOOP = 40;
+  public static final int EOPNOTSUPP = 95;
   public static final int ESTALE = 116;
 
   private static final long serialVersionUID = 1;

@@ -22,6 +22,10 @@ public final class Flags {
   public static final int O_NOFOLLOW = IS_ARM ? 0100000 : 0400000;
   public static final int O_CLOEXEC = 02000000;
   public static final int O_PATH = 010000000;
+  public static final int O_TMPFILE = 020000000 | O_DIRECTORY;
+
+  public static final int STATX_BASIC_STATS = 0x7ff;
+  public static final int STATX_BTIME = 0x800;
 
   public static final int AT_FDCWD = -100;
   public static final int AT_SYMLINK_NOFOLLOW = 0x100;

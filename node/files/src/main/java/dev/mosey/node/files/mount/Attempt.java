@@ -27,8 +27,8 @@ final class Attempt {
 
   boolean isAttached;
 
-  /** False with a home of version 0.2.0, which takes whole pages of mapped files. */
-  boolean canMerge;
+  /** False with a home of version 0.2.0, which lacks the requests MERGE and TMPFILE. */
+  boolean hasCurrentServer;
 
   /** The {@link InodeTable#settledGeneration} when the attempt started. */
   long startGeneration;

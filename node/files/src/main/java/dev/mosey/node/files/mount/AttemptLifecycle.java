@@ -107,7 +107,7 @@ final class AttemptLifecycle {
           for (int i = 0; errno == 0 && i < exports.size(); i++) {
             updateExport(exports.get(i), Attributes.read(reply));
           }
-          attempt.canMerge = reply.hasMore();
+          attempt.hasCurrentServer = reply.hasMore();
           listings.barrier(callback);
         });
   }

@@ -1,6 +1,7 @@
 package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.wire.Attributes;
@@ -19,6 +20,7 @@ final class FuseDevice {
   private static final int OUT_HEADER_BYTES = 16;
   private static final int BUFFER_BYTES = TRANSFER_BYTES_MAX + 4096;
   private static final int ENTRY_BYTES = 128;
+  private static final int STATX_BYTES = 256;
   private static final long NANOS_PER_SECOND = 1_000_000_000;
   private static final long WATCHED_SECONDS = 86_400;
 
@@ -157,8 +159,29 @@ final class FuseDevice {
   }
 
   void replyAttributes(FuseRequest request, Inode inode) {
-    putAttributes(begin().putLong(attributeSeconds(inode)).putLong(0), inode.attributes);
+    ByteBuffer out = begin().putLong(attributeSeconds(inode)).putLong(0);
+    if (request.opcode == FuseRequest.STATX) {
+      putStatx(out.putLong(0).putLong(0), inode.attributes);
+    } else {
+      putAttributes(out, inode.attributes);
+    }
     send(request);
+  }
+
+  private void putStatx(ByteBuffer out, Attributes file) {
+    int end = out.position() + STATX_BYTES;
+    out.putInt(Flags.STATX_BASIC_STATS | (file.id().hasBirthTime() ? Flags.STATX_BTIME : 0));
+    out.putInt(4096).putLong(0); // block size, attributes
+    out.putInt(file.links()).putInt(user).putInt(group).putInt(file.mode());
+    out.putLong(file.id().inode()).putLong(file.size()).putLong(file.blocks()).putLong(0);
+    long[] times = {
+      file.accessedNanos(), file.id().birthNanos(), file.changedNanos(), file.modifiedNanos()
+    };
+    for (long time : times) {
+      out.putLong(Math.floorDiv(time, NANOS_PER_SECOND))
+          .putLong(Math.floorMod(time, NANOS_PER_SECOND));
+    }
+    out.put(new byte[end - out.position()]);
   }
 
   private static long attributeSeconds(Inode inode) {

@@ -36,6 +36,8 @@ final class FuseRequest {
   static final int BATCH_FORGET = 42;
   static final int FALLOCATE = 43;
   static final int RENAME2 = 45;
+  static final int TMPFILE = 51;
+  static final int STATX = 52;
 
   final int opcode;
   final long unique;

@@ -88,7 +88,7 @@ final class HomeLink {
           new Frame(capacity).put(op).put(number).put(attempt == null ? 0 : attempt.number);
       this.isRepeatable =
           switch (op) {
-            case FSYNC, COMMIT, LOCK, MARK, SETATTR, FALLOCATE -> true;
+            case FSYNC, COMMIT, LOCK, MARK, SETATTR, FALLOCATE, TMPFILE -> true;
             default -> !op.isChange();
           };
     }

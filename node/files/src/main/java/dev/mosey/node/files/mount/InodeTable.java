@@ -56,7 +56,12 @@ final class InodeTable {
     return add(Attributes.synthetic(id, mode, linkTarget));
   }
 
-  private Inode add(Attributes attributes) {
+  /** Makes a file that had no name findable by its id. */
+  void index(Inode inode) {
+    byId.putIfAbsent(inode.attributes.id(), inode);
+  }
+
+  Inode add(Attributes attributes) {
     Inode inode = new Inode(++lastNumber, attributes);
     inode.fetchedMillis = Mount.now();
     byNumber.put(inode.number, inode);

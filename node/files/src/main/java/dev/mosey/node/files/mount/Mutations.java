@@ -47,7 +47,7 @@ final class Mutations {
     this.chunks = chunks;
   }
 
-  /** Adds a directory, a special file, a symbolic link or a hard link. */
+  /** Adds a directory, a special file or a symbolic link. */
   void add(FuseRequest request, Op op, Inode directory, String name, Consumer<Frame> fields) {
     changeEntry(
         request,
@@ -55,10 +55,7 @@ final class Mutations {
         directory,
         name,
         call -> fields.accept(call.frame),
-        file -> {
-          Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
-          device.replyEntry(request, inode, directory.isWatched());
-        });
+        file -> replyAdded(request, directory, name, file));
   }
 
   void create(FuseRequest request, Inode directory, String name, int flags, int mode, int umask) {
@@ -74,15 +71,58 @@ final class Mutations {
         },
         file -> {
           Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
-          Handle handle = handles.add(number, inode, flags, request.attempt);
-
-          if (request.isAnswered) {
-            handles.release(handle);
-          } else {
-            handles.replyWithHandle(
-                request, handle, device.beginEntry(inode, directory.isWatched()));
-          }
+          replyCreated(request, handles.add(number, inode, flags, request.attempt), directory);
         });
+  }
+
+  void createUnnamed(FuseRequest request, Inode directory, int flags, int mode, int umask) {
+    if (!request.attempt.hasCurrentServer) {
+      throw new Errno(Errno.EOPNOTSUPP);
+    }
+    long number = handles.nextNumber();
+    home.send(
+        Op.TMPFILE,
+        request.attempt,
+        directory,
+        call -> call.frame.put(number).put(mode).put(umask).put(flags),
+        (errno, reply) -> {
+          if (errno != 0) {
+            device.reply(request, errno);
+            return;
+          }
+          Attributes file = Attributes.read(reply);
+          // The kernel expects one link, which it then subtracts.
+          Inode inode = inodes.add(file.withLinks(1));
+          replyCreated(request, handles.add(number, inode, flags, request.attempt), directory);
+          inodes.store(inode, file);
+        });
+  }
+
+  private void replyCreated(FuseRequest request, Handle handle, Inode directory) {
+    if (request.isAnswered) {
+      handles.release(handle);
+    } else {
+      handles.replyWithHandle(
+          request, handle, device.beginEntry(handle.inode, directory.isWatched()));
+    }
+  }
+
+  void link(FuseRequest request, Inode file, Inode directory, String name) {
+    changeEntry(
+        request,
+        Op.LINK,
+        directory,
+        name,
+        call -> file.target().write(call.frame),
+        linked -> {
+          inodes.index(file);
+          replyAdded(request, directory, name, linked);
+        });
+  }
+
+  private void replyAdded(FuseRequest request, Inode directory, String name, Attributes file) {
+    Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
+    device.replyEntry(request, inode, directory.isWatched());
   }
 
   void remove(FuseRequest request, Inode directory, String name, boolean isDirectory) {

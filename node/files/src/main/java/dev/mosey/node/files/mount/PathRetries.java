@@ -70,7 +70,8 @@ final class PathRetries {
     thread.lastRequest = request;
     thread.activeMillis = Mount.now();
     switch (request.opcode) {
-      case FuseRequest.LOOKUP, FuseRequest.GETATTR, FuseRequest.READLINK -> request.isRetry = true;
+      case FuseRequest.LOOKUP, FuseRequest.GETATTR, FuseRequest.STATX, FuseRequest.READLINK ->
+          request.isRetry = true;
       default -> {
         boolean opens = request.opcode == FuseRequest.OPEN || request.opcode == FuseRequest.OPENDIR;
         request.isRetry = !opens || request.node == thread.node;

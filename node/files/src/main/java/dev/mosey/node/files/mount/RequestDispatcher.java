@@ -203,7 +203,7 @@ final class RequestDispatcher {
         directoryLocks.onRelease(in.getLong());
         device.reply(request, 0);
       }
-      case FuseRequest.GETATTR -> lookups.getAttributes(request, inode);
+      case FuseRequest.GETATTR, FuseRequest.STATX -> lookups.getAttributes(request, inode);
       case FuseRequest.ACCESS -> lookups.access(request, inode, in.getInt());
       case FuseRequest.STATFS -> lookups.statfs(request, inode);
       case FuseRequest.READDIR ->
@@ -248,6 +248,8 @@ final class RequestDispatcher {
           case FuseRequest.SETATTR -> () -> mutations.setAttributes(request, inode, in);
           case FuseRequest.CREATE, FuseRequest.MKNOD, FuseRequest.MKDIR ->
               () -> create(request, inode, in);
+          case FuseRequest.TMPFILE ->
+              () -> mutations.createUnnamed(request, inode, in.getInt(), in.getInt(), in.getInt());
           case FuseRequest.SYMLINK, FuseRequest.LINK -> () -> link(request, inode, in);
           case FuseRequest.UNLINK, FuseRequest.RMDIR ->
               () ->
@@ -301,8 +303,7 @@ final class RequestDispatcher {
 
   private void link(FuseRequest request, Inode directory, ByteBuffer in) {
     if (request.opcode == FuseRequest.LINK) {
-      Inode file = inodes.get(in.getLong());
-      mutations.add(request, Op.LINK, directory, readName(), frame -> file.target().write(frame));
+      mutations.link(request, inodes.get(in.getLong()), directory, readName());
     } else {
       String name = readName();
       String target = device.readName();

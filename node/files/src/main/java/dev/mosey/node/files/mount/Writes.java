@@ -98,7 +98,7 @@ final class Writes {
     handle.inode.isCacheCurrent = false;
     chunks.drop(handle.inode);
     ByteBuffer data = in.slice(in.position(), length);
-    if (isWriteback && handle.attempt.canMerge) {
+    if (isWriteback && handle.attempt.hasCurrentServer) {
       writeBack(request, handle, offset, data);
       return;
     }

@@ -163,15 +163,34 @@ final class DirectoryOperations {
         undo.beforeChange(old, 0, Long.MAX_VALUE);
       }
     }
-    Descriptor file;
-    synchronized (UMASK_LOCK.get()) {
-      Libc.UMASK.call(umask);
-      file = tree.open(directory.number(), name, flags | Flags.O_CREAT, mode);
-    }
+    Descriptor file = openWithUmask(directory, name, flags | Flags.O_CREAT, mode, umask);
     Attributes created = tree.describe(file);
     files.add(
         new OpenFiles.Handle(request.readLong(), file, created.id(), path + "/" + name, attempt));
     return created;
+  }
+
+  void createUnnamed(long attempt, Frame request, Frame reply) {
+    Target target = Target.read(request);
+    long number = request.readLong();
+    int mode = request.readInt() & 07777;
+    int umask = request.readInt();
+    int flags = request.readInt() & (Flags.O_ACCMODE | Flags.O_EXCL);
+    files.checkCapacity();
+    try (Descriptor directory = tree.open(target, DIRECTORY)) {
+      Descriptor file = openWithUmask(directory, ".", flags | Flags.O_TMPFILE, mode, umask);
+      Attributes created = tree.describe(file);
+      files.add(new OpenFiles.Handle(number, file, created.id(), "", attempt));
+      Attributes.write(reply, created);
+    }
+  }
+
+  private Descriptor openWithUmask(
+      Descriptor directory, String name, int flags, int mode, int umask) {
+    synchronized (UMASK_LOCK.get()) {
+      Libc.UMASK.call(umask);
+      return tree.open(directory.number(), name, flags, mode);
+    }
   }
 
   private Attributes add(Op op, Descriptor directory, String path, String name, Frame request) {

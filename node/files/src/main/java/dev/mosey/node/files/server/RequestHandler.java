@@ -269,6 +269,7 @@ final class RequestHandler {
       case UNPARK_LOCKS -> reply.put(grants.parkedLocks().release(keyOf(attempt).task()));
       case CREATE, MKNOD, SYMLINK, LINK, REMOVE ->
           directoryOperations.change(op, attempt, request, reply);
+      case TMPFILE -> directoryOperations.createUnnamed(attempt, request, reply);
       case RENAME -> directoryOperations.rename(attempt, request, reply);
       case UNWATCH, RELEASE, FSYNC, COMMIT, MARK -> throw new IllegalArgumentException(op.name());
     }

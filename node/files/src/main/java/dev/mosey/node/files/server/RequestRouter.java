@@ -76,9 +76,9 @@ final class RequestRouter {
       disk = diskOf(Target.read(fields));
     }
     execute(disk, attempt, request);
-    if (disk != null && (op == Op.OPEN || op == Op.CREATE)) {
+    if (disk != null && (op == Op.OPEN || op == Op.CREATE || op == Op.TMPFILE)) {
       ByteBuffer rest = fields.remainingBytes();
-      long handle = rest.getLong(op == Op.OPEN ? 0 : rest.limit() - Long.BYTES);
+      long handle = rest.getLong(op == Op.CREATE ? rest.limit() - Long.BYTES : 0);
       byHandle.put(handle, disk);
       disk.submit(
           handler -> {

@@ -26,9 +26,9 @@ public final class ExportTree {
   private static final int PATH_BYTES = 4096;
   private static final long RESOLVE_NO_SYMLINKS = 4;
   private static final int OPEN_HOW_BYTES = 24;
-  private static final int STATX_BTIME = 0x800;
+
   private static final int STATX_MNT_ID = 0x1000;
-  private static final int STATX_MASK = 0x7ff | STATX_BTIME | STATX_MNT_ID;
+  private static final int STATX_MASK = Flags.STATX_BASIC_STATS | Flags.STATX_BTIME | STATX_MNT_ID;
   private static final int STATX_ATTR_MOUNT_ROOT = 0x2000;
   private static final int AT_STATX_DONT_SYNC = 0x4000;
   private static final long ROOT_INODE = (1L << 48) - 1;
@@ -243,7 +243,7 @@ public final class ExportTree {
         mountPoint != null
             ? new FileId(salt | ROOT_INODE, mountPoint.hashCode())
             : new FileId(
-                stat.getLong(32) ^ salt, (stat.getInt(0) & STATX_BTIME) == 0 ? 0 : nanos(80));
+                stat.getLong(32) ^ salt, (stat.getInt(0) & Flags.STATX_BTIME) == 0 ? 0 : nanos(80));
     if (hiddenLinks.contains(id)) {
       return null;
     }

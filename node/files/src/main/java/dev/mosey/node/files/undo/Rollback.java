@@ -12,23 +12,30 @@ import dev.mosey.node.files.wire.FileNames;
 import java.io.File;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Checks that a task's changes can be undone, and undoes single records. */
 final class Rollback {
+  private static final long CREATED = Long.MIN_VALUE;
+
   private final ExportTree tree;
   private final NativeBuffer data = new NativeBuffer(UndoRecorder.DATA_BYTES);
   private final NativeBuffer arguments = new NativeBuffer(32);
-  private final Map<String, Attributes> expectedByPath = new LinkedHashMap<>();
+  private final NavigableMap<String, Attributes> expectedByPath = new TreeMap<>();
 
   /** A change through one name of a file shows under its other names too. */
   private final Map<FileId, Attributes> versions = new HashMap<>();
 
-  private final Set<String> createdPaths = new HashSet<>();
+  /**
+   * The directories that a rollback would remove or move, each with the time after which no other
+   * program may have changed its contents.
+   */
+  private final NavigableMap<String, Long> exclusiveSince = new TreeMap<>();
+
   private String blockReason;
 
   Rollback(ExportTree tree) {
@@ -46,9 +53,33 @@ final class Rollback {
         }
       }
       case OBSTACLE -> blockReason = blockReason == null ? record.text() : blockReason;
-      case REMOVE -> createdPaths.add(record.path());
+      case REMOVE -> {
+        if (record.number() == Flags.S_IFDIR) {
+          exclusiveSince.put(record.path(), CREATED);
+        }
+      }
+      case RENAME -> {
+        if (record.number() == Flags.S_IFDIR) {
+          moveEntries(expectedByPath, record.text(), record.path());
+          moveEntries(exclusiveSince, record.text(), record.path());
+          exclusiveSince.put(
+              record.path(),
+              Objects.requireNonNullElse(exclusiveSince.remove(record.text()), record.nanos()));
+        }
+      }
       default -> {}
     }
+  }
+
+  private static <T> void moveEntries(NavigableMap<String, T> byPath, String from, String to) {
+    Map<String, T> moved = new HashMap<>(entriesBelow(byPath, from));
+    entriesBelow(byPath, from).clear();
+    entriesBelow(byPath, to).clear();
+    moved.forEach((path, value) -> byPath.put(to + path.substring(from.length()), value));
+  }
+
+  private static <T> Map<String, T> entriesBelow(NavigableMap<String, T> byPath, String directory) {
+    return byPath.subMap(directory + '/', directory + (char) ('/' + 1));
   }
 
   /** Returns why the added records must not be undone, or null. */
@@ -75,11 +106,31 @@ final class Rollback {
     if (!currentAttributes.isDirectory()) {
       return currentAttributes.isSameVersion(versions.get(expectedAttributes.id()));
     }
-    String[] entries =
-        createdPaths.contains(path) ? new File(FileNames.text(path)).list() : new String[0];
-    return entries != null
-        && Stream.of(entries)
-            .allMatch(name -> expectedByPath.containsKey(path + "/" + FileNames.of(name)));
+    return !exclusiveSince.containsKey(path) || !hasForeignEntry(path, exclusiveSince.get(path));
+  }
+
+  private boolean hasForeignEntry(String directory, long sinceNanos) {
+    String[] names = new File(FileNames.text(directory)).list();
+    return names == null
+        || Stream.of(names)
+            .anyMatch(name -> isForeign(directory + "/" + FileNames.of(name), sinceNanos));
+  }
+
+  private boolean isForeign(String path, long sinceNanos) {
+    boolean isRecorded = expectedByPath.containsKey(path);
+    if (sinceNanos == CREATED) {
+      return !isRecorded;
+    }
+    Attributes file = tree.find(Flags.AT_FDCWD, path);
+    if (file == null) {
+      return true;
+    }
+    // The task's own changes also update the change times of their directories.
+    long nanos = file.isDirectory() ? file.id().birthNanos() : file.changedNanos();
+    return (!isRecorded && nanos > sinceNanos)
+        || (file.isDirectory()
+            && !exclusiveSince.containsKey(path)
+            && hasForeignEntry(path, sinceNanos));
   }
 
   void undo(UndoRecord record) {
@@ -93,6 +144,9 @@ final class Rollback {
       }
       case CREATE -> create(record.path(), (int) record.number(), record.text());
       case RENAME -> {
+        if (tree.statx(cwdFd, record.text()) == 0) {
+          return; // A crash has prevented or lost the rename.
+        }
         long from = tree.name(record.path());
         tolerate(
             Errno.ENOENT,

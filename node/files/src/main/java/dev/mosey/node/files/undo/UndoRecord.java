@@ -25,7 +25,7 @@ record UndoRecord(Kind kind, String path, long number, long nanos, String text, 
     REMOVE,
     /** Creates a file, directory or link with the mode. */
     CREATE,
-    /** Renames the path to the text. */
+    /** Renames the path to the text. Also has the file's type and the time of the change. */
     RENAME,
     /** No action. Stores the path's attributes, so that a rollback can detect other writers. */
     STATE,

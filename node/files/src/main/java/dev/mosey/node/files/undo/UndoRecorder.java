@@ -95,6 +95,10 @@ public final class UndoRecorder {
       return;
     }
     Attributes oldAttributes = tree.describe(file);
+    if (oldAttributes.links() == 0) {
+      beforeCreation(path, /* isDirectory= */ false);
+      return;
+    }
     String existingPath = tree.pathOf(file);
     if (!isNameOf(existingPath, oldAttributes)) {
       log.block(
@@ -152,13 +156,35 @@ public final class UndoRecorder {
     if (oldAttributes == null) {
       return;
     }
-    if (oldAttributes.isDirectory() || isExchange) {
-      log.block("the job renamed the directory or swapped the file " + FileNames.displayName(from));
+    if (isExchange) {
+      beforeExchange(from, oldAttributes, to);
       return;
     }
-    log.append(UndoRecord.of(UndoRecord.Kind.RENAME, to, 0, from));
+    recordRename(from, to, oldAttributes);
     paths.add(to);
     touch(from, oldAttributes);
+  }
+
+  /** Records three renames, because a swap could not be repeated after a crash. */
+  private void beforeExchange(String path, Attributes file, String otherPath) {
+    Attributes other = tree.find(Flags.AT_FDCWD, otherPath);
+    if (other == null || other.isSameFile(file)) {
+      return;
+    }
+    touch(path, file);
+    touch(otherPath, other);
+    log.append(UndoRecord.state(path, other)); // Prevents a rollback unless the swap has happened.
+    String spare = path.substring(0, path.lastIndexOf('/')) + "/.mosey-swap-" + file.id().inode();
+    recordRename(path, spare, file);
+    recordRename(otherPath, path, other);
+    recordRename(spare, otherPath, file);
+  }
+
+  private void recordRename(String from, String to, Attributes file) {
+    long nanos = System.currentTimeMillis() * 1_000_000;
+    log.append(
+        new UndoRecord(
+            UndoRecord.Kind.RENAME, to, file.type(), nanos, from, ByteBuffer.allocate(0)));
   }
 
   private void saveContent(

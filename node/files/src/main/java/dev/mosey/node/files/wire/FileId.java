@@ -10,6 +10,11 @@ public record FileId(long inode, long birthNanos) {
   /** Matches any file. The mount uses it for the roots of exports. */
   public static final FileId ANY = new FileId(0, 0);
 
+  /** False for 0, and for the hash code that identifies the root of a nested mount. */
+  public boolean hasBirthTime() {
+    return birthNanos > Integer.MAX_VALUE;
+  }
+
   /** Appends this id to a frame and returns the frame. */
   public Frame write(Frame frame) {
     return frame.put(inode).put(birthNanos);

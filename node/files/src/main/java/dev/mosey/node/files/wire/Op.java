@@ -10,8 +10,8 @@ import java.util.List;
 public enum Op {
   /**
    * Attempt key, whether an earlier server left its changes uncommitted → attributes of each
-   * export, and true if the server knows {@link #MERGE}. Registers the attempt's number, and is a
-   * barrier.
+   * export, and true if the server knows {@link #MERGE} and {@link #TMPFILE}. Registers the
+   * attempt's number, and is a barrier.
    */
   ATTACH(false),
   /** Nothing → nothing. Closes the attempt's files and releases its locks. */
@@ -96,7 +96,9 @@ public enum Op {
    * Handle, offset, the data as the host had read it (empty for zeros), the new data → as for
    * {@code WRITE}, then whether the file now equals the new data. Writes only the changed bytes.
    */
-  MERGE(true);
+  MERGE(true),
+  /** Target, handle, mode, umask, flags → attributes of a new file without a name. */
+  TMPFILE(true);
 
   /** Nodes whose versions differ do not mount each other's files. */
   public static final int PROTOCOL_VERSION = 2;

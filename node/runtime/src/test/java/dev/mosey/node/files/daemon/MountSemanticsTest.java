@@ -9,6 +9,7 @@ import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -235,5 +236,36 @@ class MountSemanticsTest {
     mount.run("beta", "sed -i s/old/new/ edited");
     assertThat(mount.file("edited")).hasContent("new");
     assertThat(mount.runAtHome("getfacl edited")).isEqualTo(acl);
+  }
+
+  @Test
+  void unnamedFileAppearsOnlyWhenLinked() throws IOException {
+    Prerequisites.assumeInstalled("python3");
+    Prerequisites.assumeKernel(6, 1);
+    String script =
+        """
+        mkdir unnamed; cd unnamed; umask 027; python3 - <<'E'
+        import os
+        file = os.open(".", os.O_TMPFILE | os.O_RDWR, 0o666)
+        os.write(file, b"one ")
+        print(os.listdir(), os.fstat(file).st_nlink, os.pread(file, 3, 0), end=" ")
+        os.link(str(file), "named", src_dir_fd=os.open("/proc/self/fd", 0))
+        os.write(file, b"two")
+        print(os.fstat(file).st_nlink, oct(os.stat("named").st_mode), open("named").read())
+        E\
+        """;
+    assertThat(mount.run("beta", script)).isEqualTo("[] 0 b'one' 1 0o100640 one two");
+    assertThat(mount.file("unnamed/named")).hasContent("one two");
+  }
+
+  @Test
+  void reportsTheHomesBirthTime() throws IOException {
+    Prerequisites.assumeKernel(6, 6);
+    Files.setLastModifiedTime(
+        Files.writeString(mount.file("born"), "text"), FileTime.fromMillis(1_234));
+    String script = "stat -c '%.9W %.9Y %.9Z %s %b %h %f %i' born";
+    Process local =
+        new ProcessBuilder("sh", "-c", script).directory(mount.directory.toFile()).start();
+    assertThat(mount.run("beta", script)).isEqualTo(local.inputReader().readLine());
   }
 }

@@ -3,6 +3,7 @@ package dev.mosey.node.files.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.files.wire.Outcome;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A task's changes are rolled back entirely or not at all. */
 class UndoLogTest {
@@ -72,6 +74,9 @@ class UndoLogTest {
             "mkdir e",
             "rmdir e",
             "rmdir d",
+            "mv -T d e",
+            "mv -T e d",
+            "mkdir d",
             "ln -sT nowhere A",
             "chmod 600 A",
             "touch -c A",
@@ -120,6 +125,33 @@ class UndoLogTest {
   }
 
   @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "mkdir t; seq 3 >t/f; rm -r d; mv t d; seq 4 >>d/f",
+        "seq 2 >>d/s/f; mv d/s e; mv d e/s/d; seq 3 >e/s/d/g; mkdir d; : >d/f",
+        "seq 2 >>d/f; swap d e; seq 3 >>e/s/f; swap a d; : >a/g",
+        "call 'os.link(str(os.open(A, os.O_TMPFILE | 1)), B, src_dir_fd=FDS)' . new"
+      })
+  void undoesMovedDirectoriesSwapsAndLinkedTemporaryFiles(String script) throws IOException {
+    Prerequisites.assumeInstalled("python3");
+    Prerequisites.assumeKernel(6, 1);
+    String functions =
+        """
+        call() { python3 -c "import ctypes, os, sys; A, B = map(os.fsencode, sys.argv[1:])
+        FDS = os.open('/proc/self/fd', 0); $1" $2 $3; }
+        swap() { call 'exit(ctypes.CDLL(None).renameat2(-100, A, -100, B, 2))' $1 $2; }
+        set -e
+        """;
+    String directory = "moves" + script.hashCode();
+    String before = runOnHome(directory, "mkdir -p d/s e; seq 9 | tee d/f d/s/f >a; " + DESCRIBE);
+    TestMount.Task task = afterCheckpoint(directory, functions + script + "; : >finished");
+    assertThat(mount.file(directory + "/finished")).exists();
+
+    assertThat(task.resume("a", true)).isNull();
+    assertThat(runOnHome(directory, DESCRIBE)).isEqualTo(before);
+  }
+
+  @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
@@ -128,12 +160,13 @@ class UndoLogTest {
         "revived | rm a                       | echo new >a | another program has also changed",
         "large   | seq 300000 >a; echo 1 >a   | :           | more data than"
             + " mosd.files.rollback-bytes",
-        "renamed | mkdir d; mv d e            | :           | renamed the directory",
+        "renamed | mkdir d; mv d e            | touch e/x   | another program has also changed",
+        "moved   | mv old e; sleep 0.1        | touch e/s/x | another program has also changed",
         "linked  | rm twin                    | :           | other hard links"
       })
   void rollbackIsAllOrNothing(String directory, String script, String homeScript, String reason)
       throws IOException {
-    runOnHome(directory, "echo 0 >a; : >one; ln one twin");
+    runOnHome(directory, "echo 0 >a; : >one; ln one twin; mkdir -p old/s");
     TestMount.Task task = afterCheckpoint(directory, "echo mine >own; " + script);
     String stateBeforeResume = runOnHome(directory, homeScript + "; " + DESCRIBE);
 

@@ -35,7 +35,7 @@ import java.util.function.Supplier;
  * messages. Machines join, crash, hang, are partitioned and restore old backups, all drawn from the
  * seed.
  *
- * <p>Whereas {@link Explorer} tries every order of a few events, this class runs long histories on
+ * <p>Whereas {@code Explorer} tries every order of a few events, this class runs long histories on
  * many nodes. After each event it checks the affected nodes: running tasks match the job records,
  * no task runs twice, no attempt number is reused, and no task finishes twice. Once the faults
  * stop, every task must finish and be cleaned up by its host.

@@ -29,8 +29,6 @@ import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import dev.mosey.protocol.wire.UserLoad;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -346,11 +344,6 @@ public final class HomeLinks {
     return link != null
         && link.hasReported()
         && now.bootMillis() - link.receivedMillis() < limits.leaseMillisMin();
-  }
-
-  /** Returns the links to all known hosts, ordered by name. */
-  public Collection<HostLink> hosts() {
-    return Collections.unmodifiableCollection(hosts.values());
   }
 
   /** Returns when the job records were opened, in boot-time milliseconds. */

@@ -40,10 +40,6 @@ final class HomeConnection {
     return ordersSeq;
   }
 
-  long reportSeq() {
-    return reportSeq;
-  }
-
   Map<Long, Long> reportSendTimes() {
     return reportSendTimes;
   }

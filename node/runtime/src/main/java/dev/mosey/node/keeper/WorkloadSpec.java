@@ -197,7 +197,6 @@ public record WorkloadSpec(
     private final Map<ResourceLimit, Long> limits = new EnumMap<>(ResourceLimit.class);
     private long leaseBootMillis;
     private int outputCreditBytes = CREDIT_BYTES_DEFAULT;
-    private int controlCreditBytes = CREDIT_BYTES_DEFAULT;
 
     private Builder(List<String> command) {
       this.command = command;
@@ -268,12 +267,6 @@ public record WorkloadSpec(
       return this;
     }
 
-    /** Sets the initial credit for control output. */
-    public Builder controlCreditBytes(int bytes) {
-      this.controlCreditBytes = bytes;
-      return this;
-    }
-
     /** Validates and returns the specification. */
     public WorkloadSpec build() {
       return new WorkloadSpec(
@@ -287,7 +280,7 @@ public record WorkloadSpec(
           limits,
           leaseBootMillis,
           outputCreditBytes,
-          controlCreditBytes);
+          CREDIT_BYTES_DEFAULT);
     }
   }
 }

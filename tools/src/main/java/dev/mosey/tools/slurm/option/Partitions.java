@@ -49,15 +49,6 @@ public record Partitions(Map<String, List<JsonValue>> nodes) {
     return new Partitions(selected);
   }
 
-  /** Returns the names of the nodes in any of these partitions. */
-  List<String> nodeNames() {
-    return nodes.values().stream()
-        .flatMap(List::stream)
-        .map(node -> node.text(NodeKey.NAME))
-        .distinct()
-        .toList();
-  }
-
   /** Returns the partition that a job was submitted to, whether or not it exists. */
   public static String ofJob(JsonValue job) {
     return job.text(JobKey.PARTITION, DEFAULT);

@@ -121,6 +121,12 @@ static bool has_both_ends(const struct descriptor *fifo) {
   return reads && writes;
 }
 
+/* CRIU restores an O_TMPFILE as a deleted file. /proc hides O_EXCL, so scratch files like those of tmpfile(3) are told by their mode. */
+static bool may_be_linked_later(const struct descriptor *descriptor) {
+  bool is_scratch = (descriptor->flags & O_ACCMODE) == O_RDWR && (descriptor->file.st_mode & 0777) == 0600;
+  return (descriptor->flags & O_TMPFILE) == O_TMPFILE && descriptor->file.st_nlink == 0 && !is_scratch;
+}
+
 /* Only files in the job's private directories are out of reach of other programs. */
 static const char *transient_descriptor_obstacle(const struct descriptor *descriptor) {
   const char *path = descriptor->path;
@@ -128,6 +134,7 @@ static const char *transient_descriptor_obstacle(const struct descriptor *descri
   bool is_private = is_below(path, SHM_DIR);
   if (descriptor->holds_lock && !is_private && !descriptor->is_deleted)
     return format("the job holds a lock on %s, which another program could take while the job is not running", path);
+  if (may_be_linked_later(descriptor)) return "the job is writing an unnamed file (O_TMPFILE), which it could not link after a migration";
   if (S_ISFIFO(descriptor->file.st_mode) && !is_private && !descriptor->is_deleted && !has_both_ends(descriptor))
     return format("the job uses the named pipe %s, whose other end is outside the job", path);
   if (S_ISDIR(descriptor->file.st_mode) && is_private && descriptor->position != 0)

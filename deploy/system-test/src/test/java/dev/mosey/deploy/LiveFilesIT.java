@@ -87,6 +87,7 @@ class LiveFilesIT {
     return Stream.of(
         Arguments.of("d = os.open('.', os.O_RDONLY)", "has the directory %s open"),
         Arguments.of("e = os.eventfd(3, os.EFD_SEMAPHORE)", "eventfd as a semaphore"),
+        Arguments.of("t = os.open('.', os.O_TMPFILE | os.O_RDWR)", "writing an unnamed file"),
         Arguments.of(
             """
             import shutil, subprocess

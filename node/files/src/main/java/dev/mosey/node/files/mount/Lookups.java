@@ -210,7 +210,7 @@ final class Lookups {
           if (errno == 0) {
             inodes.update(inode, Attributes.read(reply));
           } else if (errno == Errno.ESTALE && inode.links.isEmpty() && inode.exportPath == null) {
-            inodes.store(inode, inode.attributes.withLinks(0));
+            inodes.store(inode, inode.attributes.unlinked());
           } else {
             listings.expireUnwatched();
             device.reply(request, errno);

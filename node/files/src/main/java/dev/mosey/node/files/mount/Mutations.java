@@ -90,11 +90,8 @@ final class Mutations {
             device.reply(request, errno);
             return;
           }
-          Attributes file = Attributes.read(reply);
-          // The kernel expects one link, which it then subtracts.
-          Inode inode = inodes.add(file.withLinks(1));
+          Inode inode = inodes.add(Attributes.read(reply));
           replyCreated(request, handles.add(number, inode, flags, request.attempt), directory);
-          inodes.store(inode, file);
         });
   }
 

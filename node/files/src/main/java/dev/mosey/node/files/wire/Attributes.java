@@ -49,19 +49,10 @@ public record Attributes(
         && links == other.links;
   }
 
-  /** Returns the attributes with another number of names. */
-  public Attributes withLinks(int count) {
+  /** Returns the attributes of this file after its last name was removed. */
+  public Attributes unlinked() {
     return new Attributes(
-        id,
-        mode,
-        access,
-        count,
-        size,
-        blocks,
-        accessedNanos,
-        modifiedNanos,
-        changedNanos,
-        linkTarget);
+        id, mode, access, 0, size, blocks, accessedNanos, modifiedNanos, changedNanos, linkTarget);
   }
 
   /** Appends attributes, or null, to a frame and returns the frame. */

@@ -247,6 +247,7 @@ class MountSemanticsTest {
         mkdir unnamed; cd unnamed; umask 027; python3 - <<'E'
         import os
         file = os.open(".", os.O_TMPFILE | os.O_RDWR, 0o666)
+        assert os.fstat(file).st_nlink == 0
         os.write(file, b"one ")
         print(os.listdir(), os.fstat(file).st_nlink, os.pread(file, 3, 0), end=" ")
         os.link(str(file), "named", src_dir_fd=os.open("/proc/self/fd", 0))

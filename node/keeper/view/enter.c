@@ -90,6 +90,7 @@ static void enter_mount(const char *entry, const char *attempt, const char *expo
   int root = open(export, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_DSYNC);
   if (root < 0 || ioctl(root, MOUNT_COMMAND, command) < 0) refuse("files", strerror(errno));
   if (*command) refuse("files", command);
+  cover_ssh_config("/tmp"); /* files may have been added or replaced since the mount was created */
 }
 
 _Noreturn void enter(char **options, int option_count, char **arguments) {

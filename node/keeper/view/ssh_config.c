@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/mount.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
@@ -20,14 +21,16 @@ static void cover_file(const char *name, const char *copies) {
   char path[PATH_MAX], copy[PATH_MAX];
   struct stat file;
   snprintf(path, sizeof path, SITE_DIRECTORY "/%s", name);
-  snprintf(copy, sizeof copy, "%s/ssh-%s", copies, name);
+  snprintf(copy, sizeof copy, "%s/mosey-ssh-XXXXXX", copies);
   /* ssh would reject a file that everyone can write outside the namespace too. */
   if (stat(path, &file) < 0 || !S_ISREG(file.st_mode) || file.st_uid == getuid() || (file.st_mode & S_IWOTH)) return;
-  unlink(copy); /* "mosq exec" uses the directory of its task, whose mount keeps the earlier copy */
-  int in = open(path, O_RDONLY | O_CLOEXEC), out = open(copy, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
+  int in = open(path, O_RDONLY | O_CLOEXEC), out = mkostemp(copy, O_CLOEXEC);
   if (in >= 0 && out >= 0 && sendfile(out, in, NULL, (size_t)file.st_size) == file.st_size) mount(copy, path, NULL, MS_BIND, NULL);
   if (in >= 0) close(in);
-  if (out >= 0) close(out);
+  if (out < 0) return;
+  fchmod(out, 0400);
+  close(out);
+  unlink(copy); /* the mount keeps the contents */
 }
 
 void cover_ssh_config(const char *copies) {

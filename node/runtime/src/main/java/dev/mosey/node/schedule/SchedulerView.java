@@ -166,11 +166,18 @@ public record SchedulerView(
         : PlacementObstacles.explainUnschedulable(spec, capacities());
   }
 
-  /** Returns the members that suit the job. One without a load report has unknown memory. */
-  public List<NodeState> suitableNodes(JobSpec spec) {
+  /**
+   * Returns the members and absent nodes that suit the job. One without a load report has unknown
+   * memory.
+   */
+  public List<NodeState> suitableNodes(JobSpec spec, Map<NodeName, Resources> absentNodes) {
     List<OfferedCapacity> members = new ArrayList<>(capacities());
-    for (NodeName name : unreportedHosts()) {
-      Resources total = cluster.profileOf(name).totalResources();
+    Map<NodeName, Resources> unreported = new TreeMap<>(absentNodes);
+    members.forEach(member -> unreported.remove(member.state().name()));
+    unreportedHosts()
+        .forEach(name -> unreported.put(name, cluster.profileOf(name).totalResources()));
+    for (NodeName name : unreported.keySet()) {
+      Resources total = unreported.get(name);
       int cores = (int) total.get(Resources.NODE_CORES);
       Resources free = Resources.of(cores, Resources.PLENTY);
       NodeState idle =

@@ -7,6 +7,7 @@ import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.policy.place.NodeSets;
 import dev.mosey.protocol.api.SubmitRequest;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
@@ -15,9 +16,12 @@ import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.job.Resources;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Gives a submitted job the fewest nodes that its request allows and that can hold it. */
@@ -79,17 +83,30 @@ final class NodeCounts {
     return min == 1 && !large.isEmpty() && large.stream().noneMatch(MembershipView.Node::reachable);
   }
 
-  /** Adds nodes until the job fits. If the members are too few, it waits for more of their size. */
-  JobSpec widen(JobSpec spec, Function<JobSpec, List<NodeState>> suitableNodes) {
-    return withFewest(
-            spec, job -> new NodeSets(job).findShortage(suitableNodes.apply(job)).isEmpty())
+  /**
+   * Adds nodes until the job fits on those that are up, or else on all known ones. If those are too
+   * few, it waits for more of their size.
+   */
+  JobSpec widen(
+      JobSpec spec,
+      Collection<MembershipView.Node> nodes,
+      BiFunction<JobSpec, Map<NodeName, Resources>, List<NodeState>> suitableNodes) {
+    Map<NodeName, Resources> absent =
+        nodes.stream()
+            .filter(node -> !node.reachable() && node.resources().get(Resources.NODE_CORES) > 0)
+            .collect(Collectors.toMap(MembershipView.Node::name, MembershipView.Node::resources));
+    BiPredicate<JobSpec, Map<NodeName, Resources>> fits =
+        (job, others) -> new NodeSets(job).findShortage(suitableNodes.apply(job, others)).isEmpty();
+    return withFewest(spec, job -> fits.test(job, Map.of()))
+        .or(() -> withFewest(spec, job -> fits.test(job, absent)))
         .or(
             () ->
                 withFewest(
                     spec,
                     job ->
                         (job.on().isEmpty() || job.on().size() >= job.options().nodeCount())
-                            && new NodeSets(job).fitsWithMoreNodes(suitableNodes.apply(job))))
+                            && new NodeSets(job)
+                                .fitsWithMoreNodes(suitableNodes.apply(job, absent))))
         .orElse(spec);
   }
 

@@ -222,7 +222,10 @@ public final class SubmitApi {
         nodeCounts.hasChoice(submitted)
                 && !nodeCounts.awaitsLargeNode(result.spec(), clusterQueries.nodes())
             ? queries
-                .queryScheduler(view -> nodeCounts.widen(result.spec(), view::suitableNodes))
+                .queryScheduler(
+                    view ->
+                        nodeCounts.widen(
+                            result.spec(), clusterQueries.nodes(), view::suitableNodes))
                 .join()
             : result.spec();
     JobSpec spec = NodeRequirements.withChargedCores(sized, clusterQueries.nodes());

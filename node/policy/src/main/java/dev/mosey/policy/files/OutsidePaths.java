@@ -16,6 +16,7 @@ public final class OutsidePaths {
   private static final int PATH_LENGTH_MAX = 4096;
   private static final int PROGRAMS_MAX = 20;
   private static final Pattern SEPARATORS = Pattern.compile("(?<!\\\\)[\\s=:,;|&<>()'\"`]+");
+  private static final Pattern SHORT_OPTION = Pattern.compile("^-[a-zA-Z](?=[/$])");
   private static final Pattern EXPANSION = Pattern.compile("[*?{$%\\[].*");
   private static final Pattern COMMAND =
       Pattern.compile(
@@ -38,7 +39,7 @@ public final class OutsidePaths {
   public static List<String> candidates(List<String> texts, Map<String, String> environment) {
     return texts.stream()
         .flatMap(OutsidePaths::words)
-        .map(word -> expandPrefix(word, environment))
+        .map(word -> expandPrefix(SHORT_OPTION.matcher(word).replaceFirst(""), environment))
         .map(word -> EXPANSION.matcher(word).replaceFirst(""))
         .filter(
             word -> word.contains("/") && word.length() < PATH_LENGTH_MAX && !word.startsWith("//"))

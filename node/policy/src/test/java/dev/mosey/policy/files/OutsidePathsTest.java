@@ -39,4 +39,10 @@ class OutsidePathsTest {
     assertThat(candidates("# see /data\ncurl http://host/data >$TMPDIR/out; ls $UNSET/data"))
         .isEmpty();
   }
+
+  @Test
+  void findsPathAttachedToShortOption() {
+    assertThat(OutsidePaths.candidates(List.of("-o/data/out"), Map.of()))
+        .containsExactly("/data/out");
+  }
 }

@@ -25,8 +25,7 @@ public record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecu
   /** A script on a stalled mount does not delay the submission further. */
   private static final long TIMEOUT_SECONDS = 3;
 
-  private static final Pattern OWN_COUNT =
-      Pattern.compile("(?m)^[^#\\n]*\\bexport +OMP_NUM_THREADS=");
+  private static final Pattern OWN_COUNT = Pattern.compile("(?m)^[^#\\n]*\\bOMP_NUM_THREADS=");
 
   /** Blocks. */
   JobSpec apply(SubmitRequest request, JobSpec spec) {
@@ -36,7 +35,7 @@ public record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecu
     if (!isExplicit || spec.kind() != Kind.COMMAND || ThreadVariables.areOverridden(environment)) {
       return spec;
     }
-    if (slurm != null && exportsCountForSteps(spec)) {
+    if (slurm != null && setsCountForSteps(spec)) {
       return spec;
     }
     // Otherwise each rank of a launcher would get the whole job's count.
@@ -79,7 +78,7 @@ public record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecu
   }
 
   /** A step could not tell such a count from an equal default, and would replace it. */
-  private boolean exportsCountForSteps(JobSpec spec) {
+  private boolean setsCountForSteps(JobSpec spec) {
     try {
       String code = Objects.requireNonNullElse(readScript(spec), String.join(" ", spec.command()));
       return code.contains("srun") && OWN_COUNT.matcher(code).find();

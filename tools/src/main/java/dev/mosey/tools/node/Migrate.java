@@ -43,7 +43,7 @@ public final class Migrate {
             "'freeze' checkpoints the process and removes it from its host, which frees its slot"
                 + " and memory. 'continue' resumes it on any node with free capacity. A process"
                 + " that cannot be checkpointed (--move never or restart) is suspended in place"
-                + " instead and keeps its slot and memory. Time spent frozen counts towards"
+                + " instead and keeps its slot and memory, and that time counts towards"
                 + " --time-limit.",
             "'checkpoint' saves a checkpoint on the home node and leaves the process running."
                 + " 'chkstop' and 'chkexit' work like 'freeze', but refuse a process that cannot be"

@@ -314,8 +314,8 @@ public final class JobLookup {
             context.printNote(
                 "node "
                     + home
-                    + " is unreachable; its jobs are left out, but none was active at its last"
-                    + " report"));
+                    + " is unreachable; jobs submitted there are left out, but none was active at"
+                    + " its last report"));
   }
 
   /**

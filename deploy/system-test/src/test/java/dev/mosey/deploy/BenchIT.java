@@ -1,6 +1,7 @@
 package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.parallel.Resources.GLOBAL;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.deploy.Installation.CommandResult;
@@ -19,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Checks that the benchmarks run. The measured values are meaningless on a test machine and are
@@ -27,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
 class BenchIT {
   @Test
   @Tag("long")
+  @ResourceLock(GLOBAL) // Other tests would slow it beyond its timeouts.
   @Timeout(value = 16, unit = TimeUnit.MINUTES)
   void quickRunMeasuresAndSavesEveryBenchmark() throws IOException {
     try (Installation mosey = new Installation()) {

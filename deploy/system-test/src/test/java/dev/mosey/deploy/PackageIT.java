@@ -1,6 +1,7 @@
 package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.parallel.Resources.GLOBAL;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tests the packages built by {@code deploy/package}, which bundle a Java runtime. */
 class PackageIT {
@@ -93,6 +95,7 @@ class PackageIT {
   /** Needs root, debootstrap, systemd-nspawn and lintian. */
   @Test
   @Tag("long")
+  @ResourceLock(GLOBAL) // Other tests would slow it beyond its timeouts.
   @Timeout(value = 90, unit = TimeUnit.MINUTES)
   void installsUpgradesRemovesAndPurgesOnDebianSystems() throws IOException {
     try (mosey) {

@@ -113,9 +113,9 @@ class EverydayNeedsIT {
                 OMP_NUM_THREADS=7 $s -c 3 sh t own; MOSEY_THREADS=off $s -c 3 sh t off
                 $s -c 3 mosrun sh t nested
                 $s sh t later; mosq retry last -c 2; mosq logs -f last
-                echo export OMP_NUM_THREADS=5 >five
                 sbatch -W -o t1 -n 2 -c 2 --wrap 'srun sh t rank; srun -n 1 -c 4 sh t wide
-                  srun -n 4 sh t narrow; . ./five; srun -c 1 sh t script'
+                  srun -n 4 sh t narrow; export OMP_NUM_THREADS=5; srun -c 1 sh t script
+                  echo OMP_NUM_THREADS=$OMP_NUM_THREADS'
                 sbatch -W -o t2 -n 4 --wrap 'sh t tasks'
                 sbatch -W -o t3 -n 2 -c 2 --wrap 'OMP_NUM_THREADS=2 srun -c 1 sh t same'
                 cat t1 t2 t3

@@ -25,7 +25,8 @@ public record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecu
   /** A script on a stalled mount does not delay the submission further. */
   private static final long TIMEOUT_SECONDS = 3;
 
-  private static final Pattern OWN_COUNT = Pattern.compile("(?m)^[^#\\n]*\\bOMP_NUM_THREADS=");
+  private static final Pattern ASSIGNMENT =
+      Pattern.compile("(?<![^\\s;&|(])OMP_NUM_THREADS=[\"']?([^\\s;\"']*)");
 
   /** Blocks. */
   JobSpec apply(SubmitRequest request, JobSpec spec) {
@@ -77,11 +78,20 @@ public record ThreadDefault(Users users, NodeBlobs blobs, Executor blockingExecu
     }
   }
 
-  /** A step could not tell such a count from an equal default, and would replace it. */
+  /** True if the script may assign the default's value, which a step would then replace. */
   private boolean setsCountForSteps(JobSpec spec) {
     try {
       String code = Objects.requireNonNullElse(readScript(spec), String.join(" ", spec.command()));
-      return code.contains("srun") && OWN_COUNT.matcher(code).find();
+      return code.contains("srun")
+          && ASSIGNMENT
+              .matcher(code.replaceAll("(?<!\\S)#.*", ""))
+              .results()
+              .map(match -> match.group(1))
+              .anyMatch(
+                  value ->
+                      value.matches("\\d+")
+                          ? value.equals(spec.slurm().cpusPerTask().toString())
+                          : !value.contains("OMP_NUM_THREADS"));
     } catch (IOException unreadable) {
       return false;
     }

@@ -89,7 +89,11 @@ public final class NodeSets {
             .toList();
     return choose(choices).isEmpty()
         ? Optional.of(
-            "has " + request.ranks() + " tasks, which fit on no " + request.nodes() + " nodes")
+            "has "
+                + request.ranks()
+                + " tasks, which fit on no "
+                + request.nodes()
+                + " nodes that are up")
         : Optional.empty();
   }
 

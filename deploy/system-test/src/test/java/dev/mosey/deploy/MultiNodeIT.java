@@ -228,9 +228,9 @@ class MultiNodeIT {
     run(
         "alpha",
         """
-        mosq submit -J absent --on gamma -c 4 true
-        until mosq why absent | grep -q '^gamma.*unreachable'; do sleep 0.2; done
-        mosq cancel absent
+        id=$(mosq submit --on gamma -c 4 true)
+        until mosq why $id | grep -q '^gamma.*unreachable'; do sleep 0.2; done
+        mosq cancel $id
         """);
     run("gamma", "mosixd start");
 

@@ -128,7 +128,10 @@ final class Lookups {
     Inode inode = errno == 0 ? directory.listing.entries.get(name) : null;
     if (inode == null) {
       replyMissing(request, directory, name, errno);
-    } else if (request.isRetry && inode.attributes.type() == Flags.S_IFREG) {
+      return;
+    }
+    retries.resumeAfterMiss(request, directory, name);
+    if (request.isRetry && inode.attributes.type() == Flags.S_IFREG) {
       opens.pin(
           directory,
           name,
@@ -140,7 +143,8 @@ final class Lookups {
               retries.onFound(request, found, pin);
               replyFound(request, directory, name, found);
             }
-          });
+          },
+          () -> replyMissing(request, directory, name, 0));
     } else {
       if (request.isRetry) {
         retries.onFound(request, inode, /* pin= */ null);

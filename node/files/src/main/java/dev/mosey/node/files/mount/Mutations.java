@@ -307,6 +307,14 @@ final class Mutations {
         inode,
         call -> call.frame.putAll(fields),
         (errno, reply) -> {
+          retries.onFileUsed(request);
+          // An open file is never stale, so this call has used a path.
+          if (errno == Errno.ESTALE
+              && !request.isRetry
+              && inode.attributes.type() == Flags.S_IFREG) {
+            retries.retry(request);
+            return;
+          }
           if (errno != 0) {
             device.reply(request, errno);
             return;

@@ -60,7 +60,7 @@ final class Opens {
     home.send(
         call,
         (errno, reply) -> {
-          retries.onOpened(request);
+          retries.onFileUsed(request);
           if (errno != 0) {
             fail(request, inode, errno);
             return;
@@ -96,8 +96,11 @@ final class Opens {
     handles.replyWithHandle(request, handle, device.begin());
   }
 
-  /** Opens whichever file has a name now, and updates the entry. Passes null on failure. */
-  void pin(Inode directory, String name, Consumer<Handle> callback) {
+  /**
+   * Opens whichever file has a name now, and updates the entry. Passes null if the file cannot be
+   * opened.
+   */
+  void pin(Inode directory, String name, Consumer<Handle> callback, Runnable onMissing) {
     long number = handles.nextNumber();
     HomeLink.Call call = home.begin(Op.OPEN);
     new Target(0, directory.path() + "/" + name, FileId.ANY)
@@ -109,7 +112,12 @@ final class Opens {
     home.send(
         call,
         (errno, reply) -> {
-          if (errno != 0) {
+          if (errno == Errno.ESTALE
+              && directory.isWatched()
+              && !directory.hasMovedSince(generation)
+              && !directory.path().isEmpty()) {
+            onMissing.run();
+          } else if (errno != 0) {
             callback.accept(null);
           } else if (directory.hasMovedSince(generation)) {
             handles.release(handles.add(number, directory, Flags.O_RDONLY, /* writer= */ null));

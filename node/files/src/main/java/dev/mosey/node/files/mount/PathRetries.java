@@ -26,6 +26,10 @@ final class PathRetries {
           ? Set.of(56, 437, 79, 291, 48, 439, 221, 49)
           : Set.of(2, 85, 257, 437, 4, 6, 262, 332, 21, 269, 439, 59, 80);
 
+  /** The variants of open, truncate, chmod and utime, which send a request after their lookup. */
+  private static final Set<Integer> FILE_CALLS =
+      Flags.IS_ARM ? Set.of(56, 437, 45, 53, 88) : Set.of(2, 85, 257, 437, 76, 90, 268, 280);
+
   private static final class ThreadState {
     /** No current lookup of the thread uses a name that was outdated in this generation. */
     long generation;
@@ -42,6 +46,8 @@ final class PathRetries {
 
     /** The missing entry that ended the last retry. The kernel may ask for it a second time. */
     String missingEntry;
+
+    long missGeneration;
 
     /** The name whose change the kernel is repeating, or null. */
     String repeatedChange;
@@ -110,9 +116,9 @@ final class PathRetries {
       return false;
     }
     ThreadState thread = stateOf(request);
-    String entry = inodes.generation() + "/" + directory.number + "/" + name;
-    boolean mayRetry = !request.isRetry && !entry.equals(thread.missingEntry);
-    thread.missingEntry = request.isRetry ? entry : null;
+    boolean mayRetry = !request.isRetry && !repeatsMiss(thread, directory, name);
+    thread.missingEntry = request.isRetry ? directory.number + "/" + name : null;
+    thread.missGeneration = inodes.generation();
     thread.isRetrying = false;
     if ((inodes.isPathOutdated(directory, thread.generation) || errno == Errno.ESTALE)
         && mayRetry
@@ -124,6 +130,27 @@ final class PathRetries {
       thread.generation = inodes.settledGeneration();
     }
     return request.isAnswered;
+  }
+
+  /**
+   * Continues a retry that seemed to have ended with a missing name, if that name exists at the
+   * kernel's second lookup. A new system call may be taken for the retry, which is harmless while
+   * the path to the directory is current.
+   */
+  void resumeAfterMiss(FuseRequest request, Inode directory, String name) {
+    ThreadState thread = threads.get(request.pid);
+    if (thread == null || thread.missingEntry == null || request.isRetry) {
+      return;
+    }
+    request.isRetry =
+        repeatsMiss(thread, directory, name) && FILE_CALLS.contains(procfs.systemCall(request.pid));
+    thread.isRetrying = request.isRetry;
+    thread.missingEntry = null;
+  }
+
+  private boolean repeatsMiss(ThreadState thread, Inode directory, String name) {
+    return (directory.number + "/" + name).equals(thread.missingEntry)
+        && !inodes.isPathOutdated(directory, thread.missGeneration);
   }
 
   /** Starts a retry, and returns true, if a name might change in the wrong directory. */
@@ -151,7 +178,7 @@ final class PathRetries {
     thread.pin = pin;
   }
 
-  void onOpened(FuseRequest request) {
+  void onFileUsed(FuseRequest request) {
     if (request.isRetry) {
       unpin(stateOf(request));
     }

@@ -9,6 +9,7 @@ import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.undo.UndoRecorder;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.EntryChange;
+import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
@@ -151,15 +152,12 @@ final class DirectoryOperations {
     int umask = request.readInt();
     int flags = request.readInt() & (Flags.O_ACCMODE | Flags.O_EXCL | Flags.O_TRUNC);
     files.checkCapacity();
-    Attributes existing = tree.find(directory.number(), name);
-    boolean exists = tree.statx(directory.number(), name) == 0;
-    if (exists && (existing == null || existing.type() != Flags.S_IFREG)) {
-      throw new Errno(Errno.EEXIST);
-    }
-    if (!exists) {
-      undo.beforeCreation(path + "/" + name, /* isDirectory= */ false);
-    } else if ((flags & Flags.O_TRUNC) != 0) {
-      try (Descriptor old = tree.open(directory.number(), name, Flags.O_PATH, 0)) {
+    try (Descriptor old = openIfPresent(directory, name)) {
+      if (old == null) {
+        undo.beforeCreation(path + "/" + name, /* isDirectory= */ false);
+      } else if (!hasType(tree.find(old.number(), ""), Flags.S_IFREG)) {
+        throw new Errno(Errno.EEXIST);
+      } else if ((flags & Flags.O_TRUNC) != 0) {
         undo.beforeChange(old, 0, Long.MAX_VALUE);
       }
     }
@@ -201,7 +199,9 @@ final class DirectoryOperations {
           throw new Errno(Errno.EACCES);
         }
         undo.beforeCreation(path + "/" + name, /* isDirectory= */ false);
-        Libc.SYMLINKAT.call(tree.otherName(request.readString()), directoryFd, tree.name(name));
+        String linkTarget = request.readString();
+        Libc.SYMLINKAT.call(tree.otherName(linkTarget), directoryFd, tree.name(name));
+        return describeAdded(directory, name, Flags.S_IFLNK | 0777, linkTarget);
       }
       case LINK -> {
         try (Descriptor file = files.open(Target.read(request), Flags.O_PATH)) {
@@ -209,19 +209,28 @@ final class DirectoryOperations {
           long existing = tree.otherName(ExportTree.procPath(file.number()));
           Libc.LINKAT.call(
               Flags.AT_FDCWD, existing, directoryFd, tree.name(name), Flags.AT_SYMLINK_FOLLOW);
+          return tree.describe(file);
         }
       }
       default -> {
         int mode = request.readInt();
         undo.beforeCreation(path + "/" + name, (mode & Flags.S_IFMT) == Flags.S_IFDIR);
         makeNode(directoryFd, name, mode, request.readInt());
+        return describeAdded(directory, name, mode, "");
       }
     }
-    Attributes added = tree.find(directoryFd, name);
-    if (added == null) {
-      throw new Errno(Errno.ENOENT);
-    }
-    return added;
+  }
+
+  /** The request has succeeded even if another program has already removed the new entry. */
+  private Attributes describeAdded(Descriptor directory, String name, int mode, String linkTarget) {
+    Attributes added = tree.find(directory.number(), name);
+    return hasType(added, mode & Flags.S_IFMT)
+        ? added
+        : Attributes.synthetic(new FileId(-1, System.nanoTime()), mode, linkTarget).unlinked();
+  }
+
+  private static boolean hasType(Attributes file, int type) {
+    return file != null && file.type() == type;
   }
 
   private void makeNode(int directory, String name, int mode, int umask) {

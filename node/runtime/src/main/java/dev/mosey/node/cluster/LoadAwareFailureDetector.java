@@ -71,9 +71,12 @@ public final class LoadAwareFailureDetector implements FailureDetector {
     unavailable = false;
   }
 
-  /** True if the last heartbeat is older than this. */
+  /**
+   * True if the last heartbeat is older than this, or the node is already unavailable. Rising load
+   * extends the age, but must not delay probes until the node is removed.
+   */
   synchronized boolean isOverdue(Duration age) {
-    return clock.getAsLong() - lastHeartbeatNanos > age.toNanos();
+    return unavailable || clock.getAsLong() - lastHeartbeatNanos > age.toNanos();
   }
 
   @Override

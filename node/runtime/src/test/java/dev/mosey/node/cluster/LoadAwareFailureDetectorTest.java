@@ -86,4 +86,13 @@ class LoadAwareFailureDetectorTest {
     nowSeconds++;
     assertThat(detector.isAvailable()).isFalse();
   }
+
+  @Test
+  void unavailableNodeIsProbedWhenLoadRises() {
+    detector.heartbeat();
+    nowSeconds += 4;
+    assertThat(detector.isAvailable()).isFalse();
+
+    assertThat(detector.isOverdue(LoadAwareFailureDetector.extendForLoad(PAUSE, 50))).isTrue();
+  }
 }

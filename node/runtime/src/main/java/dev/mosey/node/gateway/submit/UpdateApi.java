@@ -168,11 +168,13 @@ public final class UpdateApi {
     }
     return queries.queryHome(
         view ->
-            view.hasOverdueTask(update.job())
-                ? Optional.of(
-                    "a task has passed its earlier time limit; unless it was suspended for that"
-                        + " long, it is already being terminated")
-                : checkHosts(update, view.hostsOf(update.job())));
+            join(
+                view.hasOverdueTask(update.job())
+                    ? Optional.of(
+                        "a task has passed its earlier time limit; unless it was suspended for that"
+                            + " long, it is already being terminated")
+                    : Optional.empty(),
+                checkHosts(update, view.hostsOf(update.job()))));
   }
 
   private Optional<String> checkHosts(BooksCommand.Update update, Set<NodeName> hosts) {
@@ -204,8 +206,7 @@ public final class UpdateApi {
                                 ControlReplies.updated(
                                     count, job, fields, update.needsPendingTasks()))))
         .thenCombine(
-            warning(update.base(), update.spec())
-                .thenApply(warning -> hostWarning.or(() -> warning)),
+            warning(update.base(), update.spec()).thenApply(warning -> join(hostWarning, warning)),
             (body, warning) ->
                 ApiResponse.ok(warning.map(text -> body.put("warning", text)).orElse(body)));
   }
@@ -274,9 +275,11 @@ public final class UpdateApi {
                 reason
                     .map(text -> "no node can currently run this job: " + text)
                     .or(() -> directoryWarning))
-        .thenApply(
-            warning ->
-                Stream.concat(Stream.ofNullable(nodeWarning), warning.stream())
-                    .reduce((first, second) -> first + "; " + second));
+        .thenApply(warning -> join(Optional.ofNullable(nodeWarning), warning));
+  }
+
+  private static Optional<String> join(Optional<String> warning, Optional<String> other) {
+    return Stream.concat(warning.stream(), other.stream())
+        .reduce((first, second) -> first + "; " + second);
   }
 }

@@ -230,6 +230,8 @@ class MultiNodeIT {
         """
         id=$(mosq submit --on gamma -c 4 true)
         until mosq why $id | grep -q '^gamma.*unreachable'; do sleep 0.2; done
+        until squeue -h -t PD -o %r | grep -qx ReqNodeNotAvail; do sleep 0.2; done
+        mosq show $id | grep -q 'gamma: unreachable' || exit 1
         mosq cancel $id
         """);
     run("gamma", "mosixd start");

@@ -67,7 +67,7 @@ public final class HomeReader implements JobReader {
       Supplier<Collection<MembershipView.Node>> members,
       Executor blockingExecutor) {
     this.queries = queries;
-    this.outlook = new QueueOutlook(queries);
+    this.outlook = new QueueOutlook(queries, members);
     this.history = history;
     this.output = output;
     this.inputs = inputs;

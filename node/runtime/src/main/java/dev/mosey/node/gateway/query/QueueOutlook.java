@@ -1,6 +1,7 @@
 package dev.mosey.node.gateway.query;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.node.schedule.SchedulerView;
 import dev.mosey.policy.reason.PendingReasons;
@@ -16,12 +17,14 @@ import dev.mosey.protocol.json.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -43,8 +46,10 @@ final class QueueOutlook {
   }
 
   private final ActorQueries queries;
+  private final Supplier<Collection<MembershipView.Node>> members;
 
-  QueueOutlook(ActorQueries queries) {
+  QueueOutlook(ActorQueries queries, Supplier<Collection<MembershipView.Node>> members) {
+    this.members = members;
     this.queries = queries;
   }
 
@@ -87,7 +92,7 @@ final class QueueOutlook {
     return demands;
   }
 
-  private static Map<String, Reason> reasons(SchedulerView scheduler, Map<String, Demand> demands) {
+  private Map<String, Reason> reasons(SchedulerView scheduler, Map<String, Demand> demands) {
     Map<List<Object>, Optional<Reason>> byConstraints = new HashMap<>();
     Map<String, Reason> reasons = new HashMap<>();
     demands.forEach(
@@ -97,11 +102,14 @@ final class QueueOutlook {
                     demand.constraints(),
                     key ->
                         unschedulable(
-                            scheduler.candidates(
-                                /* job= */ null,
+                            TaskExplainer.withUnreachable(
+                                scheduler.candidates(
+                                    /* job= */ null,
+                                    demand.spec(),
+                                    demand.refusals(),
+                                    /* requirements= */ null),
                                 demand.spec(),
-                                demand.refusals(),
-                                /* requirements= */ null)))
+                                members.get())))
                 .ifPresent(reason -> reasons.put(id, reason)));
     return reasons;
   }
@@ -117,12 +125,15 @@ final class QueueOutlook {
     for (Candidate node : allowed.isEmpty() ? nodes : allowed) {
       nodesByObstacle.computeIfAbsent(node.why(), key -> new ArrayList<>()).add(node.node());
     }
-    return Optional.of(
+    Reason reason =
         PendingReasons.unschedulable(
             nodesByObstacle.entrySet().stream()
                 .limit(OBSTACLES_MAX)
                 .map(entry -> abbreviate(entry.getValue()) + ": " + entry.getKey())
-                .collect(Collectors.joining("; "))));
+                .collect(Collectors.joining("; ")));
+    boolean awaitsNode =
+        !allowed.isEmpty() && allowed.stream().allMatch(node -> node.cause() == Cause.NODE_CLOSED);
+    return Optional.of(awaitsNode ? new Reason(Cause.NODE_CLOSED, reason.text()) : reason);
   }
 
   private static String abbreviate(List<String> nodes) {

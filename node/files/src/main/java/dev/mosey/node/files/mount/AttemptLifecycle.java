@@ -218,6 +218,7 @@ final class AttemptLifecycle {
    */
   void recover(Collection<HomeLink.Call> unanswered, HomeLink.SessionEnd end) {
     SessionRecovery recovery = new SessionRecovery(home, locks, unanswered, end);
+    inodes.onSessionLost();
     attempts.all().forEach(recovery::loseIfUnrecoverable);
     List<Attempt> survivors = attempts.all().stream().filter(attempt -> !attempt.isLost()).toList();
     for (Attempt attempt : survivors) {

@@ -203,6 +203,9 @@ final class HomeLink {
         (errno, response) -> {
           String path = errno == Errno.ESTALE ? inode.path() : "";
           if (path.isEmpty() || path.equals(target.path())) {
+            if (errno == Errno.ESTALE && response.hasMore() && response.readBoolean()) {
+              inode.onRemoved();
+            }
             reply.accept(errno, response);
           } else {
             send(op, attempt, inode, prepare, reply);

@@ -11,15 +11,33 @@ import java.util.List;
 /** The mount's cached state of one file on the home. */
 final class Inode {
   private static final int DEPTH_MAX = 2048;
+  private static final int PAGE_BYTES = 4096;
 
   /** A directory entry that leads to the file. */
   record Link(Inode parent, String name) {}
+
+  /** The mount's knowledge of a directory's existence. */
+  enum Presence {
+    /** Found in this session, so the home can tell a later removal from a move. */
+    TRACKED,
+    /** Found in an earlier session. */
+    UNTRACKED,
+    REMOVED
+  }
 
   /** The node id by which the kernel refers to the file. Ids are never reused. */
   final long number;
 
   /** The known names; the newest is last. */
   final List<Link> links = new ArrayList<>(1);
+
+  /** The name that a directory has lost most recently, or null. */
+  Link formerLink;
+
+  Presence presence = Presence.TRACKED;
+
+  /** Whether another machine has added pages beyond the size that the kernel may have. */
+  boolean hasGrown;
 
   Attributes attributes;
   long fetchedMillis;
@@ -61,6 +79,21 @@ final class Inode {
 
   List<Handle> openHandles() {
     return handles == null ? List.of() : handles;
+  }
+
+  boolean isRemoved() {
+    return presence == Presence.REMOVED;
+  }
+
+  void onRemoved() {
+    if (attributes.isDirectory() && presence == Presence.TRACKED) {
+      presence = Presence.REMOVED;
+    }
+  }
+
+  void onRemoteSize(long size) {
+    hasGrown |=
+        lookups > 0 && Math.ceilDiv(size, PAGE_BYTES) > Math.ceilDiv(attributes.size(), PAGE_BYTES);
   }
 
   boolean hasWriter() {
@@ -108,12 +141,23 @@ final class Inode {
 
   /** Returns the path on the home, or "" if none is known. */
   String path() {
+    return path(/* usesFormerLinks= */ false);
+  }
+
+  private String path(boolean usesFormerLinks) {
     Deque<String> names = new ArrayDeque<>();
     Inode current = this;
     // Notices about nested renames can form a cycle for a moment.
-    while (current.exportPath == null && !current.links.isEmpty() && names.size() < DEPTH_MAX) {
-      names.push(current.links.getLast().name());
-      current = current.links.getLast().parent();
+    while (current.exportPath == null && names.size() < DEPTH_MAX) {
+      Link link =
+          !current.links.isEmpty()
+              ? current.links.getLast()
+              : usesFormerLinks ? current.formerLink : null;
+      if (link == null) {
+        break;
+      }
+      names.push(link.name());
+      current = link.parent();
     }
     if (current.exportPath == null) {
       return "";
@@ -142,6 +186,9 @@ final class Inode {
         handleNumber = handle.number;
       }
     }
-    return new Target(handleNumber, path(), exportPath == null ? attributes.id() : FileId.ANY);
+    return new Target(
+        handleNumber,
+        path(/* usesFormerLinks= */ attributes.isDirectory()),
+        exportPath == null ? attributes.id() : FileId.ANY);
   }
 }

@@ -85,6 +85,10 @@ final class InodeTable {
     return byNumber.values().stream().filter(inode -> inode.listing != null).toList();
   }
 
+  void onSessionLost() {
+    byNumber.values().forEach(inode -> inode.presence = Inode.Presence.UNTRACKED);
+  }
+
   Listing listingOf(Inode directory) {
     if (directory.listing == null) {
       directory.listing = new Listing();
@@ -94,6 +98,7 @@ final class InodeTable {
 
   /** Applies attributes that another machine may have changed. */
   void update(Inode inode, Attributes newAttributes) {
+    inode.onRemoteSize(newAttributes.size());
     boolean isResized = inode.attributes.size() != newAttributes.size();
     if (isResized || inode.attributes.modifiedNanos() != newAttributes.modifiedNanos()) {
       inode.openHandles().forEach(handle -> handle.hasSeenOtherWriter = true);
@@ -225,12 +230,16 @@ final class InodeTable {
     } else {
       update(inode, file);
     }
+    inode.presence = Inode.Presence.TRACKED;
     return inode;
   }
 
   private Inode removeEntry(Inode directory, String name) {
     Inode inode = directory.listing.entries.remove(name);
     inode.links.removeIf(link -> link.parent() == directory && link.name().equals(name));
+    if (inode.attributes.isDirectory()) {
+      inode.formerLink = new Inode.Link(directory, name);
+    }
     nameCount--;
     return inode;
   }

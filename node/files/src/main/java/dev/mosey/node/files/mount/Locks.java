@@ -189,6 +189,7 @@ final class Locks {
       onUnlock(owner); // The request may have downgraded an exclusive lock.
     }
     owner.ranges.lock(lockRequest.first(), lockRequest.last(), lockRequest.type() == Flags.F_WRLCK);
+    inode.onRemoteSize(attributes.size());
     inodes.store(inode, attributes);
     if (isFirst || !isSharedMemory(inode)) {
       inodes.invalidateContent(inode);

@@ -159,7 +159,9 @@ final class Lookups {
     }
     if (errno != 0) {
       // Nothing exists in a directory that has been removed.
-      device.reply(request, directory.attributes.links() == 0 ? Errno.ENOENT : errno);
+      device.reply(
+          request,
+          directory.isRemoved() || directory.attributes.links() == 0 ? Errno.ENOENT : errno);
     } else {
       device.replyEntry(
           request, hiddenNames.find(request, directory, name), /* isWatched= */ false);
@@ -213,7 +215,9 @@ final class Lookups {
         (errno, reply) -> {
           if (errno == 0) {
             inodes.update(inode, Attributes.read(reply));
-          } else if (errno == Errno.ESTALE && inode.links.isEmpty() && inode.exportPath == null) {
+          } else if (errno == Errno.ESTALE
+              && (inode.links.isEmpty() || inode.isRemoved())
+              && inode.exportPath == null) {
             inodes.store(inode, inode.attributes.unlinked());
           } else {
             listings.expireUnwatched();
@@ -243,7 +247,7 @@ final class Lookups {
           if (errno == 0) {
             replyItems(request, directory, 0, maxBytes);
           } else {
-            device.reply(request, errno);
+            device.reply(request, directory.isRemoved() ? Errno.ENOENT : errno);
           }
         });
   }

@@ -156,6 +156,9 @@ final class Mutations {
           if (errno == 0) {
             onDirectoryChanged(request, directory, Attributes.read(reply));
             onSuccess.accept(Attributes.read(reply));
+          } else if (op == Op.CREATE && directory.isRemoved()) {
+            // The preceding lookup has checked the path, and may have used up the kernel's retry.
+            device.reply(request, Errno.ENOENT);
           } else {
             fail(request, name, errno);
           }

@@ -85,7 +85,10 @@ final class Opens {
   private void complete(FuseRequest request, Handle handle) {
     Inode inode = handle.inode;
     boolean executes = (handle.flags & FMODE_EXEC) != 0;
-    if (retries.isOutdated(request, inode)) {
+    // A page fault does not fetch the size, and raises SIGBUS beyond the old one. A lookup does.
+    boolean needsSize =
+        inode.hasGrown && !request.isRetry && (handle.flags & Flags.O_ACCMODE) != Flags.O_WRONLY;
+    if (retries.isOutdated(request, inode) || needsSize) {
       retries.retry(request);
     } else if (executes && (inode.attributes.access() & Flags.X_OK) == 0) {
       device.reply(request, Errno.EACCES);
@@ -123,8 +126,12 @@ final class Opens {
             handles.release(handles.add(number, directory, Flags.O_RDONLY, /* writer= */ null));
             callback.accept(null);
           } else {
-            Inode inode =
-                inodes.setEntry(directory, name, Attributes.read(reply), /* isLocal= */ false);
+            Attributes file = Attributes.read(reply);
+            Inode known = inodes.find(file.id());
+            if (known != null) {
+              known.hasGrown = false; // The reply to this lookup carries the size.
+            }
+            Inode inode = inodes.setEntry(directory, name, file, /* isLocal= */ false);
             callback.accept(handles.add(number, inode, Flags.O_RDONLY, /* writer= */ null));
           }
         });

@@ -51,6 +51,8 @@ final class ChangeFeed implements Watches.Listener {
   private final Runnable wakeSession;
   private final Map<Integer, Target> directories = new HashMap<>();
   private final Map<FileId, Integer> watchById = new HashMap<>();
+  private final Map<String, FileId> firstExportIds = new HashMap<>();
+  private final DirectoryMoves moves = new DirectoryMoves();
 
   /**
    * Guarded by this object's lock. Maps a watch to its changed names and whether each was written.
@@ -89,7 +91,11 @@ final class ChangeFeed implements Watches.Listener {
             ? Watches.NONE
             : watches.add(directory.number(), this);
     if (watch == Watches.NONE) {
+      moves.onEventsLost();
       return false;
+    }
+    if (tree.scope().directories().contains(path)) {
+      firstExportIds.putIfAbsent(path, id);
     }
     Integer previousWatch = watchById.put(id, watch);
     if (previousWatch != null) {
@@ -97,6 +103,36 @@ final class ChangeFeed implements Watches.Listener {
     }
     directories.put(watch, new Target(0, path, id));
     return true;
+  }
+
+  @Override
+  public DirectoryMoves moves() {
+    return moves;
+  }
+
+  /** Returns whether a directory that the mount has found in this session has been removed. */
+  boolean wasRemoved(Target directory) {
+    if (watches == null || !tree.scope().allows(directory.path())) {
+      return false;
+    }
+    try (Descriptor _ = tree.open(directory, Flags.O_PATH)) {
+      return false;
+    } catch (Errno e) {
+      watches.drain();
+      return e.number() == Errno.ESTALE
+          && !moves.mayHaveMoved(directory.path())
+          && areExportsInPlace();
+    }
+  }
+
+  /** No watch reports that an ancestor of an export has moved. */
+  private boolean areExportsInPlace() {
+    return firstExportIds.entrySet().stream()
+        .allMatch(
+            export -> {
+              Attributes root = tree.find(Flags.AT_FDCWD, export.getKey());
+              return root != null && root.id().equals(export.getValue());
+            });
   }
 
   void unwatch(FileId id) {
@@ -147,6 +183,7 @@ final class ChangeFeed implements Watches.Listener {
     watches.drain();
     for (String path : mounts.update()) {
       int slash = path.lastIndexOf('/');
+      moves.onMoved(path.substring(slash + 1));
       directories.forEach(
           (watch, directory) -> {
             if (directory.path().equals(path.substring(0, slash))) {

@@ -176,12 +176,25 @@ final class RequestHandler {
         if (op.isRecovery()) {
           detach(attempt); // The attempt's next changes are already on their way.
         }
+        Frame failure = reply(call, e.number());
         if (e.number() == Errno.ESTALE) {
           feed.flush();
+          failure.put(namesRemovedDirectory(request.reread()));
         }
-        mount.accept(reply(call, e.number()));
+        mount.accept(failure);
       }
     }
+  }
+
+  private boolean namesRemovedDirectory(Frame request) {
+    Op op = request.readEnum(Op.ALL);
+    request.readLong(); // call
+    request.readLong(); // attempt
+    return switch (op) {
+      case LIST, LOOKUP, STAT, CREATE, MKNOD, SYMLINK, LINK, REMOVE, RENAME ->
+          feed.wasRemoved(Target.read(request));
+      default -> false;
+    };
   }
 
   private static Frame reply(long call, int errno) {

@@ -21,12 +21,14 @@ final class Watches {
   private static final int IN_MODIFY = 0x2;
   private static final int IN_ATTRIB = 0x4;
   private static final int IN_CLOSE_WRITE = 0x8;
+  private static final int IN_MOVED_FROM = 0x40;
   private static final int IN_MOVE = 0xc0;
   private static final int IN_CREATE = 0x100;
   private static final int IN_DELETE = 0x200;
   private static final int IN_MOVE_SELF = 0x800;
   private static final int IN_Q_OVERFLOW = 0x4000;
   private static final int IN_IGNORED = 0x8000;
+  private static final int IN_ISDIR = 0x40000000;
   private static final int CONTENT_EVENTS = IN_MODIFY | IN_CLOSE_WRITE | IN_CREATE;
   private static final int EVENTS = CONTENT_EVENTS | IN_ATTRIB | IN_MOVE | IN_DELETE | IN_MOVE_SELF;
   private static final int EVENT_HEADER_BYTES = 16;
@@ -38,6 +40,8 @@ final class Watches {
 
     /** Events were lost, the directory has moved, or the watch has ended. */
     void onDirectoryChanged(int watch);
+
+    DirectoryMoves moves();
   }
 
   private final int descriptor = (int) Libc.INOTIFY_INIT1.tryCall(Flags.O_NONBLOCK);
@@ -111,10 +115,17 @@ final class Watches {
     if ((mask & IN_Q_OVERFLOW) != 0) {
       listeners.forEach(
           (watchId, watchListeners) ->
-              watchListeners.forEach(listener -> listener.onDirectoryChanged(watchId)));
+              watchListeners.forEach(
+                  listener -> {
+                    listener.moves().onEventsLost();
+                    listener.onDirectoryChanged(watchId);
+                  }));
       return;
     }
     for (Listener listener : listeners.getOrDefault(watch, List.of())) {
+      if (mask == (IN_MOVED_FROM | IN_ISDIR)) {
+        listener.moves().onMoved(name);
+      }
       if ((mask & (IN_IGNORED | IN_MOVE_SELF)) != 0) {
         listener.onDirectoryChanged(watch);
       } else {

@@ -5,7 +5,8 @@ import java.util.List;
 /**
  * A request from a mount to the file server: the operation, a call number, the number of an attempt
  * (0 for reads) and the fields listed here. The server executes requests in order. The fields of
- * the reply follow the arrow.
+ * the reply follow the arrow. Since version 0.3.0, {@code ESTALE} is followed by whether a target
+ * directory is known to have been removed.
  */
 public enum Op {
   /**

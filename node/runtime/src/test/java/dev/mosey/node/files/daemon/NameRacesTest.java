@@ -9,6 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -60,6 +61,7 @@ class NameRacesTest {
         "touch(me), os.rename(me, f) none; touch(f) none; os.utime(f) ENOENT; os.chmod(f, 0o644)"
             + " ENOENT",
         "touch(f) none; os.rename(f, me) ENOENT; os.listdir() none",
+        "os.truncate(f, random.randrange(99999)) ENOENT; touch(f) none; touch(f, 0) ENOENT",
         "os.mkdir(f) EEXIST; os.rmdir(f) ENOENT; os.stat(f) ENOENT",
         "os.symlink(me, f) EEXIST; os.readlink(f) ENOENT; os.unlink(f) ENOENT",
         "touch(me), os.link(me, f) EEXIST; os.unlink(f) ENOENT"
@@ -82,6 +84,24 @@ class NameRacesTest {
 
     assertThat(home.inputReader().lines()).containsExactly("started", "[]");
     assertThat(tasks.stream().map(TestMount.Task::readRemainingOutput)).containsOnly("[]");
+    tasks.forEach(TestMount.Task::finish);
+  }
+
+  @Test
+  void twoHostsRemoveOneTree() throws IOException {
+    mount.runAtHome("mkdir -p tree/{1..40}/s; touch tree/{1..40}/s/{a,b}");
+    String script = "echo ready; read; rm -rf tree";
+    List<TestMount.Task> tasks = List.of(mount.start("beta", script), mount.start("gamma", script));
+    for (TestMount.Task task : tasks) {
+      assertThat(task.readLine()).isEqualTo("ready");
+    }
+
+    for (TestMount.Task task : tasks) {
+      task.proceed();
+    }
+
+    assertThat(tasks.stream().map(TestMount.Task::readRemainingOutput)).containsOnly("");
+    assertThat(mount.file("tree")).doesNotExist();
     tasks.forEach(TestMount.Task::finish);
   }
 }

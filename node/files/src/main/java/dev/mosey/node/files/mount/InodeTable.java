@@ -118,6 +118,7 @@ final class InodeTable {
   /** Applies the attributes after a local change that did not modify the file's data. */
   void updateLocal(Inode inode, Attributes newAttributes) {
     Attributes oldAttributes = inode.attributes;
+    inode.onRemoteSize(newAttributes.size());
     store(inode, newAttributes);
     if (!newAttributes.isDirectory()
         && (oldAttributes.size() != newAttributes.size()

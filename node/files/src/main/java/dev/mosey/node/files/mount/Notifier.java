@@ -6,8 +6,10 @@ import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.linux.Poller;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -18,6 +20,7 @@ final class Notifier {
   private static final int INVAL_INODE = 2;
   private static final int INVAL_ENTRY = 3;
   private static final int HEADER_BYTES = 16;
+  private static final long PAUSE_MILLIS_MAX = 1_000;
 
   /** No file has this name. Invalidating it only waits for the directory's lock. */
   private static final String NO_NAME = "/";
@@ -69,6 +72,19 @@ final class Notifier {
     } else {
       thread.execute(() -> mainThread.post(callback));
     }
+  }
+
+  /**
+   * Runs the callback on the main thread after all earlier invalidations, and delays later ones
+   * until the future completes. The kernel discards attributes that it has requested before an
+   * invalidation.
+   */
+  void pauseUntil(CompletableFuture<Void> resumed, Runnable callback) {
+    submit(
+        () -> {
+          mainThread.post(callback);
+          resumed.completeOnTimeout(null, PAUSE_MILLIS_MAX, TimeUnit.MILLISECONDS).join();
+        });
   }
 
   private void submit(Runnable invalidation) {

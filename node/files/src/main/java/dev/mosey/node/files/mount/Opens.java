@@ -85,10 +85,12 @@ final class Opens {
   private void complete(FuseRequest request, Handle handle) {
     Inode inode = handle.inode;
     boolean executes = (handle.flags & FMODE_EXEC) != 0;
-    // A page fault does not fetch the size, and raises SIGBUS beyond the old one. A lookup does.
-    boolean needsSize =
-        inode.hasGrown && !request.isRetry && (handle.flags & Flags.O_ACCMODE) != Flags.O_WRONLY;
-    if (retries.isOutdated(request, inode) || needsSize) {
+    if (inode.hasGrown && !request.isRetry && (handle.flags & Flags.O_ACCMODE) != Flags.O_WRONLY) {
+      handles.release(handle);
+      retries.retryForSize(request);
+      return;
+    }
+    if (retries.isOutdated(request, inode)) {
       retries.retry(request);
     } else if (executes && (inode.attributes.access() & Flags.X_OK) == 0) {
       device.reply(request, Errno.EACCES);

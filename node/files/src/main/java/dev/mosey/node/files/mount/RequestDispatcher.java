@@ -61,7 +61,7 @@ final class RequestDispatcher {
     ChunkCache chunks = new ChunkCache();
     listings = new Listings(inodes, home, notifier);
     handles = new Handles(device, home, chunks);
-    retries = new PathRetries(device, inodes, listings, handles);
+    retries = new PathRetries(device, inodes, listings, handles, notifier);
     locks = new Locks(device, inodes, listings, home, handles, notifier);
     directoryLocks = new DirectoryLocks(home, handles, locks);
     opens = new Opens(device, inodes, listings, home, handles, chunks, retries, directoryLocks);

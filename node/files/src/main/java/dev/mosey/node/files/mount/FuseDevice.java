@@ -158,12 +158,12 @@ final class FuseDevice {
     }
   }
 
-  void replyAttributes(FuseRequest request, Inode inode) {
+  void replyAttributes(FuseRequest request, Inode inode, Attributes file) {
     ByteBuffer out = begin().putLong(attributeSeconds(inode)).putLong(0);
     if (request.opcode == FuseRequest.STATX) {
-      putStatx(out.putLong(0).putLong(0), inode.attributes);
+      putStatx(out.putLong(0).putLong(0), file);
     } else {
-      putAttributes(out, inode.attributes);
+      putAttributes(out, file);
     }
     send(request);
   }
@@ -185,7 +185,7 @@ final class FuseDevice {
   }
 
   private static long attributeSeconds(Inode inode) {
-    return inode.isWatched() ? WATCHED_SECONDS : 0;
+    return inode.isWatched() && !(inode.hasGrown && inode.handles != null) ? WATCHED_SECONDS : 0;
   }
 
   private ByteBuffer putAttributes(ByteBuffer out, Attributes file) {

@@ -11,7 +11,6 @@ import java.util.List;
 /** The mount's cached state of one file on the home. */
 final class Inode {
   private static final int DEPTH_MAX = 2048;
-  private static final int PAGE_BYTES = 4096;
 
   /** A directory entry that leads to the file. */
   record Link(Inode parent, String name) {}
@@ -36,7 +35,7 @@ final class Inode {
 
   Presence presence = Presence.TRACKED;
 
-  /** Whether another machine has added pages beyond the size that the kernel may have. */
+  /** Whether another machine has extended the file beyond the size that the kernel may have. */
   boolean hasGrown;
 
   Attributes attributes;
@@ -92,8 +91,7 @@ final class Inode {
   }
 
   void onRemoteSize(long size) {
-    hasGrown |=
-        lookups > 0 && Math.ceilDiv(size, PAGE_BYTES) > Math.ceilDiv(attributes.size(), PAGE_BYTES);
+    hasGrown |= lookups > 0 && size > attributes.size();
   }
 
   boolean hasWriter() {

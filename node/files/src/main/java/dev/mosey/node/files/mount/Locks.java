@@ -65,6 +65,7 @@ final class Locks {
   private final HomeLink home;
   private final Handles handles;
   private final Notifier notifier;
+  private final OpenFileUpdates updates;
   private final Map<Inode, List<Owner>> owners = new HashMap<>();
   private List<Retry> retries = new ArrayList<>();
 
@@ -74,7 +75,9 @@ final class Locks {
       Listings listings,
       HomeLink home,
       Handles handles,
-      Notifier notifier) {
+      Notifier notifier,
+      OpenFileUpdates updates) {
+    this.updates = updates;
     this.device = device;
     this.inodes = inodes;
     this.listings = listings;
@@ -197,7 +200,8 @@ final class Locks {
     if (lockRequest.request().isAnswered) {
       release(lockRequest.request(), owner, errno -> {});
     } else {
-      listings.barrier(() -> device.reply(lockRequest.request(), 0));
+      updates.publishSize(
+          inode, unused -> listings.barrier(() -> device.reply(lockRequest.request(), 0)));
     }
   }
 

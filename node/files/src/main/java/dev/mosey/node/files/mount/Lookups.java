@@ -30,6 +30,7 @@ final class Lookups {
   private final Opens opens;
   private final PathRetries retries;
   private final Locks locks;
+  private final OpenFileUpdates updates;
   private final Map<Long, Usage> usageByDevice = new HashMap<>();
 
   Lookups(
@@ -41,7 +42,9 @@ final class Lookups {
       HiddenNames hiddenNames,
       Opens opens,
       PathRetries retries,
-      Locks locks) {
+      Locks locks,
+      OpenFileUpdates updates) {
+    this.updates = updates;
     this.opens = opens;
     this.retries = retries;
     this.locks = locks;
@@ -186,7 +189,10 @@ final class Lookups {
   }
 
   void getAttributes(FuseRequest request, Inode inode) {
-    whenFresh(request, inode, () -> device.replyAttributes(request, inode));
+    whenFresh(
+        request,
+        inode,
+        () -> updates.publishSize(inode, file -> device.replyAttributes(request, inode, file)));
   }
 
   void access(FuseRequest request, Inode inode, int accessMask) {

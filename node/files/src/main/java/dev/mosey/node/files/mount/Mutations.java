@@ -30,6 +30,7 @@ final class Mutations {
   private final ChunkCache chunks;
 
   private final PathRetries retries;
+  private final OpenFileUpdates updates;
 
   Mutations(
       FuseDevice device,
@@ -37,7 +38,9 @@ final class Mutations {
       HomeLink home,
       Handles handles,
       ChunkCache chunks,
-      PathRetries retries) {
+      PathRetries retries,
+      OpenFileUpdates updates) {
+    this.updates = updates;
     this.retries = retries;
     this.device = device;
     this.inodes = inodes;
@@ -276,7 +279,12 @@ final class Mutations {
     // Truncation updates the time implicitly, and needs only write permission.
     int validTimes = size >= 0 && (valid & FATTR_MTIME_NOW) != 0 ? 0 : valid;
     fields.put(nanos(validTimes, FATTR_MTIME, FATTR_MTIME_NOW, in.getInt(offset + 60)));
-    changeFile(request, Op.SETATTR, inode, fields, () -> device.replyAttributes(request, inode));
+    changeFile(
+        request,
+        Op.SETATTR,
+        inode,
+        fields,
+        () -> device.replyAttributes(request, inode, inode.attributes));
   }
 
   private static long nanos(int valid, int setFlag, int nowFlag, int nanos) {
@@ -324,6 +332,8 @@ final class Mutations {
           }
           inodes.update(inode, Attributes.read(reply));
           inodes.store(inode, Attributes.read(reply));
+          // The kernel always takes the size from the reply to a SETATTR.
+          inode.hasGrown &= op != Op.SETATTR || request.isAnswered;
 
           if (request.isAnswered) {
             inodes.invalidateContent(inode);
@@ -334,6 +344,9 @@ final class Mutations {
 
   /** The handle is null for a directory. */
   void sync(FuseRequest request, Inode inode, Handle handle) {
+    if (handle != null) {
+      updates.beforeSync(handle);
+    }
     long sequence = home.lastSequence();
     home.send(
         Op.FSYNC,
@@ -344,7 +357,11 @@ final class Mutations {
           if (errno == 0) {
             request.attempt.uncommitted.onSynced(inode, sequence);
           }
-          device.reply(request, errno == 0 && handle != null ? handle.error : errno);
+          if (errno == 0 && handle != null) {
+            updates.afterSync(handle, () -> device.reply(request, handle.error));
+          } else {
+            device.reply(request, errno);
+          }
         });
   }
 }

@@ -6,10 +6,8 @@ import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.linux.Poller;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -19,8 +17,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class Notifier {
   private static final int INVAL_INODE = 2;
   private static final int INVAL_ENTRY = 3;
+  private static final int STORE = 4;
   private static final int HEADER_BYTES = 16;
-  private static final long PAUSE_MILLIS_MAX = 1_000;
 
   /** No file has this name. Invalidating it only waits for the directory's lock. */
   private static final String NO_NAME = "/";
@@ -65,6 +63,20 @@ final class Notifier {
     }
   }
 
+  /** Raises the kernel's size of a file, which only a message with data can do. */
+  void extend(Inode file, long size, byte lastByte) {
+    submit(
+        () -> {
+          begin().putLong(file.number).putLong(size - 1).putInt(1).putInt(0).put(lastByte);
+          send(STORE);
+        });
+  }
+
+  /** Like {@link #invalidate(Inode)}, but never waits for a directory's lock. */
+  void invalidateOpenFile(Inode file) {
+    submit(() -> sendInode(file.number));
+  }
+
   /** Runs the callback on the main thread once all earlier invalidations have taken effect. */
   void afterInvalidations(Runnable callback) {
     if (pendingCount.get() == 0) {
@@ -72,19 +84,6 @@ final class Notifier {
     } else {
       thread.execute(() -> mainThread.post(callback));
     }
-  }
-
-  /**
-   * Runs the callback on the main thread after all earlier invalidations, and delays later ones
-   * until the future completes. The kernel discards attributes that it has requested before an
-   * invalidation.
-   */
-  void pauseUntil(CompletableFuture<Void> resumed, Runnable callback) {
-    submit(
-        () -> {
-          mainThread.post(callback);
-          resumed.completeOnTimeout(null, PAUSE_MILLIS_MAX, TimeUnit.MILLISECONDS).join();
-        });
   }
 
   private void submit(Runnable invalidation) {

@@ -26,6 +26,7 @@ final class Opens {
   private final ChunkCache chunks;
   private final PathRetries retries;
   private final DirectoryLocks directoryLocks;
+  private final OpenFileUpdates updates;
 
   Opens(
       FuseDevice device,
@@ -35,7 +36,9 @@ final class Opens {
       Handles handles,
       ChunkCache chunks,
       PathRetries retries,
-      DirectoryLocks directoryLocks) {
+      DirectoryLocks directoryLocks,
+      OpenFileUpdates updates) {
+    this.updates = updates;
     this.directoryLocks = directoryLocks;
     this.device = device;
     this.inodes = inodes;
@@ -70,7 +73,8 @@ final class Opens {
           if (length > 0 && inode.lastWrite == null) {
             chunks.putFirst(inode, reply.remainingBytes());
           }
-          listings.afterNotices(() -> complete(request, handle));
+          updates.publishSize(
+              inode, unused -> listings.afterNotices(() -> complete(request, handle)));
         });
   }
 
@@ -85,11 +89,6 @@ final class Opens {
   private void complete(FuseRequest request, Handle handle) {
     Inode inode = handle.inode;
     boolean executes = (handle.flags & FMODE_EXEC) != 0;
-    if (inode.hasGrown && !request.isRetry && (handle.flags & Flags.O_ACCMODE) != Flags.O_WRONLY) {
-      handles.release(handle);
-      retries.retryForSize(request);
-      return;
-    }
     if (retries.isOutdated(request, inode)) {
       retries.retry(request);
     } else if (executes && (inode.attributes.access() & Flags.X_OK) == 0) {
@@ -128,12 +127,8 @@ final class Opens {
             handles.release(handles.add(number, directory, Flags.O_RDONLY, /* writer= */ null));
             callback.accept(null);
           } else {
-            Attributes file = Attributes.read(reply);
-            Inode known = inodes.find(file.id());
-            if (known != null) {
-              known.hasGrown = false; // The reply to this lookup carries the size.
-            }
-            Inode inode = inodes.setEntry(directory, name, file, /* isLocal= */ false);
+            Inode inode =
+                inodes.setEntry(directory, name, Attributes.read(reply), /* isLocal= */ false);
             callback.accept(handles.add(number, inode, Flags.O_RDONLY, /* writer= */ null));
           }
         });

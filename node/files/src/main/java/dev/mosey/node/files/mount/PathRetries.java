@@ -5,7 +5,6 @@ import dev.mosey.node.files.linux.Flags;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Makes the kernel repeat a path lookup that may have used outdated names. After {@code ESTALE},
@@ -52,29 +51,16 @@ final class PathRetries {
 
     /** The name whose change the kernel is repeating, or null. */
     String repeatedChange;
-
-    /** Completes when a retry that needs a file's size has ended; null before the first. */
-    CompletableFuture<Void> sizeDelivered;
-
-    void endRetry() {
-      isRetrying = false;
-      if (sizeDelivered != null) {
-        sizeDelivered.complete(null);
-      }
-    }
   }
 
   private final FuseDevice device;
   private final InodeTable inodes;
   private final Listings listings;
   private final Handles handles;
-  private final Notifier notifier;
   private final Procfs procfs = new Procfs();
   private final Map<Integer, ThreadState> threads = new HashMap<>();
 
-  PathRetries(
-      FuseDevice device, InodeTable inodes, Listings listings, Handles handles, Notifier notifier) {
-    this.notifier = notifier;
+  PathRetries(FuseDevice device, InodeTable inodes, Listings listings, Handles handles) {
     this.device = device;
     this.inodes = inodes;
     this.listings = listings;
@@ -95,7 +81,7 @@ final class PathRetries {
       default -> {
         boolean opens = request.opcode == FuseRequest.OPEN || request.opcode == FuseRequest.OPENDIR;
         request.isRetry = !opens || request.node == thread.node;
-        thread.endRetry();
+        thread.isRetrying = false;
       }
     }
   }
@@ -111,15 +97,6 @@ final class PathRetries {
     thread.node = request.node;
     listings.expireUnwatched();
     device.reply(request, Errno.ESTALE);
-  }
-
-  /**
-   * A page fault does not fetch a file's size, and raises SIGBUS beyond the old one. A lookup does.
-   */
-  void retryForSize(FuseRequest request) {
-    ThreadState thread = stateOf(request);
-    thread.sizeDelivered = new CompletableFuture<>();
-    notifier.pauseUntil(thread.sizeDelivered, () -> retry(request));
   }
 
   /** Returns whether the path to a file needs a retry. The home's changes must have arrived. */
@@ -142,7 +119,7 @@ final class PathRetries {
     boolean mayRetry = !request.isRetry && !repeatsMiss(thread, directory, name);
     thread.missingEntry = request.isRetry ? directory.number + "/" + name : null;
     thread.missGeneration = inodes.generation();
-    thread.endRetry();
+    thread.isRetrying = false;
     if ((inodes.isPathOutdated(directory, thread.generation) || errno == Errno.ESTALE)
         && mayRetry
         && RETRIED_CALLS.contains(procfs.systemCall(request.pid))) {
@@ -213,7 +190,7 @@ final class PathRetries {
       if (!thread.lastRequest.isAnswered) {
         thread.activeMillis = now;
       } else if (now - thread.activeMillis > RETRY_MILLIS) {
-        thread.endRetry();
+        thread.isRetrying = false;
         unpin(thread);
         thread.repeatedChange = null;
       }

@@ -61,17 +61,22 @@ final class RequestDispatcher {
     ChunkCache chunks = new ChunkCache();
     listings = new Listings(inodes, home, notifier);
     handles = new Handles(device, home, chunks);
-    retries = new PathRetries(device, inodes, listings, handles, notifier);
-    locks = new Locks(device, inodes, listings, home, handles, notifier);
+    retries = new PathRetries(device, inodes, listings, handles);
+    OpenFileUpdates updates =
+        new OpenFileUpdates(inodes, home, new Notifier(device.descriptor(), poller));
+    locks = new Locks(device, inodes, listings, home, handles, notifier, updates);
     directoryLocks = new DirectoryLocks(home, handles, locks);
-    opens = new Opens(device, inodes, listings, home, handles, chunks, retries, directoryLocks);
+    opens =
+        new Opens(
+            device, inodes, listings, home, handles, chunks, retries, directoryLocks, updates);
     reads = new Reads(device, home, chunks, attempts, originals);
     writes = new Writes(device, inodes, home, chunks, originals);
     hidden =
         new HiddenNames(inodes, home, path -> FileNames.of(layout.hostPath(FileNames.text(path))));
 
-    lookups = new Lookups(device, inodes, listings, home, writes, hidden, opens, retries, locks);
-    mutations = new Mutations(device, inodes, home, handles, chunks, retries);
+    lookups =
+        new Lookups(device, inodes, listings, home, writes, hidden, opens, retries, locks, updates);
+    mutations = new Mutations(device, inodes, home, handles, chunks, retries, updates);
     lifecycle =
         new AttemptLifecycle(device, inodes, listings, home, handles, locks, attempts, exports);
     inodes.onChange(chunks::drop);

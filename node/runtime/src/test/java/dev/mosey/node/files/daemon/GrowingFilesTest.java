@@ -1,0 +1,82 @@
+package dev.mosey.node.files.daemon;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.testkit.Prerequisites;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A task reaches the data that another machine has appended, although the file keeps changing. */
+@Tag("extended")
+class GrowingFilesTest {
+  /** Like LMDB, it maps the file without asking for the size. */
+  private static final String READER =
+      """
+      exec python3 -uc 'import fcntl, os; from ctypes import *
+      name = "%s"; f = os.open(name, os.O_RDWR); os.read(f, 1)
+      mmap = CDLL(None).mmap; mmap.restype = c_void_p
+      def mapped(): return string_at(mmap(None, c_size_t(offset + 3), 1, 1, f, None) + offset, 3)
+      def read(): return os.pread(f, 3, offset)
+      def await_size():
+          while os.fstat(f).st_size <= offset: os.pread(f, 1, 0)
+      print("open")
+      while offset := int(input() or 0): %s; print(%s())'
+      """;
+
+  @TempDir static Path root;
+  private static TestMount mount;
+
+  @BeforeAll
+  static void mount() throws IOException {
+    Prerequisites.assumeInstalled("python3");
+    mount = new TestMount(root, 1000);
+  }
+
+  @AfterAll
+  static void unmount() throws IOException {
+    if (mount != null) {
+      mount.close();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "f = os.open(name, 0)          | mapped",
+        "f = os.open(name, 0)          | read",
+        "fcntl.flock(f, fcntl.LOCK_SH) | mapped",
+        "fcntl.flock(f, fcntl.LOCK_SH) | read",
+        "os.fsync(f)                   | read",
+        "await_size()                  | mapped"
+      })
+  void appendedDataIsVisibleAfter(String barrier, String access) throws IOException {
+    String name = access + barrier.length();
+    Path path = Files.writeString(mount.file(name), "old");
+    TestMount.Task task = mount.start("beta", READER.formatted(name, barrier, access));
+    assertThat(task.readLine()).isEqualTo("open");
+    // Each of these changes invalidates the attributes that the kernel may be fetching.
+    Process toucher =
+        mount.startAtHome(
+            "exec perl -e 'select(undef, undef, undef, 0.0002) while chmod 0644, @ARGV' " + name);
+    try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+      for (int round = 1; round <= Integer.getInteger("mosey.operations", 200); round++) {
+        file.seek(1500L * round);
+        file.writeBytes("new");
+        assertThat(task.ask(Long.toString(1500L * round))).isEqualTo("b'new'");
+      }
+    } finally {
+      toucher.destroy();
+    }
+    task.proceed();
+    task.finish();
+  }
+}

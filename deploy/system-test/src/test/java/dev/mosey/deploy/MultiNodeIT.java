@@ -154,8 +154,10 @@ class MultiNodeIT {
         Stream.of("mpich", "openmpi")
             .allMatch(mpi -> Files.exists(Path.of("/usr/bin/mpicc." + mpi))),
         "needs libmpich-dev and libopenmpi-dev");
-    try (InputStream in = MultiNodeIT.class.getResourceAsStream("ranks.c")) {
-      Files.copy(in, testbed.machines().file("alpha", SeparateMachines.HOME.resolve("ranks.c")));
+    for (String name : List.of("ranks.c", "shared-file.c")) {
+      try (InputStream in = MultiNodeIT.class.getResourceAsStream(name)) {
+        Files.copy(in, testbed.machines().file("alpha", SeparateMachines.HOME.resolve(name)));
+      }
     }
     String script =
         """
@@ -165,10 +167,13 @@ class MultiNodeIT {
         mpirun.openmpi --bind-to none ./openmpi
         for mpi in mpich openmpi; do srun ./$mpi late-abort | grep size; echo $PIPESTATUS; done
         mpirun.mpich sh -c 'exec ./mpich late-abort >rank$PMI_RANK' >&2; grep size rank0
+        for mpi in mpich openmpi; do
+          mpicc.$mpi -o io-$mpi ~/shared-file.c; srun -n3 ./io-$mpi $mpi.data | grep stale
+        done
         """;
     String world = "size=4 local=2 sum=6";
     assertThat(runJob("-N3 -n4", script))
-        .containsExactly(world, world, world, "7", world, "7", world);
+        .containsExactly(world, world, world, "7", world, "7", world, "stale=0", "stale=0");
   }
 
   @Test

@@ -156,6 +156,10 @@ final class CommandLauncher {
     StepEnvironment.addTo(environment, request, services.files().stepSocket());
     if (network != null) {
       network.addTo(environment, choosesInterfaces);
+      if (request.spec().exports() != null) {
+        // MPICH takes a FUSE mount for a local disk, and would read stale data without locks.
+        environment.putIfAbsent("ROMIO_FSTYPE_FORCE", "nfs:");
+      }
     }
     if (services.settings().gpus().hidesUnrequested()) {
       DeviceVariables.hideUnrequestedGpus(environment, spec);

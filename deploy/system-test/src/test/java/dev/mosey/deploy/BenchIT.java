@@ -62,7 +62,9 @@ class BenchIT {
           .containsEntry("home", new TreeSet<>(java.util.List.of("< 1", "> 10000")))
           .containsEntry("idle", new TreeSet<>(java.util.List.of("< 1", "< 220", "< 5000")))
           .containsEntry("start", new TreeSet<>(java.util.List.of("< 10")))
-          .containsEntry("throughput", new TreeSet<>(java.util.List.of("< 1.3", "> 0.7", "> 0.85")))
+          .containsEntry(
+              "throughput",
+              new TreeSet<>(java.util.List.of("< 1.3", "> 0.3", "> 0.6", "> 0.7", "> 0.85")))
           .containsEntry("moves", new TreeSet<>(java.util.List.of("< 20", "< 50", "< 500")));
     }
   }

@@ -209,7 +209,9 @@ final class DirectoryOperations {
           long existing = tree.otherName(ExportTree.procPath(file.number()));
           Libc.LINKAT.call(
               Flags.AT_FDCWD, existing, directoryFd, tree.name(name), Flags.AT_SYMLINK_FOLLOW);
-          return tree.describe(file);
+          Attributes linked = tree.describe(file);
+          Attributes added = tree.find(directoryFd, name); // On sshfs, each name has its own id.
+          return hasType(added, linked.type()) ? added : linked;
         }
       }
       default -> {

@@ -18,18 +18,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("extended")
 class GrowingFilesTest {
   /** Like LMDB, it maps the file without asking for the size. */
-  private static final String READER =
-      """
-      exec python3 -uc 'import fcntl, os; from ctypes import *
-      name = "%s"; f = os.open(name, os.O_RDWR); os.read(f, 1)
-      mmap = CDLL(None).mmap; mmap.restype = c_void_p
-      def mapped(): return string_at(mmap(None, c_size_t(offset + 3), 1, 1, f, None) + offset, 3)
-      def read(): return os.pread(f, 3, offset)
-      def await_size():
-          while os.fstat(f).st_size <= offset: os.pread(f, 1, 0)
-      print("open")
-      while offset := int(input() or 0): %s; print(%s())'
-      """;
+  private static String reader(String name, String barrier, String access) {
+    return """
+    exec python3 -uc 'import fcntl, os; from ctypes import *
+    name = "%s"; f = os.open(name, os.O_RDWR); os.read(f, 1)
+    mmap = CDLL(None).mmap; mmap.restype = c_void_p
+    def mapped(): return string_at(mmap(None, c_size_t(offset + 3), 1, 1, f, None) + offset, 3)
+    def read(): return os.pread(f, 3, offset)
+    def await_size():
+        while os.fstat(f).st_size <= offset: os.pread(f, 1, 0)
+    print("open")
+    while offset := int(input() or 0): %s; print(%s())'
+    """
+        .formatted(name, barrier, access);
+  }
 
   @TempDir static Path root;
   private static TestMount mount;
@@ -61,7 +63,7 @@ class GrowingFilesTest {
   void appendedDataIsVisibleAfter(String barrier, String access) throws IOException {
     String name = access + barrier.length();
     Path path = Files.writeString(mount.file(name), "old");
-    TestMount.Task task = mount.start("beta", READER.formatted(name, barrier, access));
+    TestMount.Task task = mount.start("beta", reader(name, barrier, access));
     assertThat(task.readLine()).isEqualTo("open");
     // Each of these changes invalidates the attributes that the kernel may be fetching.
     Process toucher =

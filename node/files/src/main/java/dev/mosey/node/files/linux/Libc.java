@@ -63,7 +63,8 @@ public enum Libc {
   READLINKAT(true),
   STRERROR(true),
   SYSCALL(true),
-  WRITE(true);
+  WRITE(true),
+  WRITEV(true);
 
   private static final MethodHandle CALL =
       Linker.nativeLinker()

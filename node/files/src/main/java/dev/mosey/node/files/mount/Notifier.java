@@ -63,12 +63,19 @@ final class Notifier {
     }
   }
 
-  /** Raises the kernel's size of a file, which only a message with data can do. */
-  void extend(Inode file, long size, byte lastByte) {
+  /**
+   * Raises the kernel's size of a file. Only a message that stores data can do so, but that data
+   * could overwrite a task's. The kernel sets the size before it copies, so the message's one byte
+   * has the address 0, and the copy fails with {@code EFAULT}.
+   */
+  void extend(Inode file, long size) {
     submit(
         () -> {
-          begin().putLong(file.number).putLong(size - 1).putInt(1).putInt(0).put(lastByte);
-          send(STORE);
+          ByteBuffer bytes = begin().putLong(file.number).putLong(size - 1).putInt(1).putInt(0);
+          int length = bytes.position();
+          putHeader(STORE, length + 1);
+          bytes.putLong(message.address()).putLong(length).putLong(0).putLong(1); // two iovecs
+          Libc.WRITEV.tryCall(device, message.address() + length, 2);
         });
   }
 
@@ -111,8 +118,12 @@ final class Notifier {
   }
 
   private long send(int code) {
-    ByteBuffer bytes = message.bytes();
-    bytes.putInt(0, bytes.position()).putInt(4, code).putLong(8, 0);
-    return Libc.WRITE.tryCall(device, message.address(), bytes.position());
+    int length = message.bytes().position();
+    putHeader(code, length);
+    return Libc.WRITE.tryCall(device, message.address(), length);
+  }
+
+  private void putHeader(int code, int length) {
+    message.bytes().putInt(0, length).putInt(4, code).putLong(8, 0);
   }
 }

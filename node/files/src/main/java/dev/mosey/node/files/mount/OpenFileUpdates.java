@@ -3,10 +3,6 @@ package dev.mosey.node.files.mount;
 import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.Op;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /** Brings the kernel's view of an open file up to date while a request for that file waits. */
@@ -20,12 +16,6 @@ final class OpenFileUpdates {
   /** Not the mount's main notifier, which may wait for a directory that waits for this file. */
   private final Notifier notifier;
 
-  /**
-   * The requests that wait for a size in transit. A second transfer could overwrite the last byte
-   * after the first has let a task change it.
-   */
-  private final Map<Inode, List<Consumer<Attributes>>> waiters = new HashMap<>();
-
   OpenFileUpdates(InodeTable inodes, HomeLink home, Notifier notifier) {
     this.inodes = inodes;
     this.home = home;
@@ -38,48 +28,25 @@ final class OpenFileUpdates {
    * kernel discards a fetched size if another invalidation overlaps.
    */
   void publishSize(Inode file, Consumer<Attributes> callback) {
-    if (waiters.containsKey(file)) {
-      waiters.get(file).add(callback);
-      return;
-    }
     Attributes version = file.attributes;
-    if (!file.hasGrown || version.size() == 0 || findReader(file) == null) {
+    if (!file.hasGrown || file.openHandles().stream().noneMatch(OpenFileUpdates::isReader)) {
       callback.accept(version);
       return;
     }
-    waiters.put(file, new ArrayList<>());
-    Runnable finish =
-        () -> {
-          List<Consumer<Attributes>> next = waiters.remove(file);
-          callback.accept(version);
-          next.forEach(waiter -> publishSize(file, waiter));
-        };
-    // The old last page ends in zeros, and a dirty page must reach the home before it is read.
-    dropPages(file, () -> extend(file, version.size(), finish));
+    // The old last page ends in zeros, which the new size would expose.
+    dropPages(file, () -> extend(file, version.size(), () -> callback.accept(version)));
   }
 
   private void extend(Inode file, long size, Runnable callback) {
-    Handle reader = findReader(file);
-    if (reader == null) {
-      callback.run();
-      return;
+    long remainingSize = Math.min(size, file.attributes.size()); // It may have been truncated.
+    if (remainingSize > 0) {
+      notifier.extend(file, remainingSize);
     }
-    HomeLink.Call call = home.begin(Op.READ);
-    call.frame.put(reader.number).put(size - 1).put(1);
-    home.send(
-        call,
-        (errno, reply) -> {
-          if (errno != 0 || !reply.hasMore()) {
-            callback.run();
-            return;
-          }
-          notifier.extend(file, size, reply.remainingBytes().get());
-          dropPages(
-              file,
-              () -> {
-                file.hasGrown &= file.attributes.size() > size;
-                callback.run();
-              });
+    dropPages(
+        file,
+        () -> {
+          file.hasGrown &= file.attributes.size() > remainingSize;
+          callback.run();
         });
   }
 
@@ -113,10 +80,6 @@ final class OpenFileUpdates {
   private void dropPages(Inode file, Runnable callback) {
     notifier.invalidateOpenFile(file);
     notifier.afterInvalidations(callback);
-  }
-
-  private static Handle findReader(Inode file) {
-    return file.openHandles().stream().filter(OpenFileUpdates::isReader).findAny().orElse(null);
   }
 
   private static boolean isReader(Handle handle) {

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -80,5 +81,36 @@ class GrowingFilesTest {
     }
     task.proceed();
     task.finish();
+  }
+
+  /** The child's fstat makes the mount push each new size while the parent fills the last page. */
+  @Test
+  void newSizeDoesNotOverwriteTheTasksOwnData() throws IOException {
+    Path path = Files.createFile(mount.file("filled"));
+    TestMount.Task task =
+        mount.start(
+            "beta",
+            """
+            exec python3 -uc 'import os, random, time; from ctypes import *
+            f = os.open("filled", os.O_RDWR); random.seed(1)
+            mmap = CDLL(None).mmap; mmap.restype = c_void_p
+            base = mmap(None, c_size_t(1 << 30), 3, 1, f, None)
+            child = os.fork()
+            while not child: os.fstat(f)
+            while size := int(input() or 0):
+                time.sleep(random.random() / 2000)
+                os.pwrite(f, b"w" * 4096, size - 4096); memset(base + size - 1, ord("m"), 1)
+                time.sleep(0.002); print(os.pread(f, 2, size - 2))
+            os.kill(child, 9); os.wait()'
+            """);
+    try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+      for (int round = 1; round <= Integer.getInteger("mosey.operations", 1000); round++) {
+        file.setLength(4096L * round);
+        assertThat(task.ask(Long.toString(file.length()))).as("page %d", round).isEqualTo("b'wm'");
+      }
+    }
+    task.proceed();
+    task.finish();
+    assertThat(Files.readString(path).replace("w".repeat(4095) + "m", "")).isEmpty();
   }
 }

@@ -185,7 +185,7 @@ final class FuseDevice {
   }
 
   private static long attributeSeconds(Inode inode) {
-    return inode.isWatched() && !(inode.hasGrown && inode.handles != null) ? WATCHED_SECONDS : 0;
+    return inode.isWatched() ? WATCHED_SECONDS : 0;
   }
 
   private ByteBuffer putAttributes(ByteBuffer out, Attributes file) {

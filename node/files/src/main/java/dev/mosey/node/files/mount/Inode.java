@@ -38,7 +38,12 @@ final class Inode {
   /** Whether another machine has extended the file beyond the size that the kernel may have. */
   boolean hasGrown;
 
-  Attributes attributes;
+  /** The sizes that the {@link Notifier} has yet to push to the kernel. */
+  int sizesInTransit;
+
+  /** The notifier's thread also reads this. */
+  volatile Attributes attributes;
+
   long fetchedMillis;
 
   /** The references that the kernel holds. */

@@ -12,8 +12,6 @@ final class OpenFileUpdates {
 
   private final InodeTable inodes;
   private final HomeLink home;
-
-  /** Not the mount's main notifier, which may wait for a directory that waits for this file. */
   private final Notifier notifier;
 
   OpenFileUpdates(InodeTable inodes, HomeLink home, Notifier notifier) {
@@ -23,31 +21,20 @@ final class OpenFileUpdates {
   }
 
   /**
-   * Makes data that another machine has appended reachable, and passes on the attributes that the
-   * kernel's size covers. Invalidation is not enough: a page fault does not fetch the size, and the
-   * kernel discards a fetched size if another invalidation overlaps.
+   * Waits until data that another machine has appended is reachable, and passes on the attributes
+   * that the kernel's size covers. The kernel discards a size in a reply if an invalidation
+   * overlaps.
    */
   void publishSize(Inode file, Consumer<Attributes> callback) {
     Attributes version = file.attributes;
-    if (!file.hasGrown || file.openHandles().stream().noneMatch(OpenFileUpdates::isReader)) {
+    if (file.hasGrown && file.handles != null) {
+      notifier.invalidate(file);
+    }
+    if (file.sizesInTransit == 0) {
       callback.accept(version);
-      return;
+    } else {
+      notifier.afterOpenFiles(() -> callback.accept(version));
     }
-    // The old last page ends in zeros, which the new size would expose.
-    dropPages(file, () -> extend(file, version.size(), () -> callback.accept(version)));
-  }
-
-  private void extend(Inode file, long size, Runnable callback) {
-    long remainingSize = Math.min(size, file.attributes.size()); // It may have been truncated.
-    if (remainingSize > 0) {
-      notifier.extend(file, remainingSize);
-    }
-    dropPages(
-        file,
-        () -> {
-          file.hasGrown &= file.attributes.size() > remainingSize;
-          callback.run();
-        });
   }
 
   /** Fetches the attributes for {@link #afterSync}. The reply precedes that of a later request. */
@@ -71,15 +58,10 @@ final class OpenFileUpdates {
     if (isReader(handle)
         && (handle.hasSeenOtherWriter || file.attributes.size() <= SMALL_FILE_BYTES)) {
       inodes.invalidateContent(file);
-      dropPages(file, () -> publishSize(file, unused -> callback.run()));
+      notifier.afterOpenFiles(callback);
     } else {
       callback.run();
     }
-  }
-
-  private void dropPages(Inode file, Runnable callback) {
-    notifier.invalidateOpenFile(file);
-    notifier.afterInvalidations(callback);
   }
 
   private static boolean isReader(Handle handle) {

@@ -62,8 +62,7 @@ final class RequestDispatcher {
     listings = new Listings(inodes, home, notifier);
     handles = new Handles(device, home, chunks);
     retries = new PathRetries(device, inodes, listings, handles);
-    OpenFileUpdates updates =
-        new OpenFileUpdates(inodes, home, new Notifier(device.descriptor(), poller));
+    OpenFileUpdates updates = new OpenFileUpdates(inodes, home, notifier);
     locks = new Locks(device, inodes, listings, home, handles, notifier, updates);
     directoryLocks = new DirectoryLocks(home, handles, locks);
     opens =

@@ -238,6 +238,8 @@ final class Writes {
       Attributes after = Attributes.read(reply);
       inodes.update(inode, before); // A difference means another writer.
       inodes.store(inode, after);
+      // The kernel may have added the length to an outdated size.
+      inode.hasGrown |= batch.nextOffset == Op.APPEND && batch.handle.hasSeenOtherWriter;
       if (after.links() > 0) {
         keepUntilCommitted(batch, reply.readLong(), before, after);
         if (reply.hasMore() && !reply.readBoolean()) {

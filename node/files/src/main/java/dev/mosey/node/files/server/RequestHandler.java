@@ -159,6 +159,8 @@ final class RequestHandler {
         Frame reply = reply(call, 0);
         authorize(op, attempt);
         if (op == Op.FSYNC) {
+          feed.flush(); // A late notice would make the kernel discard the size that it fetches
+          // next.
           syncInBackground(call, fileOperations.openForSync(request));
           return;
         }

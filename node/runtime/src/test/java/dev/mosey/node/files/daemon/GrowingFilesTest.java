@@ -7,6 +7,9 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.SplittableRandom;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -14,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A task reaches the data that another machine has appended, although the file keeps changing. */
 @Tag("extended")
@@ -26,6 +30,10 @@ class GrowingFilesTest {
     mmap = CDLL(None).mmap; mmap.restype = c_void_p
     def mapped(): return string_at(mmap(None, c_size_t(offset + 3), 1, 1, f, None) + offset, 3)
     def read(): return os.pread(f, 3, offset)
+    def sent():
+        copy = os.memfd_create("copy"); os.sendfile(copy, f, offset, 3)
+        with open(copy, "rb"): return os.pread(copy, 3, 0)
+    lock = open(name + ".lock", "w")
     def await_size():
         while os.fstat(f).st_size <= offset: os.pread(f, 1, 0)
     print("open")
@@ -58,11 +66,13 @@ class GrowingFilesTest {
         "f = os.open(name, 0)          | read",
         "fcntl.flock(f, fcntl.LOCK_SH) | mapped",
         "fcntl.flock(f, fcntl.LOCK_SH) | read",
+        "fcntl.flock(lock, 1)          | mapped",
+        "fcntl.flock(lock, 1)          | sent",
         "os.fsync(f)                   | read",
         "await_size()                  | mapped"
       })
   void appendedDataIsVisibleAfter(String barrier, String access) throws IOException {
-    String name = access + barrier.length();
+    String name = access + barrier.hashCode();
     Path path = Files.writeString(mount.file(name), "old");
     TestMount.Task task = mount.start("beta", reader(name, barrier, access));
     assertThat(task.readLine()).isEqualTo("open");
@@ -112,5 +122,48 @@ class GrowingFilesTest {
     task.proceed();
     task.finish();
     assertThat(Files.readString(path).replace("w".repeat(4095) + "m", "")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"fcntl.flock(f, 1)", "fcntl.flock(lock, 1)", "os.fsync(f)"})
+  void seekFindsTheEndOfResizedFileAfter(String barrier) throws IOException {
+    Path path = Files.createFile(mount.file("resized" + barrier.hashCode()));
+    TestMount.Task task = startLoop(path, "r+b", barrier + "; print(f.seek(0, 2))");
+    SplittableRandom random = new SplittableRandom(1);
+    try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+      for (int round = 0; round < Integer.getInteger("mosey.operations", 300); round++) {
+        file.setLength(random.nextInt(50_000));
+        LockSupport.parkNanos(1_000_000); // Lets the mount hear of both sizes.
+        file.setLength(random.nextInt(50_000));
+        assertThat(task.ask("seek")).isEqualTo(Long.toString(file.length()));
+      }
+    }
+    task.proceed();
+    task.finish();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"f", "lock"})
+  void appendUnderLockReportsItsOffset(String locked) throws IOException {
+    Path path = Files.createFile(mount.file("indexed-" + locked));
+    String append = "fcntl.flock(L, 2); f.write(bytes(3)); fcntl.flock(L, 8); print(f.tell())";
+    TestMount.Task task = startLoop(path, "ab", append.replace("L", locked));
+    for (int round = 1; round <= 100; round++) {
+      Files.writeString(path, "home", StandardOpenOption.APPEND);
+      assertThat(task.ask("append")).isEqualTo(Integer.toString(7 * round));
+    }
+    task.proceed();
+    task.finish();
+  }
+
+  private static TestMount.Task startLoop(Path path, String mode, String body) throws IOException {
+    return mount.start(
+        "beta",
+        """
+        exec python3 -uc 'import fcntl, os
+        f = open("%s", "%s", 0); lock = open(f.name + ".lock", "w")
+        while input(): %s'
+        """
+            .formatted(path.getFileName(), mode, body));
   }
 }

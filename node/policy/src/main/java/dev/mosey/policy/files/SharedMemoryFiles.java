@@ -4,11 +4,18 @@ package dev.mosey.policy.files;
  * Recognizes the files in which databases keep mutexes, which only one machine can use at a time.
  */
 public final class SharedMemoryFiles {
+  private static final long SQLITE_LOCK_OFFSET = 1 << 30;
+
   private SharedMemoryFiles() {}
 
   /** Returns whether this is the index of a SQLite database in WAL mode. */
   public static boolean isSqlite(String path) {
     return path.endsWith("-shm");
+  }
+
+  /** Returns whether SQLite takes this lock, on its index or on the lock bytes of a database. */
+  public static boolean isSqliteLock(String path, long start) {
+    return isSqlite(path) || (start >= SQLITE_LOCK_OFFSET && start < SQLITE_LOCK_OFFSET + 512);
   }
 
   /** Returns whether this is the {@code fcntl} lock with which LMDB opens a database. */

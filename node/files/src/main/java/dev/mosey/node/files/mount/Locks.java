@@ -69,6 +69,9 @@ final class Locks {
   private final Map<Inode, List<Owner>> owners = new HashMap<>();
   private List<Retry> retries = new ArrayList<>();
 
+  /** For each file whose lock outlasts its closed handle, the requests that must follow. */
+  private final Map<Inode, List<Runnable>> afterRelease = new HashMap<>();
+
   Locks(
       FuseDevice device,
       InodeTable inodes,
@@ -97,14 +100,29 @@ final class Locks {
     LockKind kind = (in.getInt() & FUSE_LK_FLOCK) == 0 ? LockKind.RANGE : LockKind.WHOLE_FILE;
     LockRequest lockRequest = new LockRequest(request, handle, kind, owner, type, first, last);
     handle.hasLocked = true;
+    whenReleased(handle.inode, () -> execute(lockRequest));
+  }
+
+  private void whenReleased(Inode file, Runnable action) {
+    if (afterRelease.containsKey(file)) {
+      afterRelease.get(file).add(action);
+    } else {
+      action.run();
+    }
+  }
+
+  private void execute(LockRequest lockRequest) {
+    FuseRequest request = lockRequest.request();
+    Handle handle = lockRequest.handle();
     if (request.opcode == FuseRequest.GETLK) {
       send(Op.TEST_LOCK, lockRequest, (errno, reply) -> replyToTest(request, errno, reply));
-    } else if (type != Flags.F_UNLCK) {
+    } else if (lockRequest.type() != Flags.F_UNLCK) {
       lock(lockRequest);
     } else {
       if (handle.inode.hasWriter() && !isSharedMemory(handle.inode)) {
         inodes.invalidateContent(handle.inode); // This writes the dirty pages of shared mappings.
       }
+      syncMappings(find(handle.inode, lockRequest.kind(), lockRequest.owner()));
       notifier.afterInvalidations(() -> unlock(lockRequest, errno -> device.reply(request, errno)));
     }
   }
@@ -197,12 +215,36 @@ final class Locks {
     if (isFirst || !isSharedMemory(inode)) {
       inodes.invalidateContent(inode);
     }
+    syncMappings(owner);
     if (lockRequest.request().isAnswered) {
       release(lockRequest.request(), owner, errno -> {});
     } else {
       updates.publishSize(
           inode, unused -> listings.barrier(() -> device.reply(lockRequest.request(), 0)));
     }
+  }
+
+  /**
+   * Starts to write and drop the pages of other files that a lock may protect, and returns whether
+   * there are any. Neither kernel reports a store to a mapping.
+   *
+   * @param owner null if no lock is held
+   */
+  private boolean syncMappings(Owner owner) {
+    if (owner == null
+        || owner.ranges.all().stream()
+            .allMatch(range -> SharedMemoryFiles.isSqliteLock(owner.inode.path(), range.first()))) {
+      return false;
+    }
+    List<Inode> files =
+        handles.all().stream()
+            .filter(handle -> handle.attempt == owner.attempt && handle.canWriteThroughMapping())
+            .map(handle -> handle.inode)
+            .filter(file -> file.attributes.links() > 0 && !owners.containsKey(file))
+            .distinct()
+            .toList();
+    files.forEach(inodes::invalidateContent);
+    return !files.isEmpty();
   }
 
   /** While this host has locks on SQLite's shared memory, no other machine can use that file. */
@@ -239,16 +281,46 @@ final class Locks {
     Owner owner = find(inode, LockKind.RANGE, ownerId);
     if (owner == null) {
       callback.run();
+    } else if (syncMappings(owner)) {
+      notifier.afterOpenFiles(() -> release(request, owner, errno -> callback.run()));
     } else {
       release(request, owner, errno -> callback.run());
     }
   }
 
-  /** The home releases these locks together with the handle. */
-  void onRelease(Handle handle) {
+  /**
+   * Releases a handle, and with it its locks on the home. The task's close has already returned.
+   */
+  void releaseHandle(Handle handle) {
     if (handle.hasLocked) {
-      removeOwners(handle.inode, owner -> owner.handle == handle);
+      whenReleased(handle.inode, () -> syncAndRelease(handle));
+    } else {
+      handles.release(handle);
     }
+  }
+
+  private void syncAndRelease(Handle handle) {
+    Inode file = handle.inode;
+    Predicate<Owner> isClosed = owner -> owner.handle == handle;
+    afterRelease.put(file, new ArrayList<>());
+    Runnable release =
+        () -> {
+          removeOwners(file, isClosed);
+          handles.release(handle);
+          afterRelease.remove(file).forEach(action -> whenReleased(file, action));
+        };
+    if (owners.getOrDefault(file, List.of()).stream()
+        .filter(isClosed)
+        .anyMatch(this::syncMappings)) {
+      notifier.afterOpenFiles(release);
+    } else {
+      release.run();
+    }
+  }
+
+  /** Forgets the locks of a handle that the caller releases. */
+  void onRelease(Handle handle) {
+    removeOwners(handle.inode, owner -> owner.handle == handle);
   }
 
   /**

@@ -230,9 +230,7 @@ final class RequestDispatcher {
       }
       case FuseRequest.FLUSH -> flush(request, handles.get(in.getLong()), skip(in, 8).getLong());
       case FuseRequest.RELEASE -> {
-        Handle handle = handles.get(in.getLong());
-        locks.onRelease(handle);
-        handles.release(handle);
+        locks.releaseHandle(handles.get(in.getLong()));
         device.reply(request, 0);
       }
       case FuseRequest.IOCTL -> {

@@ -81,6 +81,34 @@ class SharedUpdatesTest {
     assertThat(Files.readString(mount.file(name)).equals(expected)).isTrue();
   }
 
+  /** No program flushes its mapping, and only the first store changes the file's time. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "flock(f, 2); m[0] += 1; flock(f, 8)",
+        "flock(f, 2); m[0] += 1; f.close()",
+        "lockf(f, 2); m[0] += 1; f.close()",
+        "flock(f, 2); m[0] += 1; f.close(); f = open(f.name); flock(f, 2 | LOCK_NB); f.close()"
+      })
+  void separateLockFileProtectsMapping(String increment) throws IOException {
+    String name = "guarded" + increment.hashCode();
+    Files.write(mount.file(name), new byte[2 << 20]);
+    List<TestMount.Task> tasks =
+        List.of(mount.start("beta", MAPPER + name), mount.start("gamma", MAPPER + name));
+    Process home = mount.startAtHome(MAPPER + name);
+    String turn = "from fcntl import *; f = open('" + name + ".lock', 'a'); " + increment;
+    for (int round = 0; round < 20; round++) {
+      for (TestMount.Task task : tasks) {
+        assertThat(task.ask(turn + "; m[0]")).isEqualTo("ok");
+        home.outputWriter().append(turn).append('\n').flush();
+        assertThat(home.inputReader().readLine()).isEqualTo("ok");
+      }
+    }
+    home.destroy();
+    tasks.forEach(task -> assertThat(stop(task).outcome()).isEqualTo(Outcome.DELIVERED));
+    assertThat(Files.readAllBytes(mount.file(name))[0]).isEqualTo((byte) 80);
+  }
+
   @Test
   void machinesThatChangeTheSameMappedBytesFail() throws IOException {
     Files.writeString(mount.file("same"), "0");

@@ -58,6 +58,9 @@ final class Inode {
   /** Null unless the file is open. */
   List<Handle> handles;
 
+  /** Whether the kernel has read or written data since the last invalidation. */
+  boolean mayHavePages;
+
   /** Whether the pages in the kernel may be kept when the file is opened. */
   boolean isCacheCurrent;
 

@@ -151,6 +151,18 @@ final class InodeTable {
     onChange.accept(inode);
   }
 
+  /**
+   * Writes and drops an open file's cached data, although no change is known. A needless
+   * invalidation could make the kernel discard a smaller size that it is fetching.
+   */
+  void dropPages(Inode file) {
+    if (file.mayHavePages) {
+      invalidateContent(file);
+    } else {
+      onChange.accept(file);
+    }
+  }
+
   /** Updates a directory entry and returns its inode. Null attributes remove the entry. */
   Inode setEntry(Inode directory, String name, Attributes file, boolean isLocal) {
     Listing listing = listingOf(directory);

@@ -120,7 +120,7 @@ final class Locks {
       lock(lockRequest);
     } else {
       if (handle.inode.hasWriter() && !isSharedMemory(handle.inode)) {
-        inodes.invalidateContent(handle.inode); // This writes the dirty pages of shared mappings.
+        inodes.dropPages(handle.inode);
       }
       syncMappings(find(handle.inode, lockRequest.kind(), lockRequest.owner()));
       notifier.afterInvalidations(() -> unlock(lockRequest, errno -> device.reply(request, errno)));
@@ -243,7 +243,7 @@ final class Locks {
             .filter(file -> file.attributes.links() > 0 && !owners.containsKey(file))
             .distinct()
             .toList();
-    files.forEach(inodes::invalidateContent);
+    files.forEach(inodes::dropPages);
     return !files.isEmpty();
   }
 
@@ -281,10 +281,8 @@ final class Locks {
     Owner owner = find(inode, LockKind.RANGE, ownerId);
     if (owner == null) {
       callback.run();
-    } else if (syncMappings(owner)) {
-      notifier.afterOpenFiles(() -> release(request, owner, errno -> callback.run()));
     } else {
-      release(request, owner, errno -> callback.run());
+      afterSync(inode, owner::equals, () -> release(request, owner, errno -> callback.run()));
     }
   }
 
@@ -301,20 +299,31 @@ final class Locks {
 
   private void syncAndRelease(Handle handle) {
     Inode file = handle.inode;
-    Predicate<Owner> isClosed = owner -> owner.handle == handle;
     afterRelease.put(file, new ArrayList<>());
-    Runnable release =
+    afterSync(
+        file,
+        owner -> owner.handle == handle,
         () -> {
-          removeOwners(file, isClosed);
+          onRelease(handle);
           handles.release(handle);
           afterRelease.remove(file).forEach(action -> whenReleased(file, action));
-        };
-    if (owners.getOrDefault(file, List.of()).stream()
-        .filter(isClosed)
-        .anyMatch(this::syncMappings)) {
-      notifier.afterOpenFiles(release);
+        });
+  }
+
+  /** Removing a lock file admits the next holder, just as unlocking does. */
+  void beforeUnlink(Inode directory, String name, Runnable unlink) {
+    afterSync(inodes.listingOf(directory).entries.get(name), owner -> true, unlink);
+  }
+
+  private void afterSync(Inode file, Predicate<Owner> filter, Runnable callback) {
+    boolean mustWait = false;
+    for (Owner owner : owners.getOrDefault(file, List.of())) {
+      mustWait |= filter.test(owner) && syncMappings(owner);
+    }
+    if (mustWait) {
+      notifier.afterOpenFiles(callback);
     } else {
-      release.run();
+      callback.run();
     }
   }
 

@@ -45,6 +45,7 @@ final class Notifier {
       names.submit(invalidation);
       return;
     }
+    inode.mayHavePages = false;
     openFiles.submit(
         () -> {
           if (openFiles.sendInode(number) == -Errno.ENOENT) {

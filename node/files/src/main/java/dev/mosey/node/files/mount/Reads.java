@@ -64,10 +64,12 @@ final class Reads {
             if (errno == 0 && fillsPages && handle.inode.mayHaveWritableMapping()) {
               originals.put(handle.inode, offset, length, data.remainingBytes());
             }
+            handle.inode.mayHavePages = true;
             replyUncached(request, errno, data);
           });
       return;
     }
+    handle.inode.mayHavePages = true;
     long last = (offset + length - 1) / CHUNK_BYTES;
     List<ChunkCache.Chunk> neededChunks = new ArrayList<>();
     for (long index = offset / CHUNK_BYTES; index <= last; index++) {

@@ -253,9 +253,7 @@ final class RequestDispatcher {
           case FuseRequest.TMPFILE ->
               () -> mutations.createUnnamed(request, inode, in.getInt(), in.getInt(), in.getInt());
           case FuseRequest.SYMLINK, FuseRequest.LINK -> () -> link(request, inode, in);
-          case FuseRequest.UNLINK, FuseRequest.RMDIR ->
-              () ->
-                  mutations.remove(request, inode, readName(), request.opcode == FuseRequest.RMDIR);
+          case FuseRequest.UNLINK, FuseRequest.RMDIR -> () -> remove(request, inode, readName());
           case FuseRequest.RENAME, FuseRequest.RENAME2 -> () -> rename(request, inode, in);
           case FuseRequest.FALLOCATE ->
               () ->
@@ -311,6 +309,12 @@ final class RequestDispatcher {
       String target = device.readName();
       mutations.add(request, Op.SYMLINK, directory, name, frame -> frame.put(target));
     }
+  }
+
+  private void remove(FuseRequest request, Inode directory, String name) {
+    boolean isDirectory = request.opcode == FuseRequest.RMDIR;
+    locks.beforeUnlink(
+        directory, name, () -> mutations.remove(request, directory, name, isDirectory));
   }
 
   private void rename(FuseRequest request, Inode from, ByteBuffer in) {

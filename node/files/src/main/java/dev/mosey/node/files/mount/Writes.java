@@ -96,6 +96,7 @@ final class Writes {
     }
     handle.attempt.transferredBytes += length;
     handle.inode.isCacheCurrent = false;
+    handle.inode.mayHavePages = true;
     chunks.drop(handle.inode);
     ByteBuffer data = in.slice(in.position(), length);
     if (isWriteback && handle.attempt.hasCurrentServer) {

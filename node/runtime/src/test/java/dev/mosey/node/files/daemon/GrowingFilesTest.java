@@ -142,6 +142,29 @@ class GrowingFilesTest {
     task.finish();
   }
 
+  @Test
+  void unrelatedLockDoesNotHideThatFileHasShrunk() throws IOException {
+    Path path = Files.createFile(mount.file("shrunk"));
+    TestMount.Task task =
+        mount.start(
+            "beta",
+            """
+            exec python3 -uc 'import fcntl, os
+            f = os.open("shrunk", os.O_RDWR); child = os.fork(); lock = open(f"lock{child}", "w")
+            while not child: fcntl.flock(lock, 2); fcntl.flock(lock, 8)
+            while input(): fcntl.flock(lock, 2); print(len(os.pread(f, 1 << 20, 0)))
+            os.kill(child, 9); os.wait()'
+            """);
+    try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+      for (int size = Integer.getInteger("mosey.operations", 2000); size > 0; size--) {
+        file.setLength(size);
+        assertThat(task.ask("read")).isEqualTo(Integer.toString(size));
+      }
+    }
+    task.proceed();
+    task.finish();
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"f", "lock"})
   void appendUnderLockReportsItsOffset(String locked) throws IOException {

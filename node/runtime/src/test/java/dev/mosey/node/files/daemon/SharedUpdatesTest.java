@@ -88,6 +88,7 @@ class SharedUpdatesTest {
         "flock(f, 2); m[0] += 1; flock(f, 8)",
         "flock(f, 2); m[0] += 1; f.close()",
         "lockf(f, 2); m[0] += 1; f.close()",
+        "flock(f, 2); m[0] += 1; os.unlink(f.name)",
         "flock(f, 2); m[0] += 1; f.close(); f = open(f.name); flock(f, 2 | LOCK_NB); f.close()"
       })
   void separateLockFileProtectsMapping(String increment) throws IOException {
@@ -95,6 +96,7 @@ class SharedUpdatesTest {
     Files.write(mount.file(name), new byte[2 << 20]);
     List<TestMount.Task> tasks =
         List.of(mount.start("beta", MAPPER + name), mount.start("gamma", MAPPER + name));
+    tasks.forEach(task -> task.lost.thenRun(task::kill));
     Process home = mount.startAtHome(MAPPER + name);
     String turn = "from fcntl import *; f = open('" + name + ".lock', 'a'); " + increment;
     for (int round = 0; round < 20; round++) {

@@ -5,8 +5,9 @@
  * user's ids on the home. Exits with status 0 when the view is complete.
  *
  * The server stays outside the namespaces, so that it never waits for itself. It gets six more arguments: the
- * descriptor of /dev/fuse, a descriptor that delivers one byte when the view is complete, the uid and gid inside, the
- * ENTRY for "mosd-view enter", and a private directory in which tasks find the host's own copy of the Nth PATH as N.
+ * descriptor of /dev/fuse, a socket that delivers one byte when the view is complete and then leads to refresh.c, the
+ * uid and gid inside, the ENTRY for "mosd-view enter", and a private directory in which tasks find the host's own copy
+ * of the Nth PATH as N.
  * Only the server holds the namespaces and /dev/fuse open, so its exit unblocks every task.
  */
 #define _GNU_SOURCE
@@ -123,7 +124,7 @@ _Noreturn void create(char **arguments) {
   while (exports[count] && strchr(exports[count], ':')) count++;
   if (!exports[count] || !exports[count + 1]) _exit(2);
   if (!mkdtemp(private)) fail("cannot create a directory in /tmp", NULL);
-  if (socketpair(AF_UNIX, SOCK_STREAM, 0, channel) < 0) fail("cannot create a socket", NULL);
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, channel) < 0) fail("cannot create a socket", NULL);
   pid_t server = fork();
   if (server < 0) fail("cannot start the FUSE helper process", NULL);
   close(channel[server == 0 ? 0 : 1]);
@@ -137,6 +138,8 @@ _Noreturn void create(char **arguments) {
   if (user != own_user) prepend_line("/etc/passwd", join_path(private, "passwd"), arguments[2]);
   if (group != own_group) prepend_line("/etc/group", join_path(private, "group"), arguments[3]);
   cover_ssh_config(private);
+  const char *first_path = strchr(exports[0], ':') + 1;
   bind_exports(exports, count, staging);
+  start_refresher(channel[0], first_path);
   _exit(send(channel[0], "", 1, MSG_NOSIGNAL) != 1);
 }

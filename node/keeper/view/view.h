@@ -40,6 +40,11 @@ bool set_names(const char *option, bool covers_ssh_config);
 
 void unshare_as(uid_t user, gid_t group);
 
+/* refresh.c */
+
+/* Forks the process that serves the mount's requests on the channel until the mount exits. */
+void start_refresher(int channel, const char *export);
+
 /* snapshot.c */
 
 _Noreturn void try_snapshots(const char *store);

@@ -7,7 +7,9 @@ import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Outcome;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 
 /** One attempt of a task that uses the mount. */
 final class Attempt {
@@ -17,6 +19,8 @@ final class Attempt {
   final AttemptKey key;
   final UncommittedChanges uncommitted = new UncommittedChanges();
   final Map<Inode, OpenDirectory> openDirectories = new LinkedHashMap<>();
+  final Set<Handle> openFiles = new LinkedHashSet<>();
+
   Outcome outcome = Outcome.DELIVERED;
 
   /** Explains an outcome other than {@code DELIVERED}. */

@@ -12,6 +12,11 @@ final class Handle {
   /** The attempt that opened the file for writing; null for a read-only handle. */
   final Attempt attempt;
 
+  /** The attempt that opened the file; null for a handle that the kernel does not know. */
+  Attempt opener;
+
+  int openerThread;
+
   /** The error of a rejected write, which every later write and close reports. */
   int error;
 

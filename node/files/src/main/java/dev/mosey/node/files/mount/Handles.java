@@ -70,6 +70,11 @@ final class Handles {
       release(handle);
       return;
     }
+    handle.openerThread = request.pid;
+    handle.opener = request.attempt;
+    if (handle.opener != null) {
+      handle.opener.openFiles.add(handle);
+    }
     Inode inode = handle.inode;
     // Only the home knows where the file ends, and the page cache would split a write.
     boolean appends = handle.isWritable() && (handle.flags & Flags.O_APPEND) != 0;
@@ -97,6 +102,9 @@ final class Handles {
   void release(Handle handle) {
     Inode inode = handle.inode;
     byNumber.remove(handle.number);
+    if (handle.opener != null) {
+      handle.opener.openFiles.remove(handle);
+    }
 
     inode.handles.remove(handle);
     if (inode.handles.isEmpty()) {

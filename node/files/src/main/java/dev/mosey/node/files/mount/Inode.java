@@ -41,6 +41,9 @@ final class Inode {
   /** The sizes that the {@link Notifier} has yet to push to the kernel. */
   int sizesInTransit;
 
+  /** The kernel's size of the file is at most this. */
+  long largestSize;
+
   /** The notifier's thread also reads this. */
   volatile Attributes attributes;
 
@@ -82,6 +85,7 @@ final class Inode {
   Inode(long number, Attributes attributes) {
     this.number = number;
     this.attributes = attributes;
+    this.largestSize = attributes.size();
   }
 
   List<Handle> openHandles() {
@@ -148,6 +152,11 @@ final class Inode {
   /** Returns the path on the home, or "" if none is known. */
   String path() {
     return path(/* usesFormerLinks= */ false);
+  }
+
+  /** Returns the path, or "" if a lookup of it could wait for a network file system. */
+  String watchedPath() {
+    return !links.isEmpty() && links.getLast().parent().isWatched() ? path() : "";
   }
 
   private String path(boolean usesFormerLinks) {

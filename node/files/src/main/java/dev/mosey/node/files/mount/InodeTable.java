@@ -134,6 +134,7 @@ final class InodeTable {
       byId.put(newAttributes.id(), inode);
     }
     inode.attributes = newAttributes;
+    inode.largestSize = Math.max(inode.largestSize, newAttributes.size());
     inode.fetchedMillis = Mount.now();
     if (newAttributes.links() == 0) {
       byId.remove(newAttributes.id(), inode); // The home may reuse the id at once.
@@ -172,7 +173,11 @@ final class InodeTable {
       return inode;
     }
     if (!isLocal && oldInode != null && oldInode.lookups > 0) {
+      notifier.moveDirectory(oldInode); // Otherwise it would have no name for a moment.
       invalidateName(directory, name, oldInode);
+    }
+    if (!isLocal && inode != null && inode.lookups > 0) {
+      notifier.moveDirectory(inode);
     }
     if (oldInode != null) {
       removeEntry(directory, name);
@@ -269,7 +274,7 @@ final class InodeTable {
     inode.lookups -= count;
     if (inode.lookups == 0) {
       inode.isCacheCurrent = false;
-
+      inode.largestSize = inode.attributes.size();
       discardListing(inode);
       discardIfUnused(inode);
     }

@@ -50,11 +50,17 @@ public final class Mount {
   private boolean isReady;
   private boolean shouldExit;
 
-  private Mount(String id, long daemonPid, FuseDevice device, MountLayout layout, String entry) {
+  private Mount(
+      String id,
+      long daemonPid,
+      FuseDevice device,
+      MountLayout layout,
+      String entry,
+      int viewSocket) {
     this.device = device;
     poller.set(DAEMON_SLOT, (int) Libc.SYSCALL.call(Flags.SYS_PIDFD_OPEN, daemonPid, 0), false);
     this.home = new HomeLink(id);
-    this.dispatcher = new RequestDispatcher(device, poller, home, layout);
+    this.dispatcher = new RequestDispatcher(device, poller, home, layout, viewSocket);
     this.attempts = dispatcher.attempts();
     this.commits = new Commits(home, attempts);
     this.hello = layout.write(Frame.of(Control.MOUNT_HELLO).put(id).put(entry));
@@ -73,7 +79,7 @@ public final class Mount {
         new MountLayout(paths.readStrings(), paths.readStrings(), privateDirectory);
     FuseDevice device = new FuseDevice(numbers[0], numbers[2], numbers[3]);
     new File(privateDirectory).deleteOnExit();
-    new Mount(arguments[0], Long.parseLong(arguments[1]), device, layout, arguments[6])
+    new Mount(arguments[0], Long.parseLong(arguments[1]), device, layout, arguments[6], numbers[1])
         .run(numbers[1]);
   }
 

@@ -333,7 +333,10 @@ final class Mutations {
           inodes.update(inode, Attributes.read(reply));
           inodes.store(inode, Attributes.read(reply));
           // The kernel always takes the size from the reply to a SETATTR.
-          inode.hasGrown &= op != Op.SETATTR || request.isAnswered;
+          if (op == Op.SETATTR && !request.isAnswered) {
+            inode.hasGrown = false;
+            inode.largestSize = inode.attributes.size();
+          }
 
           if (request.isAnswered) {
             inodes.invalidateContent(inode);

@@ -2,6 +2,7 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Poller;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Invalidates the kernel's caches on separate threads. Invalidation takes kernel locks that a
@@ -16,7 +17,12 @@ final class Notifier {
   /** Never waits for a directory, whose lock holder may wait for a request on an open file. */
   private final NotificationQueue openFiles;
 
-  Notifier(int device, Poller mainThread) {
+  private final Poller mainThread;
+  private final KernelRefresher refresher;
+
+  Notifier(int device, Poller mainThread, KernelRefresher refresher) {
+    this.mainThread = mainThread;
+    this.refresher = refresher;
     names = new NotificationQueue(device, mainThread);
     openFiles = new NotificationQueue(device, mainThread);
   }
@@ -61,6 +67,23 @@ final class Notifier {
     if (directory.wasWatched) {
       names.submit(() -> names.sendEntry(directory.number, name));
     }
+  }
+
+  /**
+   * Gives a directory its new name, if another machine has renamed it. Only a lookup can do so, and
+   * {@code getcwd} makes none. The name is determined after the notices that have already arrived.
+   */
+  void moveDirectory(Inode inode) {
+    if (!inode.attributes.isDirectory()) {
+      return;
+    }
+    names.submit(
+        () -> {
+          String path = CompletableFuture.supplyAsync(inode::watchedPath, mainThread::post).join();
+          if (!path.isEmpty()) {
+            refresher.lookUp(path).join();
+          }
+        });
   }
 
   /**

@@ -1,6 +1,6 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.policy.files.CachePolicy;
 import java.nio.ByteBuffer;
@@ -17,7 +17,20 @@ final class Reads {
   /** Only direct I/O sets this flag. */
   private static final int FUSE_READ_LOCKOWNER = 2;
 
+  /** A network file system can report a size that its data never reaches. */
+  private static final int REREADS_MAX = 64;
+
+  private record Read(
+      FuseRequest request, Handle handle, long offset, int length, boolean fillsPages) {
+    /** Returns whether the kernel might fill the rest of this read with zeros. */
+    boolean endsEarly(int bytes) {
+      return fillsPages && bytes < length && offset + bytes < handle.inode.largestSize;
+    }
+  }
+
   private final FuseDevice device;
+  private final InodeTable inodes;
+  private final Truncations truncations;
   private final HomeLink home;
 
   private final ChunkCache chunks;
@@ -27,12 +40,16 @@ final class Reads {
 
   Reads(
       FuseDevice device,
+      InodeTable inodes,
+      Truncations truncations,
       HomeLink home,
       ChunkCache chunks,
       Attempts attempts,
       OriginalPages originals) {
     this.originals = originals;
     this.device = device;
+    this.inodes = inodes;
+    this.truncations = truncations;
     this.home = home;
 
     this.chunks = chunks;
@@ -43,7 +60,7 @@ final class Reads {
   void read(FuseRequest request, Handle handle, ByteBuffer in) {
     long offset = in.getLong();
     int length = in.getInt();
-    boolean fillsPages = (in.getInt() & FUSE_READ_LOCKOWNER) == 0;
+    Read read = new Read(request, handle, offset, length, (in.getInt() & FUSE_READ_LOCKOWNER) == 0);
     Attempt attempt = attempts.of(request.pid);
     if (attempt != null) {
       handle.reader = attempt;
@@ -56,17 +73,7 @@ final class Reads {
     handle.nextReadOffset = offset + length;
     // The rest of a chunk would be dropped again by the next write or lock.
     if (!usesChunks || handle.inode.hasWriter() || handle.hasLocked) {
-      fetch(
-          handle,
-          offset,
-          length,
-          (errno, data) -> {
-            if (errno == 0 && fillsPages && handle.inode.mayHaveWritableMapping()) {
-              originals.put(handle.inode, offset, length, data.remainingBytes());
-            }
-            handle.inode.mayHavePages = true;
-            replyUncached(request, errno, data);
-          });
+      readUncached(read, /* rereads= */ 0);
       return;
     }
     handle.inode.mayHavePages = true;
@@ -76,7 +83,7 @@ final class Reads {
       neededChunks.add(chunk(handle, index));
     }
     readAhead(handle, last);
-    replyWhenReady(request, neededChunks, offset, length);
+    replyWhenReady(read, neededChunks);
   }
 
   private void readAhead(Handle handle, long index) {
@@ -130,20 +137,68 @@ final class Reads {
         });
   }
 
-  private void replyUncached(FuseRequest request, int errno, Frame data) {
-    if (errno == 0) {
-      device.begin().put(data.remainingBytes());
-      device.send(request);
-    } else {
-      device.reply(request, errno);
-    }
+  private void readUncached(Read read, int rereads) {
+    fetch(
+        read.handle(),
+        read.offset(),
+        read.length(),
+        (errno, reply) -> {
+          if (errno != 0) {
+            device.reply(read.request(), errno);
+          } else if (read.endsEarly(reply.remainingBytes().limit()) && rereads < REREADS_MAX) {
+            confirmEnd(read, reply.remainingBytes(), () -> readUncached(read, rereads + 1));
+          } else {
+            replyUncached(read, reply.remainingBytes());
+          }
+        });
   }
 
-  private void replyWhenReady(
-      FuseRequest request, List<ChunkCache.Chunk> neededChunks, long offset, int length) {
+  /** Replies once the kernel's size ends with the data. Rereads if the file keeps changing. */
+  private void confirmEnd(Read read, ByteBuffer data, Runnable reread) {
+    Inode file = read.handle().inode;
+    Attributes version = file.attributes;
+    if (version.size() > read.offset() + data.limit()) {
+      home.send(
+          Op.STAT,
+          file,
+          frame -> {},
+          (errno, reply) -> {
+            if (errno == 0) {
+              inodes.update(file, Attributes.read(reply));
+            }
+            reread.run();
+          });
+      return;
+    }
+    truncations.publish(
+        read.request(),
+        List.of(read.handle()),
+        () -> {
+          if (file.attributes.isSameVersion(version) && file.lastWrite == null) {
+            replyUncached(read, data);
+          } else {
+            reread.run();
+          }
+        });
+  }
+
+  private void replyUncached(Read read, ByteBuffer data) {
+    Inode file = read.handle().inode;
+    if (read.fillsPages() && file.mayHaveWritableMapping()) {
+      originals.put(file, read.offset(), read.length(), data);
+    }
+    file.mayHavePages = true;
+    device.begin().put(data);
+    device.send(read.request());
+  }
+
+  private void replyWhenReady(Read read, List<ChunkCache.Chunk> neededChunks) {
+    FuseRequest request = read.request();
+    long offset = read.offset();
+    int length = read.length();
     for (ChunkCache.Chunk chunk : neededChunks) {
       if (!chunk.isReady()) {
-        chunk.waiters.add(() -> replyWhenReady(request, neededChunks, offset, length));
+        chunk.waiters.add(() -> replyWhenReady(read, neededChunks));
         return;
       }
       if (chunk.error != 0) {
@@ -152,6 +207,7 @@ final class Reads {
       }
     }
     ByteBuffer out = device.begin();
+    int headerBytes = out.position();
     for (ChunkCache.Chunk chunk : neededChunks) {
       long start = chunk.index * CHUNK_BYTES;
       int size = chunk.data.remaining();
@@ -167,6 +223,10 @@ final class Reads {
         break;
       }
     }
-    device.send(request);
+    if (read.endsEarly(out.position() - headerBytes)) {
+      readUncached(read, /* rereads= */ 0);
+    } else {
+      device.send(request);
+    }
   }
 }

@@ -34,6 +34,7 @@ final class RequestDispatcher {
   private final Handles handles;
   private final PathRetries retries;
   private final Opens opens;
+  private final Truncations truncations;
   private final Reads reads;
   private final Writes writes;
   private final HiddenNames hidden;
@@ -48,10 +49,13 @@ final class RequestDispatcher {
    * Creates a file system whose root has a directory for each export, named by its index. {@code
    * mosd-view} binds these to their paths.
    */
-  RequestDispatcher(FuseDevice device, Poller poller, HomeLink home, MountLayout layout) {
+  RequestDispatcher(
+      FuseDevice device, Poller poller, HomeLink home, MountLayout layout, int viewSocket) {
     this.device = device;
     this.home = home;
-    notifier = new Notifier(device.descriptor(), poller);
+    KernelRefresher refresher = new KernelRefresher(viewSocket);
+    notifier = new Notifier(device.descriptor(), poller, refresher);
+    truncations = new Truncations(device, refresher, attempts, poller);
     inodes = new InodeTable(notifier, this::unwatch);
     root = inodes.addSynthetic(Flags.S_IFDIR | 0700, "");
     for (String directory : layout.directories()) {
@@ -68,7 +72,7 @@ final class RequestDispatcher {
     opens =
         new Opens(
             device, inodes, listings, home, handles, chunks, retries, directoryLocks, updates);
-    reads = new Reads(device, home, chunks, attempts, originals);
+    reads = new Reads(device, inodes, truncations, home, chunks, attempts, originals);
     writes = new Writes(device, inodes, home, chunks, originals);
     hidden =
         new HiddenNames(inodes, home, path -> FileNames.of(layout.hostPath(FileNames.text(path))));
@@ -207,7 +211,11 @@ final class RequestDispatcher {
         directoryLocks.onRelease(in.getLong());
         device.reply(request, 0);
       }
-      case FuseRequest.GETATTR, FuseRequest.STATX -> lookups.getAttributes(request, inode);
+      case FuseRequest.GETATTR, FuseRequest.STATX -> {
+        if (!truncations.answerRefresher(request, inode)) {
+          lookups.getAttributes(request, inode);
+        }
+      }
       case FuseRequest.ACCESS -> lookups.access(request, inode, in.getInt());
       case FuseRequest.STATFS -> lookups.statfs(request, inode);
       case FuseRequest.READDIR ->

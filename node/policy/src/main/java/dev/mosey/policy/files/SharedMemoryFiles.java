@@ -6,6 +6,15 @@ package dev.mosey.policy.files;
 public final class SharedMemoryFiles {
   private static final long SQLITE_LOCK_OFFSET = 1 << 30;
 
+  /** A SQLite reader locks this byte, then {@link #SQLITE_SHARED}, and unlocks this byte again. */
+  public static final ByteRanges.Range SQLITE_PENDING =
+      new ByteRanges.Range(SQLITE_LOCK_OFFSET, SQLITE_LOCK_OFFSET, /* isExclusive= */ false);
+
+  /** The range that a SQLite reader holds during its transaction. */
+  public static final ByteRanges.Range SQLITE_SHARED =
+      new ByteRanges.Range(
+          SQLITE_LOCK_OFFSET + 2, SQLITE_LOCK_OFFSET + 511, /* isExclusive= */ false);
+
   private SharedMemoryFiles() {}
 
   /** Returns whether this is the index of a SQLite database in WAL mode. */

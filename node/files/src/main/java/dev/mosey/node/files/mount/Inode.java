@@ -64,6 +64,9 @@ final class Inode {
   /** Whether the kernel has read or written data since the last invalidation. */
   boolean mayHavePages;
 
+  /** Whether the home has reported a write that may be this host's, so the cache was kept. */
+  boolean mayHaveMissedWrite;
+
   /** Whether the pages in the kernel may be kept when the file is opened. */
   boolean isCacheCurrent;
 
@@ -147,6 +150,11 @@ final class Inode {
       }
     }
     return false;
+  }
+
+  /** Returns whether every {@code write} of another machine has invalidated the cache. */
+  boolean reportsEveryWrite() {
+    return isWatched() && attributes.links() == 1 && !mayHaveMissedWrite;
   }
 
   /** Returns the path on the home, or "" if none is known. */

@@ -144,6 +144,7 @@ final class InodeTable {
   /** Invalidates a file's cached content. */
   void invalidateContent(Inode inode) {
     inode.isCacheCurrent = false;
+    inode.mayHaveMissedWrite = false;
 
     if (inode.listing != null) {
       inode.listing.isPageCurrent = false;

@@ -218,12 +218,14 @@ final class Listings {
     }
     if (inode != oldInode || (inode == null && !directory.listing.isComplete)) {
       inodes.invalidateContent(directory);
-    } else if (change != EntryChange.METADATA
-        && looksUnchanged
-        && !file.isDirectory()
-        && !inode.hasWriter()) {
+    } else if (change != EntryChange.METADATA && looksUnchanged && !file.isDirectory()) {
       // Timestamps can be too coarse to show a second write of the same size.
-      inodes.invalidateContent(inode);
+      if (inode.hasWriter()) {
+        inode.isCacheCurrent = false;
+        inode.mayHaveMissedWrite |= change == EntryChange.WRITTEN;
+      } else {
+        inodes.invalidateContent(inode);
+      }
     }
   }
 

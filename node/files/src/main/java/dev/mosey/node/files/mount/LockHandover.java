@@ -85,6 +85,7 @@ final class LockHandover {
       Attempt attempt, Handle handle, long id, LockKind kind, long label, Runnable callback) {
     State state = attempt.handover;
     Locks.Owner existingOwner = locks.find(handle.inode, kind, id);
+    locks.releaseSurplus(existingOwner);
     boolean needsTransfer =
         state.isAdopting
             ? existingOwner == null

@@ -1,5 +1,8 @@
 package dev.mosey.node.files.mount;
 
+import static dev.mosey.policy.files.SharedMemoryFiles.SQLITE_PENDING;
+import static dev.mosey.policy.files.SharedMemoryFiles.SQLITE_SHARED;
+
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.wire.Attributes;
@@ -23,6 +26,7 @@ import java.util.function.Predicate;
 final class Locks {
   private static final int FUSE_LK_FLOCK = 1;
   private static final long RETRY_MILLIS_MAX = 50;
+  private static final ByteRanges.Range WHOLE_FILE = new ByteRanges.Range(0, Long.MAX_VALUE, true);
 
   /** The locks of one process, or of one open file description, on one file. */
   static final class Owner {
@@ -37,6 +41,18 @@ final class Locks {
       this.inode = inode;
       this.kind = kind;
       this.id = id;
+    }
+
+    boolean isSqlite() {
+      String path = inode.path();
+      return ranges.all().stream()
+          .allMatch(range -> SharedMemoryFiles.isSqliteLock(path, range.first()));
+    }
+
+    boolean excludesOtherWriters() {
+      return isSqlite()
+          || ranges.all().contains(WHOLE_FILE)
+          || SharedMemoryFiles.isLmdb(inode.path(), 0, 1);
     }
 
     boolean isReclaimable() {
@@ -55,6 +71,15 @@ final class Locks {
     long length() {
       return lengthOf(first, last);
     }
+
+    /** Returns whether this is a {@code fcntl} request of the type for exactly that range. */
+    boolean is(int expectedType, ByteRanges.Range range) {
+      return request.opcode != FuseRequest.GETLK
+          && kind == LockKind.RANGE
+          && type == expectedType
+          && first == range.first()
+          && last == range.last();
+    }
   }
 
   private record Retry(LockRequest lockRequest, long dueMillis) {}
@@ -67,7 +92,14 @@ final class Locks {
   private final Notifier notifier;
   private final OpenFileUpdates updates;
   private final Map<Inode, List<Owner>> owners = new HashMap<>();
+  private final LockBarriers barriers;
   private List<Retry> retries = new ArrayList<>();
+
+  /**
+   * Shared ranges that the home holds beyond those of their owners, until the owner's next request
+   * or the next tick. They save two of the round trips with which SQLite starts to read.
+   */
+  private final Map<Owner, ByteRanges.Range> surplusRanges = new HashMap<>();
 
   /** For each file whose lock outlasts its closed handle, the requests that must follow. */
   private final Map<Inode, List<Runnable>> afterRelease = new HashMap<>();
@@ -79,7 +111,9 @@ final class Locks {
       HomeLink home,
       Handles handles,
       Notifier notifier,
-      OpenFileUpdates updates) {
+      OpenFileUpdates updates,
+      Truncations truncations) {
+    this.barriers = new LockBarriers(inodes, home, notifier, truncations, this::protectsItself);
     this.updates = updates;
     this.device = device;
     this.inodes = inodes;
@@ -87,6 +121,10 @@ final class Locks {
     this.home = home;
     this.handles = handles;
     this.notifier = notifier;
+  }
+
+  LockBarriers barriers() {
+    return barriers;
   }
 
   /** Handles a GETLK, SETLK or SETLKW request, whose arguments are a {@code struct fuse_lk_in}. */
@@ -114,25 +152,63 @@ final class Locks {
   private void execute(LockRequest lockRequest) {
     FuseRequest request = lockRequest.request();
     Handle handle = lockRequest.handle();
-    if (request.opcode == FuseRequest.GETLK) {
+    Owner owner = find(handle.inode, lockRequest.kind(), lockRequest.owner());
+    if (owner != null && exchangeWithSurplus(owner, lockRequest)) {
+      device.reply(request, 0);
+    } else if (request.opcode == FuseRequest.GETLK) {
       send(Op.TEST_LOCK, lockRequest, (errno, reply) -> replyToTest(request, errno, reply));
     } else if (lockRequest.type() != Flags.F_UNLCK) {
       lock(lockRequest);
     } else {
-      if (handle.inode.hasWriter() && !isSharedMemory(handle.inode)) {
+      boolean isSqlite = owner != null && owner.isSqlite();
+      if (handle.inode.hasWriter() && !isSharedMemory(handle.inode) && !isSqlite) {
         inodes.dropPages(handle.inode);
       }
-      syncMappings(find(handle.inode, lockRequest.kind(), lockRequest.owner()));
+      syncMappings(owner);
       notifier.afterInvalidations(() -> unlock(lockRequest, errno -> device.reply(request, errno)));
     }
   }
 
-  private void send(Op op, LockRequest lockRequest, HomeLink.Reply reply) {
+  /** Returns true if the request only moves a range between the owner and its surplus. */
+  private boolean exchangeWithSurplus(Owner owner, LockRequest lock) {
+    ByteRanges.Range surplus = surplusRanges.get(owner);
+    if (surplus != null && lock.is(Flags.F_RDLCK, surplus)) {
+      surplusRanges.remove(owner);
+      owner.ranges.lock(surplus.first(), surplus.last(), /* isExclusive= */ false);
+      return true;
+    }
+    if (!lock.is(Flags.F_UNLCK, WHOLE_FILE)) {
+      releaseSurplus(owner);
+    }
+    if (lock.is(Flags.F_UNLCK, SQLITE_PENDING)
+        && owner.ranges.all().equals(List.of(SQLITE_PENDING, SQLITE_SHARED))) {
+      owner.ranges.unlock(lock.first(), lock.last());
+      surplusRanges.put(owner, SQLITE_PENDING);
+      return true;
+    }
+    return false;
+  }
 
+  /** Afterwards the home holds exactly the owner's ranges. Null is ignored. */
+  void releaseSurplus(Owner owner) {
+    ByteRanges.Range range = surplusRanges.remove(owner);
+    if (range != null) {
+      HomeLink.Call call = home.begin(Op.LOCK, owner.attempt);
+      call.frame.put(owner.handle.number).put(owner.id).put(owner.kind).put(Flags.F_UNLCK);
+      call.frame.put(range.first()).put(lengthOf(range.first(), range.last()));
+      home.send(call, (errno, reply) -> {});
+    }
+  }
+
+  private void send(Op op, LockRequest lockRequest, HomeLink.Reply reply) {
+    home.send(begin(op, lockRequest), reply);
+  }
+
+  private HomeLink.Call begin(Op op, LockRequest lockRequest) {
     HomeLink.Call call = home.begin(op, lockRequest.request().attempt);
     call.frame.put(lockRequest.handle().number).put(lockRequest.owner()).put(lockRequest.kind());
     call.frame.put(lockRequest.type()).put(lockRequest.first()).put(lockRequest.length());
-    home.send(call, reply);
+    return call;
   }
 
   private void replyToTest(FuseRequest request, int errno, Frame reply) {
@@ -150,12 +226,19 @@ final class Locks {
 
   private void lock(LockRequest lockRequest) {
     FuseRequest request = lockRequest.request();
-    send(
-        Op.LOCK,
-        lockRequest,
+    HomeLink.Call call = begin(Op.LOCK, lockRequest);
+    if (lockRequest.is(Flags.F_RDLCK, SQLITE_PENDING)
+        && request.opcode == FuseRequest.SETLK
+        && find(lockRequest.handle().inode, LockKind.RANGE, lockRequest.owner()) == null) {
+      call.frame
+          .put(SQLITE_SHARED.first())
+          .put(lengthOf(SQLITE_SHARED.first(), SQLITE_SHARED.last()));
+    }
+    home.send(
+        call,
         (errno, reply) -> {
           if (errno == 0) {
-            onLocked(lockRequest, Attributes.read(reply));
+            onLocked(lockRequest, Attributes.read(reply), reply.hasMore() && reply.readBoolean());
           } else if (errno == Errno.EAGAIN && mustWait(lockRequest)) {
             request.isWaitingForLock = true;
             long waitedMillis = Mount.now() - request.blockedSinceMillis;
@@ -192,7 +275,7 @@ final class Locks {
         });
   }
 
-  private void onLocked(LockRequest lockRequest, Attributes attributes) {
+  private void onLocked(LockRequest lockRequest, Attributes attributes, boolean hasSurplus) {
     Inode inode = lockRequest.handle().inode;
     boolean isFirst = !owners.containsKey(inode);
     Owner owner = find(inode, lockRequest.kind(), lockRequest.owner());
@@ -206,45 +289,44 @@ final class Locks {
     }
     owner.handle = lockRequest.handle();
     owner.attempt = lockRequest.request().attempt;
+    if (hasSurplus) {
+      surplusRanges.put(owner, SQLITE_SHARED);
+    }
     if (lockRequest.type() == Flags.F_RDLCK) {
       onUnlock(owner); // The request may have downgraded an exclusive lock.
     }
     owner.ranges.lock(lockRequest.first(), lockRequest.last(), lockRequest.type() == Flags.F_WRLCK);
-    inode.onRemoteSize(attributes.size());
-    inodes.store(inode, attributes);
-    if (isFirst || !isSharedMemory(inode)) {
-      inodes.invalidateContent(inode);
+    if (owner.isSqlite() && inode.reportsEveryWrite() && !isSharedMemory(inode)) {
+      inodes.update(inode, attributes); // SQLite never writes a database through a mapping.
+    } else {
+      inode.onRemoteSize(attributes.size());
+      inodes.store(inode, attributes);
+      if (isFirst || !isSharedMemory(inode)) {
+        inodes.invalidateContent(inode);
+      }
     }
     syncMappings(owner);
     if (lockRequest.request().isAnswered) {
       release(lockRequest.request(), owner, errno -> {});
     } else {
-      updates.publishSize(
-          inode, unused -> listings.barrier(() -> device.reply(lockRequest.request(), 0)));
+      FuseRequest request = lockRequest.request();
+      Runnable sendReply =
+          () -> barriers.publishTruncations(request, () -> device.reply(request, 0));
+      updates.publishSize(inode, unused -> listings.barrier(sendReply));
     }
   }
 
   /**
-   * Starts to write and drop the pages of other files that a lock may protect, and returns whether
-   * there are any. Neither kernel reports a store to a mapping.
+   * Starts to sync the other files that a lock may protect, and returns whether there are any.
    *
    * @param owner null if no lock is held
    */
   private boolean syncMappings(Owner owner) {
-    if (owner == null
-        || owner.ranges.all().stream()
-            .allMatch(range -> SharedMemoryFiles.isSqliteLock(owner.inode.path(), range.first()))) {
-      return false;
-    }
-    List<Inode> files =
-        handles.all().stream()
-            .filter(handle -> handle.attempt == owner.attempt && handle.canWriteThroughMapping())
-            .map(handle -> handle.inode)
-            .filter(file -> file.attributes.links() > 0 && !owners.containsKey(file))
-            .distinct()
-            .toList();
-    files.forEach(inodes::dropPages);
-    return !files.isEmpty();
+    return owner != null && !owner.isSqlite() && barriers.syncMappings(owner.attempt);
+  }
+
+  private boolean protectsItself(Inode file) {
+    return owners.getOrDefault(file, List.of()).stream().anyMatch(Owner::excludesOtherWriters);
   }
 
   /** While this host has locks on SQLite's shared memory, no other machine can use that file. */
@@ -310,11 +392,6 @@ final class Locks {
         });
   }
 
-  /** Removing a lock file admits the next holder, just as unlocking does. */
-  void beforeUnlink(Inode directory, String name, Runnable unlink) {
-    afterSync(inodes.listingOf(directory).entries.get(name), owner -> true, unlink);
-  }
-
   private void afterSync(Inode file, Predicate<Owner> filter, Runnable callback) {
     boolean mustWait = false;
     for (Owner owner : owners.getOrDefault(file, List.of())) {
@@ -359,6 +436,7 @@ final class Locks {
    */
   void reclaim(Attempt attempt, Function<Inode, Attributes> oldestVersion) {
     for (Owner owner : ownersOf(attempt)) {
+      surplusRanges.remove(owner);
       String reason =
           "another program used the locked file "
               + FileNames.displayName(owner.inode.path())
@@ -422,17 +500,22 @@ final class Locks {
       return;
     }
     fileOwners.stream().filter(filter).forEach(this::onUnlock);
+    fileOwners.stream().filter(filter).forEach(surplusRanges::remove);
     if (fileOwners.removeIf(filter) && fileOwners.isEmpty()) {
       owners.remove(inode);
     }
   }
 
-  boolean hasWaiters() {
-    return !retries.isEmpty();
+  boolean hasTimedWork() {
+    return !retries.isEmpty() || !surplusRanges.isEmpty();
   }
 
-  /** Retries contended locks. The kernel restarts a wait that a signal interrupts. */
-  void retry() {
+  /**
+   * Releases surplus ranges and retries contended locks. The kernel restarts a wait that a signal
+   * interrupts.
+   */
+  void tick() {
+    List.copyOf(surplusRanges.keySet()).forEach(this::releaseSurplus);
     List<Retry> pendingRetries = retries;
     retries = new ArrayList<>();
     for (Retry retry : pendingRetries) {

@@ -6,6 +6,7 @@ import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
 import java.nio.ByteBuffer;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -31,6 +32,7 @@ final class Mutations {
 
   private final PathRetries retries;
   private final OpenFileUpdates updates;
+  private final LockBarriers barriers;
 
   Mutations(
       FuseDevice device,
@@ -39,7 +41,9 @@ final class Mutations {
       Handles handles,
       ChunkCache chunks,
       PathRetries retries,
-      OpenFileUpdates updates) {
+      OpenFileUpdates updates,
+      LockBarriers barriers) {
+    this.barriers = barriers;
     this.updates = updates;
     this.retries = retries;
     this.device = device;
@@ -58,7 +62,7 @@ final class Mutations {
         directory,
         name,
         call -> fields.accept(call.frame),
-        file -> replyAdded(request, directory, name, file));
+        (file, reply) -> replyAdded(request, directory, name, file, reply));
   }
 
   void create(FuseRequest request, Inode directory, String name, int flags, int mode, int umask) {
@@ -72,9 +76,15 @@ final class Mutations {
           call.frame.put(mode).put(umask).put(flags).put(number);
           call.isRepeatable = (flags & Flags.O_EXCL) == 0;
         },
-        file -> {
+        (file, reply) -> {
           Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
-          replyCreated(request, handles.add(number, inode, flags, request.attempt), directory);
+          Handle handle = handles.add(number, inode, flags, request.attempt);
+          Runnable sendReply = () -> replyCreated(request, handle, directory);
+          if ((flags & Flags.O_EXCL) == 0) {
+            sendReply.run();
+          } else {
+            replyAsLock(request, directory, inode, reply, sendReply);
+          }
         });
   }
 
@@ -114,15 +124,40 @@ final class Mutations {
         directory,
         name,
         call -> file.target().write(call.frame),
-        linked -> {
+        (linked, reply) -> {
           inodes.index(file);
-          replyAdded(request, directory, name, linked);
+          replyAdded(request, directory, name, linked, reply);
         });
   }
 
-  private void replyAdded(FuseRequest request, Inode directory, String name, Attributes file) {
+  private void replyAdded(
+      FuseRequest request, Inode directory, String name, Attributes file, Frame reply) {
     Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
-    device.replyEntry(request, inode, directory.isWatched());
+    replyAsLock(
+        request,
+        directory,
+        inode,
+        reply,
+        () -> device.replyEntry(request, inode, directory.isWatched()));
+  }
+
+  /**
+   * Delays the reply for a new name, which may be a lock. Meanwhile the inode counts as known to
+   * the kernel, so that its invalidations queue up behind the request.
+   */
+  private void replyAsLock(
+      FuseRequest request, Inode directory, Inode inode, Frame reply, Runnable sendReply) {
+    inode.lookups++;
+    barriers.afterNewName(
+        request,
+        reply,
+        () -> {
+          if (request.isAnswered) {
+            inodes.invalidateContent(directory);
+          }
+          sendReply.run();
+          inodes.forget(inode.number, 1);
+        });
   }
 
   void remove(FuseRequest request, Inode directory, String name, boolean isDirectory) {
@@ -133,7 +168,7 @@ final class Mutations {
         directory,
         name,
         call -> call.frame.put(isDirectory),
-        removedFile -> {
+        (removedFile, reply) -> {
           updateLocal(removedFile);
           inodes.setEntry(directory, name, /* file= */ null, !request.isAnswered);
           device.reply(request, 0);
@@ -146,7 +181,7 @@ final class Mutations {
       Inode directory,
       String name,
       Consumer<HomeLink.Call> prepare,
-      Consumer<Attributes> onSuccess) {
+      BiConsumer<Attributes, Frame> onSuccess) {
     if (retries.retryIfOutdatedChange(request, name, directory, directory)) {
       return;
     }
@@ -158,7 +193,7 @@ final class Mutations {
         (errno, reply) -> {
           if (errno == 0) {
             onDirectoryChanged(request, directory, Attributes.read(reply));
-            onSuccess.accept(Attributes.read(reply));
+            onSuccess.accept(Attributes.read(reply), reply);
           } else if (op == Op.CREATE && directory.isRemoved()) {
             // The preceding lookup has checked the path, and may have used up the kernel's retry.
             device.reply(request, Errno.ENOENT);
@@ -221,10 +256,20 @@ final class Mutations {
                   && !inodes.isNameOutdated(from, name);
           inodes.setEntry(to, newName, targetAttributes, isLocal);
           inodes.setEntry(from, name, sourceAttributes, isLocal);
-          device.reply(request, 0);
-          if (!isLocal) {
-            inodes.invalidateName(to, newName, /* inode= */ null);
-          }
+          barriers.afterNewName(
+              request,
+              reply,
+              () -> {
+                if (request.isAnswered) {
+                  inodes.invalidateName(from, name, /* inode= */ null);
+                  inodes.invalidateContent(from);
+                  inodes.invalidateContent(to);
+                }
+                if (!isLocal || request.isAnswered) {
+                  inodes.invalidateName(to, newName, /* inode= */ null);
+                }
+                device.reply(request, 0);
+              });
         });
   }
 
@@ -361,7 +406,8 @@ final class Mutations {
             request.attempt.uncommitted.onSynced(inode, sequence);
           }
           if (errno == 0 && handle != null) {
-            updates.afterSync(handle, () -> device.reply(request, handle.error));
+            Runnable sendReply = () -> device.reply(request, handle.error);
+            updates.afterSync(handle, () -> barriers.publishTruncations(request, sendReply));
           } else {
             device.reply(request, errno);
           }

@@ -67,7 +67,7 @@ final class RequestDispatcher {
     handles = new Handles(device, home, chunks);
     retries = new PathRetries(device, inodes, listings, handles);
     OpenFileUpdates updates = new OpenFileUpdates(inodes, home, notifier);
-    locks = new Locks(device, inodes, listings, home, handles, notifier, updates);
+    locks = new Locks(device, inodes, listings, home, handles, notifier, updates, truncations);
     directoryLocks = new DirectoryLocks(home, handles, locks);
     opens =
         new Opens(
@@ -79,7 +79,8 @@ final class RequestDispatcher {
 
     lookups =
         new Lookups(device, inodes, listings, home, writes, hidden, opens, retries, locks, updates);
-    mutations = new Mutations(device, inodes, home, handles, chunks, retries, updates);
+    mutations =
+        new Mutations(device, inodes, home, handles, chunks, retries, updates, locks.barriers());
     lifecycle =
         new AttemptLifecycle(device, inodes, listings, home, handles, locks, attempts, exports);
     inodes.onChange(chunks::drop);
@@ -116,7 +117,7 @@ final class RequestDispatcher {
   boolean hasTimedWork() {
     return writes.hasBuffered()
         || home.hasDeferred()
-        || locks.hasWaiters()
+        || locks.hasTimedWork()
         || directoryLocks.hasTimedWork();
   }
 
@@ -125,7 +126,7 @@ final class RequestDispatcher {
     writes.sendBuffered();
     home.sendDeferred();
 
-    locks.retry();
+    locks.tick();
     directoryLocks.tick();
     inodes.prune();
   }
@@ -321,15 +322,20 @@ final class RequestDispatcher {
 
   private void remove(FuseRequest request, Inode directory, String name) {
     boolean isDirectory = request.opcode == FuseRequest.RMDIR;
-    locks.beforeUnlink(
-        directory, name, () -> mutations.remove(request, directory, name, isDirectory));
+    locks
+        .barriers()
+        .beforeRelease(request, () -> mutations.remove(request, directory, name, isDirectory));
   }
 
   private void rename(FuseRequest request, Inode from, ByteBuffer in) {
     Inode to = inodes.get(in.getLong());
     int flags = request.opcode == FuseRequest.RENAME2 ? in.getInt() : 0;
     skip(in, request.opcode == FuseRequest.RENAME2 ? 4 : 0);
-    mutations.rename(request, from, readName(), to, readName(), flags);
+    String name = readName();
+    String newName = readName();
+    locks
+        .barriers()
+        .beforeRelease(request, () -> mutations.rename(request, from, name, to, newName, flags));
   }
 
   private void flush(FuseRequest request, Handle handle, long lockOwner) {

@@ -175,6 +175,28 @@ final class ChangeFeed implements Watches.Listener {
     return !pendingNames.isEmpty() || !pendingDirectories.isEmpty();
   }
 
+  /** Returns whether a completed change of anything but the given paths is still unreported. */
+  boolean hasChangesBesides(List<String> paths) {
+    if (watches == null) {
+      return false;
+    }
+    watches.drain();
+    synchronized (this) {
+      if (pendingCount > paths.size() || !pendingDirectories.isEmpty()) {
+        return true;
+      }
+      for (Map.Entry<Integer, Map<String, EntryChange>> names : pendingNames.entrySet()) {
+        Target directory = directories.get(names.getKey());
+        for (String name : names.getValue().keySet()) {
+          if (directory != null && !paths.contains(directory.path() + "/" + name)) {
+            return true;
+          }
+        }
+      }
+      return false;
+    }
+  }
+
   /** Reports every change that was complete before this call. */
   void flush() {
     if (watches == null) {

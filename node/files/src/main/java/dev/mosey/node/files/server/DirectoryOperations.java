@@ -14,6 +14,7 @@ import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 
 /** Executes the requests of one session that read or change directories. */
@@ -134,6 +135,7 @@ final class DirectoryOperations {
           };
       reportChanged(attempt, tree.describe(directory), target.path(), reply);
       reportChanged(attempt, file, target.path() + "/" + name, reply);
+      reply.put(feed.hasChangesBesides(List.of(target.path() + "/" + name)));
     } catch (Errno e) {
       // The request may have been based on a stale cache.
       feed.report(target, Map.of(name, EntryChange.METADATA));
@@ -286,6 +288,7 @@ final class DirectoryOperations {
       reportChanged(attempt, tree.find(destination.number(), newName), newPath, reply);
       reportChanged(
           attempt, replaced == null ? null : tree.find(replaced.number(), ""), newPath, reply);
+      reply.put(feed.hasChangesBesides(List.of(from.path() + "/" + name, newPath)));
     } catch (Errno e) {
       feed.report(from, Map.of(name, EntryChange.METADATA));
       feed.report(to, Map.of(newName, EntryChange.METADATA));

@@ -39,6 +39,10 @@ final class LockTable {
           frame.readEnum(LockKind.ALL), owner, frame.readInt(), frame.readLong(), frame.readLong());
     }
 
+    Request withRange(long newStart, long newLength) {
+      return new Request(kind, owner, type, newStart, newLength);
+    }
+
     boolean releasesAll() {
       return type == Flags.F_UNLCK && start == 0 && length == 0;
     }
@@ -81,6 +85,16 @@ final class LockTable {
         release(owner);
       }
       throw e;
+    }
+  }
+
+  /** Like {@link #set}, but returns whether it succeeded. */
+  boolean trySet(OpenFiles.Handle handle, long attempt, Request request) {
+    try {
+      set(handle, attempt, request);
+      return true;
+    } catch (Errno taken) {
+      return false;
     }
   }
 

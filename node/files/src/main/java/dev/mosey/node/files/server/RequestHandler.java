@@ -273,8 +273,7 @@ final class RequestHandler {
       case FALLOCATE -> fileOperations.fallocate(attempt, request, reply);
       case TEST_LOCK ->
           locks.test(files.get(request.readLong()), LockTable.Request.read(request), reply);
-      case LOCK ->
-          lock(attempt, files.get(request.readLong()), LockTable.Request.read(request), reply);
+      case LOCK -> lock(attempt, request, reply);
       case RECLAIM_LOCK -> reclaimLock(attempt, request);
       case CHECK_VERSION -> repair.checkVersion(request);
       case CHECK_ENTRY -> repair.checkEntry(request);
@@ -316,12 +315,18 @@ final class RequestHandler {
   }
 
   /** The new holder of a lock must see all changes of the previous holder. */
-  private void lock(long attempt, OpenFiles.Handle handle, LockTable.Request request, Frame reply) {
-    locks.set(handle, attempt, request);
-    if (request.type() != Flags.F_UNLCK) {
+  private void lock(long attempt, Frame request, Frame reply) {
+    OpenFiles.Handle handle = files.get(request.readLong());
+    LockTable.Request lock = LockTable.Request.read(request);
+    locks.set(handle, attempt, lock);
+    boolean hasSecondRange =
+        request.hasMore()
+            && locks.trySet(
+                handle, attempt, lock.withRange(request.readLong(), request.readLong()));
+    if (lock.type() != Flags.F_UNLCK) {
       feed.flush();
     }
-    Attributes.write(reply, tree.describe(handle.descriptor()));
+    Attributes.write(reply, tree.describe(handle.descriptor())).put(hasSecondRange);
   }
 
   private void reclaimLock(long attempt, Frame request) {

@@ -37,7 +37,10 @@ public enum Op {
   RELEASE(false),
   /** Handle, owner, kind, type, start, length → type, start and length of a conflict. */
   TEST_LOCK(false),
-  /** Handle, owner, kind, type, start, length → attributes; {@code EAGAIN} if the lock is taken. */
+  /**
+   * Handle, owner, kind, type, start, length, optionally a second start and length → attributes,
+   * whether the second range was locked too; {@code EAGAIN} if the first is taken.
+   */
   LOCK(true),
   /** Handle, owner, kind, label, ranges → nothing. Keeps a lock for the task's next host. */
   PARK_LOCK(true),
@@ -58,7 +61,10 @@ public enum Op {
   SETATTR(true),
   /** Target, mode, offset, length → attributes before and after. */
   FALLOCATE(true),
-  /** Target, name, mode, umask, flags, handle → attributes of the directory and of the entry. */
+  /**
+   * Target, name, mode, umask, flags, handle → attributes of the directory and of the entry,
+   * whether other changes are unreported.
+   */
   CREATE(true),
   /** Target, name, mode, umask → as for {@code CREATE}. Makes directories too. */
   MKNOD(true),
@@ -66,11 +72,12 @@ public enum Op {
   SYMLINK(true),
   /** Target, name, the existing file → as for {@code CREATE}. */
   LINK(true),
-  /** Target, name, is directory → attributes of the directory and of the removed file. */
+  /** Target, name, is directory → as for {@code CREATE}, with the removed file. */
   REMOVE(true),
   /**
    * Target, name, new directory, new name, flags, whether to inherit the group and ACL → attributes
-   * of both directories, of both entries and of the replaced file.
+   * of both directories, of both entries and of the replaced file, whether other changes are
+   * unreported.
    */
   RENAME(true),
   /**

@@ -29,6 +29,7 @@ final class FaultyLink {
   }
 
   private final Set<Connection> connections = new HashSet<>();
+  private final Map<Op, Integer> requestCounts = new HashMap<>();
   private Fault fault = Fault.NONE;
   private long bootNanos;
   private int lostChanges;
@@ -46,6 +47,10 @@ final class FaultyLink {
     connections.clear();
     lostChanges = 0;
     bootNanos = System.currentTimeMillis() * 1_000_000;
+  }
+
+  synchronized int requestCount(Op op) {
+    return requestCounts.getOrDefault(op, 0);
   }
 
   /** Returns how many changes have lost their request or reply. */
@@ -99,6 +104,7 @@ final class FaultyLink {
         Op op = request.readEnum(Op.ALL);
         long call = request.readLong();
         long attempt = request.readLong();
+        requestCounts.merge(op, 1, Integer::sum);
         if (op == Op.BARRIER) {
           barrierCalls.add(call);
           return packet;

@@ -88,6 +88,7 @@ class SharedUpdatesTest {
         "flock(f, 2); m[0] += 1; flock(f, 8)",
         "flock(f, 2); m[0] += 1; f.close()",
         "lockf(f, 2); m[0] += 1; f.close()",
+        "flock(3, LOCK_SH); flock(f, 2); m[0] += 1; flock(f, 8)",
         "flock(f, 2); m[0] += 1; os.unlink(f.name)",
         "flock(f, 2); m[0] += 1; f.close(); f = open(f.name); flock(f, 2 | LOCK_NB); f.close()"
       })

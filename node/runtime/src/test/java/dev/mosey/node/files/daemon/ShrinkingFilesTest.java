@@ -7,12 +7,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A task never acts on the old size of a file that another machine has truncated. */
 @Tag("extended")
@@ -69,5 +71,33 @@ class ShrinkingFilesTest {
     } finally {
       writer.destroy();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "flock(f, 2); f.write(bytes(3)); flock(f, 8)",
+        "flock(lock, 2); f.write(bytes(3)); flock(lock, 8)",
+        "os.mkdir(f.name + \".d\"); f.write(bytes(3)); os.rmdir(f.name + \".d\")"
+      })
+  void appendUnderLockReportsItsOffsetAfterTruncation(String append) throws IOException {
+    Path path = Files.createFile(mount.file("log" + append.hashCode()));
+    TestMount.Task task =
+        mount.start(
+            "beta",
+            """
+            exec python3 -uc 'import os; from fcntl import flock
+            f = open("%s", "ab", 0); lock = open(f.name + ".lock", "w")
+            while input(): %s; print(f.tell())'
+            """
+                .formatted(path.getFileName(), append));
+    SplittableRandom random = new SplittableRandom(1);
+    for (int round = 0; round < Integer.getInteger("mosey.operations", 200); round++) {
+      int size = random.nextInt(10_000);
+      Files.write(path, new byte[size]);
+      assertThat(task.ask("append")).as("round %d", round).isEqualTo(Integer.toString(size + 3));
+    }
+    task.proceed();
+    task.finish();
   }
 }

@@ -31,7 +31,7 @@ final class Attempt {
 
   boolean isAttached;
 
-  /** False with a home of version 0.2.0, which lacks the requests MERGE and TMPFILE. */
+  /** False with a home of version 0.2.0, which lacks MERGE and the later requests. */
   boolean hasCurrentServer;
 
   /** The {@link InodeTable#settledGeneration} when the attempt started. */

@@ -26,10 +26,11 @@ final class FuseDevice {
 
   /**
    * ASYNC_READ, POSIX_LOCKS, BIG_WRITES, DONT_MASK, FLOCK_LOCKS, PARALLEL_DIROPS, MAX_PAGES,
-   * CACHE_SYMLINKS and INIT_EXT. WRITEBACK_CACHE would lose appends from other machines.
+   * CACHE_SYMLINKS, HANDLE_KILLPRIV_V2 and INIT_EXT. Without the second to last, each write would
+   * ask for the file's capabilities. WRITEBACK_CACHE would lose appends from other machines.
    */
   private static final int FEATURES =
-      1 | 1 << 1 | 1 << 5 | 1 << 6 | 1 << 10 | 1 << 18 | 1 << 22 | 1 << 23 | 1 << 30;
+      1 | 1 << 1 | 1 << 5 | 1 << 6 | 1 << 10 | 1 << 18 | 1 << 22 | 1 << 23 | 1 << 28 | 1 << 30;
 
   private static final int DIRECT_IO_ALLOW_MMAP = 1 << 4;
 

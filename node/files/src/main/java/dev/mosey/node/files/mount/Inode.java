@@ -82,6 +82,9 @@ final class Inode {
    */
   boolean wasChowned;
 
+  /** The attributes at a time when the file had no extended attributes, or null. */
+  Attributes versionWithoutXattrs;
+
   /** Null if the home has answered all writes. */
   HomeLink.Call lastWrite;
 

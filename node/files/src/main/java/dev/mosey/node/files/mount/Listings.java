@@ -213,6 +213,9 @@ final class Listings {
     boolean looksUnchanged =
         oldInode != null && file != null && oldInode.attributes.isSameVersion(file);
     Inode inode = inodes.setEntry(directory, name, file, /* isLocal= */ false);
+    if (inode != null) {
+      inode.versionWithoutXattrs = null;
+    }
     if (inode != null && inode == oldInode && change == EntryChange.WRITTEN) {
       inode.onOverwritten();
     }

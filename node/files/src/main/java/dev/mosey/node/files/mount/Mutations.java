@@ -21,6 +21,7 @@ final class Mutations {
   private static final int FATTR_MTIME = 1 << 5;
   private static final int FATTR_ATIME_NOW = 1 << 7;
   private static final int FATTR_MTIME_NOW = 1 << 8;
+  private static final int FATTR_KILL_SUIDGID = 1 << 11;
   private static final int FALLOC_FL_KEEP_SIZE = 1;
 
   private final FuseDevice device;
@@ -317,7 +318,8 @@ final class Mutations {
     inode.wasChowned |= (valid & FATTR_GID) != 0;
     long size = (valid & FATTR_SIZE) == 0 ? -1 : in.getLong(offset + 16);
     Frame fields = new Frame().put(size);
-    fields.put((valid & FATTR_MODE) == 0 ? -1 : in.getInt(offset + 68) & 07777);
+    fields.put(
+        (valid & FATTR_MODE) == 0 ? implicitMode(inode, valid) : in.getInt(offset + 68) & 07777);
     fields.put(in.getLong(offset + 32));
     fields.put(nanos(valid, FATTR_ATIME, FATTR_ATIME_NOW, in.getInt(offset + 56)));
     fields.put(in.getLong(offset + 40));
@@ -330,6 +332,14 @@ final class Mutations {
         inode,
         fields,
         () -> device.replyAttributes(request, inode, inode.attributes));
+  }
+
+  /** Returns the mode after a {@code chown}, which the home does not execute; or -1 to keep it. */
+  private static int implicitMode(Inode inode, int valid) {
+    int mode = inode.attributes.mode();
+    int setIdBits = mode & ((mode & 0010) == 0 ? 04000 : 06000);
+    boolean isChown = (valid & (FATTR_KILL_SUIDGID | FATTR_SIZE)) == FATTR_KILL_SUIDGID;
+    return isChown && setIdBits != 0 ? mode & 07777 & ~setIdBits : -1;
   }
 
   private static long nanos(int valid, int setFlag, int nowFlag, int nanos) {
@@ -363,12 +373,7 @@ final class Mutations {
         inode,
         call -> call.frame.putAll(fields),
         (errno, reply) -> {
-          retries.onFileUsed(request);
-          // An open file is never stale, so this call has used a path.
-          if (errno == Errno.ESTALE
-              && !request.isRetry
-              && inode.attributes.type() == Flags.S_IFREG) {
-            retries.retry(request);
+          if (retries.retryIfReplaced(request, inode, errno)) {
             return;
           }
           if (errno != 0) {

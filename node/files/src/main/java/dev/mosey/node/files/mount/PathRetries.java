@@ -26,9 +26,14 @@ final class PathRetries {
           ? Set.of(56, 437, 79, 291, 48, 439, 221, 49)
           : Set.of(2, 85, 257, 437, 4, 6, 262, 332, 21, 269, 439, 59, 80);
 
-  /** The variants of open, truncate, chmod and utime, which send a request after their lookup. */
+  /**
+   * The variants of open, truncate, chmod, utime and the calls for extended attributes, which send
+   * a request after their lookup.
+   */
   private static final Set<Integer> FILE_CALLS =
-      Flags.IS_ARM ? Set.of(56, 437, 45, 53, 88) : Set.of(2, 85, 257, 437, 76, 90, 268, 280);
+      Flags.IS_ARM
+          ? Set.of(56, 437, 45, 53, 88, 5, 6, 8, 9, 11, 12, 14, 15)
+          : Set.of(2, 85, 257, 437, 76, 90, 268, 280, 188, 189, 191, 192, 194, 195, 197, 198);
 
   private static final class ThreadState {
     /** No current lookup of the thread uses a name that was outdated in this generation. */
@@ -176,6 +181,18 @@ final class PathRetries {
     unpin(thread);
     thread.node = inode.number;
     thread.pin = pin;
+  }
+
+  /** Takes the home's result for a file. Starts a retry, and returns true, if the file is gone. */
+  boolean retryIfReplaced(FuseRequest request, Inode file, int errno) {
+    onFileUsed(request);
+    // An open file is never stale, so this call has used a path.
+    boolean isReplaced =
+        errno == Errno.ESTALE && !request.isRetry && file.attributes.type() == Flags.S_IFREG;
+    if (isReplaced) {
+      retry(request);
+    }
+    return isReplaced;
   }
 
   void onFileUsed(FuseRequest request) {

@@ -40,6 +40,7 @@ final class RequestDispatcher {
   private final HiddenNames hidden;
   private final Lookups lookups;
   private final Mutations mutations;
+  private final ExtendedAttributes xattrs;
   private final Locks locks;
   private final DirectoryLocks directoryLocks;
   private final OriginalPages originals = new OriginalPages();
@@ -81,6 +82,7 @@ final class RequestDispatcher {
         new Lookups(device, inodes, listings, home, writes, hidden, opens, retries, locks, updates);
     mutations =
         new Mutations(device, inodes, home, handles, chunks, retries, updates, locks.barriers());
+    xattrs = new ExtendedAttributes(device, inodes, home, attempts, retries);
     lifecycle =
         new AttemptLifecycle(device, inodes, listings, home, handles, locks, attempts, exports);
     inodes.onChange(chunks::drop);
@@ -218,6 +220,7 @@ final class RequestDispatcher {
         }
       }
       case FuseRequest.ACCESS -> lookups.access(request, inode, in.getInt());
+      case FuseRequest.GETXATTR, FuseRequest.LISTXATTR -> xattrs.read(request, inode, in);
       case FuseRequest.STATFS -> lookups.statfs(request, inode);
       case FuseRequest.READDIR ->
           lookups.readDirectory(request, inode, skip(in, 8).getLong(), in.getInt());
@@ -259,6 +262,8 @@ final class RequestDispatcher {
           case FuseRequest.SETATTR -> () -> mutations.setAttributes(request, inode, in);
           case FuseRequest.CREATE, FuseRequest.MKNOD, FuseRequest.MKDIR ->
               () -> create(request, inode, in);
+          case FuseRequest.SETXATTR, FuseRequest.REMOVEXATTR ->
+              () -> xattrs.change(request, inode, in);
           case FuseRequest.TMPFILE ->
               () -> mutations.createUnnamed(request, inode, in.getInt(), in.getInt(), in.getInt());
           case FuseRequest.SYMLINK, FuseRequest.LINK -> () -> link(request, inode, in);

@@ -6,6 +6,7 @@ import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.tree.Xattrs;
 import dev.mosey.node.files.undo.UndoRecorder;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.Frame;
@@ -13,6 +14,8 @@ import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
 import dev.mosey.policy.files.PageMerge;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /** Executes the requests of one session that concern a file's data or attributes. */
 final class FileOperations {
@@ -25,6 +28,7 @@ final class FileOperations {
   private final OpenFiles files;
   private final SilentChanges silentChanges;
   private final UndoRecorder undo;
+  private final Xattrs xattrs;
   private final InitialVersions initialVersions;
   private final DirtyFiles dirtyFiles;
   private final NativeBuffer data = new NativeBuffer(BUFFER_BYTES);
@@ -42,6 +46,7 @@ final class FileOperations {
     this.dirtyFiles = dirtyFiles;
     this.undo = undo;
     this.tree = tree;
+    this.xattrs = new Xattrs(tree);
     this.files = files;
     this.silentChanges = silentChanges;
   }
@@ -194,6 +199,36 @@ final class FileOperations {
       }
       if (times.getLong(8) != Flags.UTIME_OMIT || times.getLong(24) != Flags.UTIME_OMIT) {
         Libc.UTIMENSAT.call(Flags.AT_FDCWD, tree.name(path), arguments.address(), 0);
+      }
+      Attributes.write(reply, tree.describe(file));
+    }
+  }
+
+  void getXattr(Frame request, Frame reply) {
+    try (Descriptor file = files.open(Target.read(request), Flags.O_PATH)) {
+      String name = request.readString();
+      for (ByteBuffer bytes :
+          name.isEmpty()
+              ? xattrs.list(file).stream()
+                  .map(each -> StandardCharsets.ISO_8859_1.encode(each + '\0'))
+                  .toList()
+              : List.of(xattrs.get(file, name))) {
+        reply.putRest(bytes, 0, bytes.limit());
+      }
+    }
+  }
+
+  void setXattr(long attempt, Frame request, Frame reply) {
+    Target target = Target.read(request);
+    String name = request.readString();
+    int flags = request.readInt();
+    try (Descriptor file = files.open(target, Flags.O_PATH)) {
+      dirtyFiles.add(attempt, tree.describe(file), target.path());
+      undo.beforeXattrChange(file, name);
+      if (flags == Op.REMOVE_XATTR) {
+        xattrs.remove(file, name);
+      } else {
+        xattrs.set(file, name, request.remainingBytes(), flags);
       }
       Attributes.write(reply, tree.describe(file));
     }

@@ -270,6 +270,8 @@ final class RequestHandler {
       case WRITE -> fileOperations.write(attempt, request, reply);
       case MERGE -> fileOperations.merge(attempt, request, reply);
       case SETATTR -> fileOperations.setAttributes(attempt, request, reply);
+      case GET_XATTR -> fileOperations.getXattr(request, reply);
+      case SET_XATTR -> fileOperations.setXattr(attempt, request, reply);
       case FALLOCATE -> fileOperations.fallocate(attempt, request, reply);
       case TEST_LOCK ->
           locks.test(files.get(request.readLong()), LockTable.Request.read(request), reply);

@@ -6,6 +6,7 @@ import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.tree.Xattrs;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.FileNames;
@@ -23,6 +24,7 @@ final class Rollback {
   private static final long CREATED = Long.MIN_VALUE;
 
   private final ExportTree tree;
+  private final Xattrs xattrs;
   private final NativeBuffer data = new NativeBuffer(UndoRecorder.DATA_BYTES);
   private final NativeBuffer arguments = new NativeBuffer(32);
   private final NavigableMap<String, Attributes> expectedByPath = new TreeMap<>();
@@ -40,6 +42,7 @@ final class Rollback {
 
   Rollback(ExportTree tree) {
     this.tree = tree;
+    this.xattrs = new Xattrs(tree);
   }
 
   /** Adds a record to the check. Records must be added in the order in which they were written. */
@@ -136,7 +139,7 @@ final class Rollback {
   void undo(UndoRecord record) {
     int cwdFd = Flags.AT_FDCWD;
     switch (record.kind()) {
-      case DATA, SIZE -> restore(record);
+      case DATA, SIZE, XATTR -> restore(record);
       case MODE -> Libc.CHMOD.call(tree.name(record.path()), record.number());
       case REMOVE -> {
         int flags = record.number() == Flags.S_IFDIR ? Flags.AT_REMOVEDIR : 0;
@@ -169,8 +172,12 @@ final class Rollback {
     if (isReadOnly) {
       Libc.CHMOD.call(tree.name(record.path()), currentAttributes.mode() | 0200);
     }
-    try (Descriptor file = tree.open(Flags.AT_FDCWD, record.path(), Flags.O_WRONLY, 0)) {
-      if (record.kind() == UndoRecord.Kind.DATA) {
+    boolean isXattr = record.kind() == UndoRecord.Kind.XATTR;
+    int flags = isXattr ? Flags.O_PATH : Flags.O_WRONLY;
+    try (Descriptor file = tree.open(Flags.AT_FDCWD, record.path(), flags, 0)) {
+      if (isXattr) {
+        restoreXattr(file, record);
+      } else if (record.kind() == UndoRecord.Kind.DATA) {
         write(file, record.number(), record.data());
       } else {
         Libc.FTRUNCATE.call(file.number(), record.number());
@@ -183,6 +190,14 @@ final class Rollback {
     }
     if (isReadOnly) {
       Libc.CHMOD.call(tree.name(record.path()), currentAttributes.mode());
+    }
+  }
+
+  private void restoreXattr(Descriptor file, UndoRecord record) {
+    if (record.number() != 0) {
+      xattrs.set(file, record.text(), record.data(), 0);
+    } else if (xattrs.list(file).contains(record.text())) {
+      xattrs.remove(file, record.text());
     }
   }
 

@@ -32,7 +32,12 @@ record UndoRecord(Kind kind, String path, long number, long nanos, String text, 
     /** No action. Prevents a rollback past this record, for the reason in the text. */
     OBSTACLE,
     /** Creates the path as a hard link to the text. */
-    LINK;
+    LINK,
+
+    /**
+     * Gives the extended attribute named in the text the data, or removes it if the number is 0.
+     */
+    XATTR;
 
     static final List<Kind> ALL = List.of(values());
   }

@@ -6,12 +6,14 @@ import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.tree.Xattrs;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileNames;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Records how to undo each change of one session, before the change is made. The first record of a
@@ -21,6 +23,7 @@ public final class UndoRecorder {
   static final int DATA_BYTES = 1 << 20;
 
   private final ExportTree tree;
+  private final Xattrs xattrs;
   private final NativeBuffer data = new NativeBuffer(DATA_BYTES);
   private final Set<String> paths = new LinkedHashSet<>();
   private UndoLog log;
@@ -29,6 +32,7 @@ public final class UndoRecorder {
   /** Creates the recorder of a session. */
   public UndoRecorder(ExportTree tree) {
     this.tree = tree;
+    this.xattrs = new Xattrs(tree);
   }
 
   static String concurrentWriterReason(String path) {
@@ -74,6 +78,31 @@ public final class UndoRecorder {
     }
     saveContent(file, path, oldAttributes, from, to);
     touch(path, oldAttributes);
+  }
+
+  /** Called before an extended attribute is set or removed. */
+  public void beforeXattrChange(Descriptor file, String name) {
+    beforeChange(file, 0, 0);
+    if (isRecording() && tree.describe(file).links() > 0) {
+      String path = tree.pathOf(file);
+      saveXattrs(file, path, name::equals);
+      log.append(UndoRecord.of(UndoRecord.Kind.XATTR, path, 0, name)); // This is undone first.
+    }
+  }
+
+  private void saveXattrs(Descriptor file, String path, Predicate<String> filter) {
+    try {
+      for (String name : xattrs.list(file).stream().filter(filter).toList()) {
+        log.append(new UndoRecord(UndoRecord.Kind.XATTR, path, 1, 0, name, xattrs.get(file, name)));
+      }
+    } catch (Errno unreadable) {
+      blockUnreadable(path);
+    }
+  }
+
+  private void blockUnreadable(String path) {
+    log.block(
+        "the job changed " + FileNames.displayName(path) + ", which it has no permission to read");
   }
 
   /** Prevents a rollback, because overwritten data may be missing from the log. */
@@ -144,6 +173,9 @@ public final class UndoRecorder {
       return;
     }
     saveContent(file, path, oldAttributes, 0, Long.MAX_VALUE);
+    if (oldAttributes.canHaveXattrs()) {
+      saveXattrs(file, path, name -> true);
+    }
     log.append(
         UndoRecord.of(
             UndoRecord.Kind.CREATE, path, oldAttributes.mode(), oldAttributes.linkTarget()));
@@ -214,10 +246,7 @@ public final class UndoRecorder {
                 UndoRecord.Kind.DATA, path, offset, 0, "", data.bytes().slice(0, (int) count)));
       }
     } catch (Errno unreadable) {
-      log.block(
-          "the job changed "
-              + FileNames.displayName(path)
-              + ", which it has no permission to read");
+      blockUnreadable(path);
     }
   }
 

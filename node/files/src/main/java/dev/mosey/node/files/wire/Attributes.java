@@ -35,6 +35,11 @@ public record Attributes(
     return type() == Flags.S_IFDIR;
   }
 
+  /** Returns whether the file's type permits extended attributes of users. */
+  public boolean canHaveXattrs() {
+    return isDirectory() || type() == Flags.S_IFREG;
+  }
+
   /** Returns whether these can be attributes of the same file, although ids may be reused. */
   public boolean isSameFile(Attributes other) {
     return id.equals(other.id) && type() == other.type() && linkTarget.equals(other.linkTarget);

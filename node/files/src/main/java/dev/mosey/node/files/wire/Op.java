@@ -11,7 +11,7 @@ import java.util.List;
 public enum Op {
   /**
    * Attempt key, whether an earlier server left its changes uncommitted → attributes of each
-   * export, and true if the server knows {@link #MERGE} and {@link #TMPFILE}. Registers the
+   * export, and true if the server knows {@link #MERGE} and the later requests. Registers the
    * attempt's number, and is a barrier.
    */
   ATTACH(false),
@@ -106,13 +106,22 @@ public enum Op {
    */
   MERGE(true),
   /** Target, handle, mode, umask, flags → attributes of a new file without a name. */
-  TMPFILE(true);
+  TMPFILE(true),
+
+  /** Target, name → the value of an extended attribute; for an empty name, the list of names. */
+  GET_XATTR(false),
+
+  /** Target, name, flags or {@link #REMOVE_XATTR}, value → attributes. */
+  SET_XATTR(true);
 
   /** Nodes whose versions differ do not mount each other's files. */
   public static final int PROTOCOL_VERSION = 2;
 
   /** In place of the offset of a write. */
   public static final long APPEND = -1;
+
+  /** In place of the flags of {@link #SET_XATTR}. */
+  public static final int REMOVE_XATTR = -1;
 
   /** In place of an {@code errno}: the attempt is not, or no longer, placed on this host. */
   public static final int FENCED = 1000;
@@ -136,7 +145,7 @@ public enum Op {
   /** Returns whether this changes names, attributes or a file's size other than by a write. */
   public boolean changesMetadata() {
     return switch (this) {
-      case SETATTR, FALLOCATE, CREATE, MKNOD, SYMLINK, LINK, REMOVE, RENAME -> true;
+      case SETATTR, SET_XATTR, FALLOCATE, CREATE, MKNOD, SYMLINK, LINK, REMOVE, RENAME -> true;
       default -> false;
     };
   }

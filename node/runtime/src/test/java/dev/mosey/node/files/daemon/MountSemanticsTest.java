@@ -239,6 +239,44 @@ class MountSemanticsTest {
   }
 
   @Test
+  @Tag("extended")
+  void extendedAttributesBehaveAsOnTheHome() throws IOException {
+    Prerequisites.assumeInstalled("python3");
+    String script =
+        """
+        mkdir %1$s; cd %1$s; mkdir d; touch f; ln -s f link; python3 - <<'E'
+        import shutil
+        from os import *
+        def show(call, *arguments, **options):
+            try: print(call(*arguments, **options))
+            except OSError as e: print(e.strerror)
+        for name in "f", "d", "link":
+            for call, *arguments in (
+                (listxattr,), (getxattr, "user.a"), (setxattr, "user.a", b"", XATTR_REPLACE),
+                (setxattr, "user.a", bytes(range(256))), (setxattr, b"user.\\xff", b""),
+                (setxattr, "user.a", b"", XATTR_CREATE), (getxattr, "user.a"), (listxattr,),
+                (removexattr, b"user.\\xff"), (removexattr, "user.b"), (listxattr,)):
+                show(call, name, *arguments, follow_symlinks=False)
+        shutil.copy2("f", "copy"); print(listxattr("copy"))
+        E\
+        """;
+    assertThat(mount.run("beta", script.formatted("mounted")))
+        .isEqualTo(mount.runAtHome(script.formatted("direct")))
+        .endsWith("['user.a']");
+
+    String list = "python3 -c 'import os; print(os.listxattr(\"mounted\"))'";
+    assertThat(mount.run("beta", list)).isEqualTo("[]");
+    mount.runAtHome("python3 -c 'import os; os.setxattr(\"mounted\", \"user.new\", b\"\")'");
+    assertThat(mount.run("beta", list)).isEqualTo("['user.new']");
+  }
+
+  @Test
+  void changingTheOwnerClearsSetuid() throws IOException {
+    assertThat(mount.run("beta", ": >setid; chmod 6755 setid; chown $UID setid; stat -c %a setid"))
+        .isEqualTo("755");
+  }
+
+  @Test
   void unnamedFileAppearsOnlyWhenLinked() throws IOException {
     Prerequisites.assumeInstalled("python3");
     Prerequisites.assumeKernel(6, 1);

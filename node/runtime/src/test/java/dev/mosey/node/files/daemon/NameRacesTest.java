@@ -60,6 +60,7 @@ class NameRacesTest {
         "touch(f, os.O_CREAT | os.O_EXCL) EEXIST; os.stat(f) ENOENT; os.unlink(f) ENOENT",
         "touch(me), os.rename(me, f) none; touch(f) none; os.utime(f) ENOENT; os.chmod(f, 0o644)"
             + " ENOENT",
+        "touch(me), os.rename(me, f) none; touch(f) none; os.listxattr(f) ENOENT",
         "touch(f) none; os.rename(f, me) ENOENT; os.listdir() none",
         "os.truncate(f, random.randrange(99999)) ENOENT; touch(f) none; touch(f, 0) ENOENT",
         "os.mkdir(f) EEXIST; os.rmdir(f) ENOENT; os.stat(f) ENOENT",

@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -107,6 +108,35 @@ class UndoLogTest {
       assertThat(task.resume("a", true)).isNull();
       assertThat(runOnHome(directory, DESCRIBE)).as("seed %d", seed).isEqualTo(before);
     }
+  }
+
+  @Test
+  @Tag("extended")
+  void restoresExtendedAttributes() throws IOException {
+    Prerequisites.assumeInstalled("python3");
+    String python = "python3 -c 'from os import *\n%s'";
+    String describe =
+        python.formatted("print({(f, a): getxattr(f, a) for f in \"abcd\" for a in listxattr(f)})");
+    String before =
+        runOnHome(
+            "xattrs",
+            "touch a b c; mkdir d; "
+                + python.formatted("for f in \"abcd\": setxattr(f, \"user.old\", f.encode())")
+                + "; chmod 444 c; "
+                + describe);
+    TestMount.Task task =
+        afterCheckpoint(
+            "xattrs",
+            python.formatted(
+                """
+                setxattr("a", "user.old", b"x"); removexattr("b", "user.old"); unlink("c")
+                setxattr("b", "user.new", b""); setxattr("d", "user.new", b""); rmdir("d")
+                """));
+    assertThat(task.exitStatus()).isZero();
+
+    assertThat(task.resume("a", true)).isNull();
+
+    assertThat(runOnHome("xattrs", describe)).isEqualTo(before).contains("('d', 'user.old'): b'd'");
   }
 
   /** Git stores each object under a temporary name, links it, and removes the temporary name. */

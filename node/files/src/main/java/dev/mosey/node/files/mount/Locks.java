@@ -1,8 +1,5 @@
 package dev.mosey.node.files.mount;
 
-import static dev.mosey.policy.files.SharedMemoryFiles.SQLITE_PENDING;
-import static dev.mosey.policy.files.SharedMemoryFiles.SQLITE_SHARED;
-
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.wire.Attributes;
@@ -26,7 +23,7 @@ import java.util.function.Predicate;
 final class Locks {
   private static final int FUSE_LK_FLOCK = 1;
   private static final long RETRY_MILLIS_MAX = 50;
-  private static final ByteRanges.Range WHOLE_FILE = new ByteRanges.Range(0, Long.MAX_VALUE, true);
+  static final ByteRanges.Range WHOLE_FILE = new ByteRanges.Range(0, Long.MAX_VALUE, true);
 
   /** The locks of one process, or of one open file description, on one file. */
   static final class Owner {
@@ -60,28 +57,6 @@ final class Locks {
     }
   }
 
-  private record LockRequest(
-      FuseRequest request,
-      Handle handle,
-      LockKind kind,
-      long owner,
-      int type,
-      long first,
-      long last) {
-    long length() {
-      return lengthOf(first, last);
-    }
-
-    /** Returns whether this is a {@code fcntl} request of the type for exactly that range. */
-    boolean is(int expectedType, ByteRanges.Range range) {
-      return request.opcode != FuseRequest.GETLK
-          && kind == LockKind.RANGE
-          && type == expectedType
-          && first == range.first()
-          && last == range.last();
-    }
-  }
-
   private record Retry(LockRequest lockRequest, long dueMillis) {}
 
   private final FuseDevice device;
@@ -93,13 +68,8 @@ final class Locks {
   private final OpenFileUpdates updates;
   private final Map<Inode, List<Owner>> owners = new HashMap<>();
   private final LockBarriers barriers;
+  private final SqliteSurplus surplus;
   private List<Retry> retries = new ArrayList<>();
-
-  /**
-   * Shared ranges that the home holds beyond those of their owners, until the owner's next request
-   * or the next tick. They save two of the round trips with which SQLite starts to read.
-   */
-  private final Map<Owner, ByteRanges.Range> surplusRanges = new HashMap<>();
 
   /** For each file whose lock outlasts its closed handle, the requests that must follow. */
   private final Map<Inode, List<Runnable>> afterRelease = new HashMap<>();
@@ -114,6 +84,7 @@ final class Locks {
       OpenFileUpdates updates,
       Truncations truncations) {
     this.barriers = new LockBarriers(inodes, home, notifier, truncations, this::protectsItself);
+    this.surplus = new SqliteSurplus(home);
     this.updates = updates;
     this.device = device;
     this.inodes = inodes;
@@ -153,7 +124,7 @@ final class Locks {
     FuseRequest request = lockRequest.request();
     Handle handle = lockRequest.handle();
     Owner owner = find(handle.inode, lockRequest.kind(), lockRequest.owner());
-    if (owner != null && exchangeWithSurplus(owner, lockRequest)) {
+    if (owner != null && surplus.exchange(owner, lockRequest)) {
       device.reply(request, 0);
     } else if (request.opcode == FuseRequest.GETLK) {
       send(Op.TEST_LOCK, lockRequest, (errno, reply) -> replyToTest(request, errno, reply));
@@ -169,35 +140,9 @@ final class Locks {
     }
   }
 
-  /** Returns true if the request only moves a range between the owner and its surplus. */
-  private boolean exchangeWithSurplus(Owner owner, LockRequest lock) {
-    ByteRanges.Range surplus = surplusRanges.get(owner);
-    if (surplus != null && lock.is(Flags.F_RDLCK, surplus)) {
-      surplusRanges.remove(owner);
-      owner.ranges.lock(surplus.first(), surplus.last(), /* isExclusive= */ false);
-      return true;
-    }
-    if (!lock.is(Flags.F_UNLCK, WHOLE_FILE)) {
-      releaseSurplus(owner);
-    }
-    if (lock.is(Flags.F_UNLCK, SQLITE_PENDING)
-        && owner.ranges.all().equals(List.of(SQLITE_PENDING, SQLITE_SHARED))) {
-      owner.ranges.unlock(lock.first(), lock.last());
-      surplusRanges.put(owner, SQLITE_PENDING);
-      return true;
-    }
-    return false;
-  }
-
   /** Afterwards the home holds exactly the owner's ranges. Null is ignored. */
   void releaseSurplus(Owner owner) {
-    ByteRanges.Range range = surplusRanges.remove(owner);
-    if (range != null) {
-      HomeLink.Call call = home.begin(Op.LOCK, owner.attempt);
-      call.frame.put(owner.handle.number).put(owner.id).put(owner.kind).put(Flags.F_UNLCK);
-      call.frame.put(range.first()).put(lengthOf(range.first(), range.last()));
-      home.send(call, (errno, reply) -> {});
-    }
+    surplus.release(owner);
   }
 
   private void send(Op op, LockRequest lockRequest, HomeLink.Reply reply) {
@@ -227,12 +172,8 @@ final class Locks {
   private void lock(LockRequest lockRequest) {
     FuseRequest request = lockRequest.request();
     HomeLink.Call call = begin(Op.LOCK, lockRequest);
-    if (lockRequest.is(Flags.F_RDLCK, SQLITE_PENDING)
-        && request.opcode == FuseRequest.SETLK
-        && find(lockRequest.handle().inode, LockKind.RANGE, lockRequest.owner()) == null) {
-      call.frame
-          .put(SQLITE_SHARED.first())
-          .put(lengthOf(SQLITE_SHARED.first(), SQLITE_SHARED.last()));
+    if (find(lockRequest.handle().inode, lockRequest.kind(), lockRequest.owner()) == null) {
+      SqliteSurplus.request(lockRequest, call.frame);
     }
     home.send(
         call,
@@ -290,7 +231,7 @@ final class Locks {
     owner.handle = lockRequest.handle();
     owner.attempt = lockRequest.request().attempt;
     if (hasSurplus) {
-      surplusRanges.put(owner, SQLITE_SHARED);
+      surplus.onGranted(owner);
     }
     if (lockRequest.type() == Flags.F_RDLCK) {
       onUnlock(owner); // The request may have downgraded an exclusive lock.
@@ -436,7 +377,7 @@ final class Locks {
    */
   void reclaim(Attempt attempt, Function<Inode, Attributes> oldestVersion) {
     for (Owner owner : ownersOf(attempt)) {
-      surplusRanges.remove(owner);
+      surplus.forget(owner);
       String reason =
           "another program used the locked file "
               + FileNames.displayName(owner.inode.path())
@@ -451,7 +392,7 @@ final class Locks {
         call.frame
             .put(range.isExclusive() ? Flags.F_WRLCK : Flags.F_RDLCK)
             .put(range.first())
-            .put(lengthOf(range.first(), range.last()));
+            .put(LockRequest.lengthOf(range.first(), range.last()));
         home.send(
             call,
             (errno, reply) -> {
@@ -461,10 +402,6 @@ final class Locks {
             });
       }
     }
-  }
-
-  private static long lengthOf(long first, long last) {
-    return last == Long.MAX_VALUE ? 0 : last - first + 1;
   }
 
   /** Returns the owners of an attempt's locks. */
@@ -500,14 +437,14 @@ final class Locks {
       return;
     }
     fileOwners.stream().filter(filter).forEach(this::onUnlock);
-    fileOwners.stream().filter(filter).forEach(surplusRanges::remove);
+    fileOwners.stream().filter(filter).forEach(surplus::forget);
     if (fileOwners.removeIf(filter) && fileOwners.isEmpty()) {
       owners.remove(inode);
     }
   }
 
   boolean hasTimedWork() {
-    return !retries.isEmpty() || !surplusRanges.isEmpty();
+    return !retries.isEmpty() || !surplus.isEmpty();
   }
 
   /**
@@ -515,7 +452,7 @@ final class Locks {
    * interrupts.
    */
   void tick() {
-    List.copyOf(surplusRanges.keySet()).forEach(this::releaseSurplus);
+    surplus.releaseAll();
     List<Retry> pendingRetries = retries;
     retries = new ArrayList<>();
     for (Retry retry : pendingRetries) {

@@ -22,9 +22,13 @@ public final class SharedMemoryFiles {
     return path.endsWith("-shm");
   }
 
-  /** Returns whether SQLite takes this lock, on its index or on the lock bytes of a database. */
-  public static boolean isSqliteLock(String path, long start) {
-    return isSqlite(path) || (start >= SQLITE_LOCK_OFFSET && start < SQLITE_LOCK_OFFSET + 512);
+  /** Returns whether these are locks of SQLite, on its index or on the lock bytes of a database. */
+  public static boolean areSqliteLocks(String path, ByteRanges held) {
+    return isSqlite(path)
+        || held.all().stream()
+            .anyMatch(
+                range ->
+                    range.first() == SQLITE_SHARED.first() && range.last() == SQLITE_SHARED.last());
   }
 
   /** Returns whether this is the {@code fcntl} lock with which LMDB opens a database. */

@@ -26,7 +26,7 @@ final class FuseDevice {
 
   /**
    * ASYNC_READ, POSIX_LOCKS, BIG_WRITES, DONT_MASK, FLOCK_LOCKS, PARALLEL_DIROPS, MAX_PAGES,
-   * CACHE_SYMLINKS, HANDLE_KILLPRIV_V2 and INIT_EXT. Without the second to last, each write would
+   * CACHE_SYMLINKS, HANDLE_KILLPRIV_V2 and INIT_EXT. Without HANDLE_KILLPRIV_V2, each write would
    * ask for the file's capabilities. WRITEBACK_CACHE would lose appends from other machines.
    */
   private static final int FEATURES =

@@ -41,9 +41,7 @@ final class Locks {
     }
 
     boolean isSqlite() {
-      String path = inode.path();
-      return ranges.all().stream()
-          .allMatch(range -> SharedMemoryFiles.isSqliteLock(path, range.first()));
+      return SharedMemoryFiles.areSqliteLocks(inode.path(), ranges);
     }
 
     boolean excludesOtherWriters() {
@@ -237,7 +235,8 @@ final class Locks {
       onUnlock(owner); // The request may have downgraded an exclusive lock.
     }
     owner.ranges.lock(lockRequest.first(), lockRequest.last(), lockRequest.type() == Flags.F_WRLCK);
-    if (owner.isSqlite() && inode.reportsEveryWrite() && !isSharedMemory(inode)) {
+    boolean isSqlite = hasSurplus || owner.isSqlite();
+    if (isSqlite && inode.reportsEveryWrite() && !isSharedMemory(inode)) {
       inodes.update(inode, attributes); // SQLite never writes a database through a mapping.
     } else {
       inode.onRemoteSize(attributes.size());
@@ -246,11 +245,13 @@ final class Locks {
         inodes.invalidateContent(inode);
       }
     }
-    syncMappings(owner);
-    if (lockRequest.request().isAnswered) {
-      release(lockRequest.request(), owner, errno -> {});
+    if (!isSqlite) {
+      barriers.syncMappings(owner.attempt);
+    }
+    FuseRequest request = lockRequest.request();
+    if (request.isAnswered) {
+      release(request, owner, errno -> {});
     } else {
-      FuseRequest request = lockRequest.request();
       Runnable sendReply =
           () -> barriers.publishTruncations(request, () -> device.reply(request, 0));
       updates.publishSize(inode, unused -> listings.barrier(sendReply));

@@ -113,6 +113,19 @@ class SharedUpdatesTest {
   }
 
   @Test
+  void recordLockAtTheOffsetOfSqlitesLocksProtectsMapping() throws IOException {
+    mount.runAtHome("truncate -s 1025M records");
+    String turn =
+        "from fcntl import *; i = 1 << 30; lockf(3, LOCK_EX, 8, i); m[i] += 1; lockf(3, LOCK_UN, 8,"
+            + " i)";
+    TestMount.Task task = mount.start("beta", MAPPER + "records");
+    assertThat(task.ask(turn)).isEqualTo("ok");
+
+    assertThat(mount.runAtHome("od -An -tu1 -j 1G -N 1 records")).isEqualTo("1");
+    stop(task);
+  }
+
+  @Test
   void machinesThatChangeTheSameMappedBytesFail() throws IOException {
     Files.writeString(mount.file("same"), "0");
     TestMount.Task task = mount.start("beta", MAPPER + "same");

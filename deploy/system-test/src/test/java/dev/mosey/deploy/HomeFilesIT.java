@@ -435,6 +435,14 @@ class HomeFilesIT {
         .ok();
   }
 
+  @Test
+  void waitNotesThatTheScriptWasEditedUnderAnArray() {
+    String submit = "mosq submit --wait -a 1-2 --on beta -- sh run.sh";
+    assertThat(runInProject("echo true >run.sh; " + submit).ok().err()).isEmpty();
+    assertThat(runInProject("echo 'sleep 0.1; touch run.sh' >run.sh; " + submit).ok().err())
+        .contains("run.sh was modified");
+  }
+
   /** A warden starts its next task before the mount has released the previous one. */
   @Test
   void shortTasksInQuickSuccessionEachWriteTheirFile() {

@@ -152,6 +152,10 @@ public final class WaitCommand {
     if (note != null && context.format() != OutputFormat.JSON) {
       context.printNote(job.id() + ": " + Table.printable(context.localizeTimes(note)));
     }
+    if (context.format() != OutputFormat.JSON) {
+      EditedScripts.note(job)
+          .ifPresent(text -> context.printNote(job.id() + ": " + Table.printable(text)));
+    }
   }
 
   static String summaryLine(JobText job) {

@@ -22,6 +22,14 @@ public final class SharedMemoryFiles {
     return path.endsWith("-shm");
   }
 
+  /** Returns whether SQLite takes a lock on this range, which has a length as in {@code fcntl}. */
+  public static boolean mayBeSqliteLock(String path, long start, long length) {
+    return isSqlite(path)
+        || (start == SQLITE_SHARED.first()
+            ? start + length - 1 == SQLITE_SHARED.last()
+            : length == 1 && (start == SQLITE_LOCK_OFFSET || start == SQLITE_LOCK_OFFSET + 1));
+  }
+
   /** Returns whether these are locks of SQLite, on its index or on the lock bytes of a database. */
   public static boolean areSqliteLocks(String path, ByteRanges held) {
     return isSqlite(path)

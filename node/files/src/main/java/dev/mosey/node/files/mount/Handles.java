@@ -42,6 +42,11 @@ final class Handles {
     return handle;
   }
 
+  /** Returns null if the handle has been released, or the home is still opening it. */
+  Handle find(long number) {
+    return byNumber.get(number);
+  }
+
   Collection<Handle> all() {
     return byNumber.values();
   }

@@ -44,6 +44,9 @@ final class Inode {
   /** The kernel's size of the file is at most this. */
   long largestSize;
 
+  /** The steps that {@link DirectoryRenames} has queued for this directory. */
+  int renamesInTransit;
+
   /** The notifier's thread also reads this. */
   volatile Attributes attributes;
 
@@ -100,6 +103,11 @@ final class Inode {
 
   boolean isRemoved() {
     return presence == Presence.REMOVED;
+  }
+
+  /** Returns whether this is a directory without a known path that may still exist. */
+  boolean isLost() {
+    return attributes.isDirectory() && !isRemoved() && attributes.links() > 0 && path().isEmpty();
   }
 
   void onRemoved() {

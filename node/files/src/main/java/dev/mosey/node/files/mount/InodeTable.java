@@ -21,6 +21,7 @@ final class InodeTable {
   private static final int NAMES_MAX = 200_000;
 
   private final Notifier notifier;
+  private final DirectoryRenames renames;
   private final Map<Long, Inode> byNumber = new HashMap<>();
   private final Map<FileId, Inode> byId = new HashMap<>();
 
@@ -40,8 +41,9 @@ final class InodeTable {
   private int nameCount;
   private int pruneThreshold = NAMES_MAX;
 
-  InodeTable(Notifier notifier, Consumer<FileId> unwatch) {
+  InodeTable(Notifier notifier, DirectoryRenames renames, Consumer<FileId> unwatch) {
     this.notifier = notifier;
+    this.renames = renames;
     this.unwatch = unwatch;
   }
 
@@ -174,11 +176,11 @@ final class InodeTable {
       return inode;
     }
     if (!isLocal && oldInode != null && oldInode.lookups > 0) {
-      notifier.moveDirectory(oldInode); // Otherwise it would have no name for a moment.
+      renames.onNameLost(directory, name, oldInode);
       invalidateName(directory, name, oldInode);
     }
     if (!isLocal && inode != null && inode.lookups > 0) {
-      notifier.moveDirectory(inode);
+      renames.onNameFound(inode);
     }
     if (oldInode != null) {
       removeEntry(directory, name);
@@ -206,7 +208,8 @@ final class InodeTable {
     long newGeneration = ++generation;
     if (inode == null || inode.attributes.type() == Flags.S_IFLNK) {
       linkGeneration = newGeneration;
-    } else {
+    }
+    if (inode != null) {
       inode.movedGeneration = newGeneration;
     }
     String key = directory.number + "/" + name;

@@ -61,15 +61,13 @@ final class LockBarriers {
   }
 
   /**
-   * Runs the callback once the task's open files show everything that was written before it created
-   * a name. This does not wait for names, because the request holds its directory's lock.
+   * Runs the callback once files show everything that was written before it created a name. This
+   * does not wait for names, because the request holds its directory's lock.
    *
    * @param reply the home's reply, positioned at the flag for other changes
    */
   void afterNewName(FuseRequest request, Frame reply, Runnable callback) {
-    if (request.attempt.openFiles.isEmpty()) {
-      callback.run();
-    } else if (reply.hasMore() && !reply.readBoolean()) {
+    if (reply.hasMore() && !reply.readBoolean()) {
       refreshOpenFiles(request, callback);
     } else {
       home.send(home.begin(Op.BARRIER), (errno, unused) -> refreshOpenFiles(request, callback));

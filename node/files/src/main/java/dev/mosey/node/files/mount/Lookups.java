@@ -173,7 +173,8 @@ final class Lookups {
 
   private void replyFound(FuseRequest request, Inode directory, String name, Inode inode) {
     if (inode.lastWrite == null) {
-      device.replyEntry(request, inode, directory.isWatched());
+      // A name that only the KernelRefresher has used is checked again at a task's first use.
+      device.replyEntry(request, inode, directory.isWatched() && request.attempt != null);
     } else {
       // An older size would make the kernel cut off data that has already been written.
       writes.afterWrites(
@@ -188,7 +189,17 @@ final class Lookups {
     }
   }
 
+  void readLink(FuseRequest request, Inode link) {
+    if (!retries.retryIfUnlinked(request, link)) {
+      device.begin().put(link.attributes.linkTarget().getBytes(StandardCharsets.ISO_8859_1));
+      device.send(request);
+    }
+  }
+
   void getAttributes(FuseRequest request, Inode inode) {
+    if (retries.retryIfUnlinked(request, inode)) {
+      return;
+    }
     whenFresh(
         request,
         inode,
@@ -196,6 +207,9 @@ final class Lookups {
   }
 
   void access(FuseRequest request, Inode inode, int accessMask) {
+    if (retries.retryIfUnlinked(request, inode)) {
+      return;
+    }
     Runnable sendReply =
         () ->
             device.reply(
@@ -224,7 +238,10 @@ final class Lookups {
           } else if (errno == Errno.ESTALE
               && (inode.links.isEmpty() || inode.isRemoved())
               && inode.exportPath == null) {
-            inodes.store(inode, inode.attributes.unlinked());
+            // A directory that has only moved out of sight must not look empty.
+            if (!inode.isLost()) {
+              inodes.store(inode, inode.attributes.unlinked());
+            }
           } else {
             listings.expireUnwatched();
             device.reply(request, errno);

@@ -199,7 +199,7 @@ final class Mutations {
             // The preceding lookup has checked the path, and may have used up the kernel's retry.
             device.reply(request, Errno.ENOENT);
           } else {
-            fail(request, name, errno);
+            fail(request, directory, name, errno);
           }
         });
   }
@@ -241,7 +241,7 @@ final class Mutations {
                 .put(inheritsGroup),
         (errno, reply) -> {
           if (errno != 0) {
-            fail(request, name, errno);
+            fail(request, from, name, errno);
             return;
           }
           onDirectoryChanged(request, from, Attributes.read(reply));
@@ -300,11 +300,11 @@ final class Mutations {
    * If another machine has removed the name first, the kernel repeats the lookup, so that the
    * task's next {@code stat} agrees with the error.
    */
-  private void fail(FuseRequest request, String name, int errno) {
+  private void fail(FuseRequest request, Inode directory, String name, int errno) {
     if ((errno == Errno.ENOENT || errno == Errno.ESTALE) && !request.isRetry) {
       retries.retryChange(request, name);
     } else {
-      device.reply(request, errno == Errno.ESTALE ? Errno.ENOENT : errno);
+      device.reply(request, errno == Errno.ESTALE && !directory.isLost() ? Errno.ENOENT : errno);
     }
   }
 

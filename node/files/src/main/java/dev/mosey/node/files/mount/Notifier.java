@@ -2,7 +2,6 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Poller;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Invalidates the kernel's caches on separate threads. Invalidation takes kernel locks that a
@@ -17,12 +16,7 @@ final class Notifier {
   /** Never waits for a directory, whose lock holder may wait for a request on an open file. */
   private final NotificationQueue openFiles;
 
-  private final Poller mainThread;
-  private final KernelRefresher refresher;
-
-  Notifier(int device, Poller mainThread, KernelRefresher refresher) {
-    this.mainThread = mainThread;
-    this.refresher = refresher;
+  Notifier(int device, Poller mainThread) {
     names = new NotificationQueue(device, mainThread);
     openFiles = new NotificationQueue(device, mainThread);
   }
@@ -47,18 +41,18 @@ final class Notifier {
             names.sendInode(number);
           }
         };
-    if (isDirectory || inode.handles == null) {
+    if (isDirectory) {
       names.submit(invalidation);
       return;
     }
-    inode.mayHavePages = false;
+    inode.mayHavePages &= inode.handles == null;
     openFiles.submit(
         () -> {
           if (openFiles.sendInode(number) == -Errno.ENOENT) {
             names.submit(invalidation);
           }
         });
-    if (inode.hasGrown) {
+    if (inode.hasGrown && inode.handles != null) {
       pushSize(inode);
     }
   }
@@ -69,21 +63,9 @@ final class Notifier {
     }
   }
 
-  /**
-   * Gives a directory its new name, if another machine has renamed it. Only a lookup can do so, and
-   * {@code getcwd} makes none. The name is determined after the notices that have already arrived.
-   */
-  void moveDirectory(Inode inode) {
-    if (!inode.attributes.isDirectory()) {
-      return;
-    }
-    names.submit(
-        () -> {
-          String path = CompletableFuture.supplyAsync(inode::watchedPath, mainThread::post).join();
-          if (!path.isEmpty()) {
-            refresher.lookUp(path).join();
-          }
-        });
+  /** Runs a step, which may block, in order with the invalidations of names. */
+  void amongNames(Runnable step) {
+    names.submit(step);
   }
 
   /**
@@ -110,7 +92,7 @@ final class Notifier {
     openFiles.then(() -> names.then(callback));
   }
 
-  /** Like {@link #afterInvalidations}, but waits only for those of open files. */
+  /** Like {@link #afterInvalidations}, but waits only for those of files, not of names. */
   void afterOpenFiles(Runnable callback) {
     openFiles.then(callback);
   }

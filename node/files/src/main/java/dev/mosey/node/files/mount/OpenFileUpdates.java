@@ -2,6 +2,7 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
 import java.util.function.Consumer;
 
@@ -13,8 +14,10 @@ final class OpenFileUpdates {
   private final InodeTable inodes;
   private final HomeLink home;
   private final Notifier notifier;
+  private final Handles handles;
 
-  OpenFileUpdates(InodeTable inodes, HomeLink home, Notifier notifier) {
+  OpenFileUpdates(InodeTable inodes, HomeLink home, Notifier notifier, Handles handles) {
+    this.handles = handles;
     this.inodes = inodes;
     this.home = home;
     this.notifier = notifier;
@@ -34,6 +37,21 @@ final class OpenFileUpdates {
       callback.accept(version);
     } else {
       notifier.afterOpenFiles(() -> callback.accept(version));
+    }
+  }
+
+  /**
+   * Applies a notice of a change that inotify has missed. A deleted file is found by its handle.
+   */
+  void onFileChanged(Frame fields) {
+    Attributes attributes = Attributes.read(fields);
+    Handle handle = fields.hasMore() ? handles.find(fields.readLong()) : null;
+    Inode file = handle != null ? handle.inode : inodes.find(attributes.id());
+    if (file != null && file.attributes.isSameFile(attributes)) {
+      inodes.update(file, attributes);
+      if (fields.hasMore() && fields.readBoolean()) {
+        inodes.invalidateContent(file);
+      }
     }
   }
 

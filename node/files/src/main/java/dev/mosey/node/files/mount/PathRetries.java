@@ -16,6 +16,8 @@ final class PathRetries {
   private static final long RETRY_MILLIS = 1_000;
 
   private static final long THREAD_LIFETIME_MILLIS = 60_000;
+  private static final int SYS_FSTATAT = Flags.IS_ARM ? 79 : 262;
+  private static final int SYS_STATX = Flags.IS_ARM ? 291 : 332;
 
   /**
    * The variants of open, stat, access, execve and chdir. Others, such as mkdir, do not retry a
@@ -181,6 +183,36 @@ final class PathRetries {
     unpin(thread);
     thread.node = inode.number;
     thread.pin = pin;
+  }
+
+  /**
+   * Starts a retry, and returns true, if the kernel may have reached a closed file through an
+   * outdated name. A lock made of a name cannot wait until the kernel has dropped those.
+   */
+  boolean retryIfUnlinked(FuseRequest request, Inode file) {
+    if (file.movedGeneration == 0
+        || file.attributes.isDirectory()
+        || file.handles != null
+        || request.isRetry) {
+      return false;
+    }
+    ThreadState thread = stateOf(request);
+    boolean isOutdated =
+        file.movedGeneration > thread.generation
+            && (request.opcode == FuseRequest.READLINK || isStatOfPath(request));
+    if (isOutdated) {
+      thread.generation = inodes.settledGeneration();
+      retry(request);
+    }
+    return isOutdated;
+  }
+
+  /** The kernel does not repeat a call that names its file by a descriptor. */
+  private boolean isStatOfPath(FuseRequest request) {
+    long[] call = procfs.systemCallAndArguments(request.pid);
+    int flagsIndex = call[0] == SYS_STATX ? 3 : call[0] == SYS_FSTATAT ? 4 : 0;
+    return RETRIED_CALLS.contains((int) call[0])
+        && (flagsIndex == 0 || (call[flagsIndex] & Flags.AT_EMPTY_PATH) == 0);
   }
 
   /** Takes the home's result for a file. Starts a retry, and returns true, if the file is gone. */

@@ -5,6 +5,7 @@ import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.linux.NativeBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /** Reads the state of the tasks' threads from {@code /proc}. */
 final class Procfs {
@@ -26,6 +27,11 @@ final class Procfs {
 
   /** Returns the number of the system call in which a thread waits for the mount, or -1. */
   int systemCall(int thread) {
+    return (int) systemCallAndArguments(thread)[0];
+  }
+
+  /** Like {@link #systemCall}, followed by the call's arguments. */
+  long[] systemCallAndArguments(int thread) {
     String path = "/proc/" + thread + "/syscall";
     String line = read(path);
     long deadlineMillis = Mount.now() + FALLING_ASLEEP_MILLIS;
@@ -34,6 +40,14 @@ final class Procfs {
       LockSupport.parkNanos(PAUSE_NANOS);
       line = read(path);
     }
-    return line.contains(" ") ? Integer.parseInt(line, 0, line.indexOf(' '), 10) : -1;
+    return line.contains(" ")
+        ? Stream.of(line.strip().split(" ", -1)).mapToLong(Procfs::parse).toArray()
+        : new long[] {-1};
+  }
+
+  private static long parse(String number) {
+    return number.startsWith("0x")
+        ? Long.parseUnsignedLong(number, 2, number.length(), 16)
+        : Long.parseLong(number);
   }
 }

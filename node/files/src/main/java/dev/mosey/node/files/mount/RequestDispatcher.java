@@ -10,7 +10,6 @@ import dev.mosey.node.files.wire.MountLayout;
 import dev.mosey.node.files.wire.Notice;
 import dev.mosey.node.files.wire.Op;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -33,6 +32,7 @@ final class RequestDispatcher {
   private final Listings listings;
   private final Handles handles;
   private final PathRetries retries;
+  private final OpenFileUpdates updates;
   private final Opens opens;
   private final Truncations truncations;
   private final Reads reads;
@@ -55,9 +55,13 @@ final class RequestDispatcher {
     this.device = device;
     this.home = home;
     KernelRefresher refresher = new KernelRefresher(viewSocket);
-    notifier = new Notifier(device.descriptor(), poller, refresher);
+    notifier = new Notifier(device.descriptor(), poller);
     truncations = new Truncations(device, refresher, attempts, poller);
-    inodes = new InodeTable(notifier, this::unwatch);
+    inodes =
+        new InodeTable(
+            notifier,
+            new DirectoryRenames(notifier, refresher, home, attempts, poller),
+            this::unwatch);
     root = inodes.addSynthetic(Flags.S_IFDIR | 0700, "");
     for (String directory : layout.directories()) {
       exports.add(inodes.addSynthetic(Flags.S_IFDIR | 0700, ""));
@@ -67,7 +71,7 @@ final class RequestDispatcher {
     listings = new Listings(inodes, home, notifier);
     handles = new Handles(device, home, chunks);
     retries = new PathRetries(device, inodes, listings, handles);
-    OpenFileUpdates updates = new OpenFileUpdates(inodes, home, notifier);
+    updates = new OpenFileUpdates(inodes, home, notifier, handles);
     locks = new Locks(device, inodes, listings, home, handles, notifier, updates, truncations);
     directoryLocks = new DirectoryLocks(home, handles, locks);
     opens =
@@ -224,10 +228,7 @@ final class RequestDispatcher {
       case FuseRequest.STATFS -> lookups.statfs(request, inode);
       case FuseRequest.READDIR ->
           lookups.readDirectory(request, inode, skip(in, 8).getLong(), in.getInt());
-      case FuseRequest.READLINK -> {
-        device.begin().put(inode.attributes.linkTarget().getBytes(StandardCharsets.ISO_8859_1));
-        device.send(request);
-      }
+      case FuseRequest.READLINK -> lookups.readLink(request, inode);
       case FuseRequest.OPEN -> {
         int flags = in.getInt();
         if ((flags & Flags.O_ACCMODE) == Flags.O_RDONLY || mayChange(request)) {
@@ -369,7 +370,11 @@ final class RequestDispatcher {
   private final class HomeListener implements HomeLink.Listener {
     @Override
     public void onNotice(Notice kind, Frame fields) {
-      listings.onNotice(kind, fields);
+      if (kind == Notice.FILE_CHANGED) {
+        updates.onFileChanged(fields);
+      } else {
+        listings.onNotice(kind, fields);
+      }
     }
 
     @Override

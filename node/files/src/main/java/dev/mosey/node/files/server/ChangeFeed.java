@@ -125,6 +125,14 @@ final class ChangeFeed implements Watches.Listener {
     }
   }
 
+  /** Returns the path of a directory that has moved, or "" if it was removed or is not found. */
+  String locate(Target former) {
+    String name = former.path().substring(former.path().lastIndexOf('/') + 1);
+    return tree.scope().allows(former.path()) && moves.hasDeparted(name)
+        ? new DirectorySearch(tree, mounts.remotePathsById().values()).find(former)
+        : "";
+  }
+
   /** No watch reports that an ancestor of an export has moved. */
   private boolean areExportsInPlace() {
     return firstExportIds.entrySet().stream()

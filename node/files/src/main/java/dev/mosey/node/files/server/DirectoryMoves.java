@@ -14,14 +14,26 @@ final class DirectoryMoves {
   /** Unlike paths, names stay valid when an ancestor moves. */
   private final Set<String> movedNames = new HashSet<>();
 
+  /** The names whose directory has moved away since one of that name was last removed. */
+  private final Set<String> departedNames = new HashSet<>();
+
   private boolean isIncomplete;
 
   synchronized void onMoved(String name) {
     if (movedNames.size() < NAMES_MAX) {
       movedNames.add(name);
+      departedNames.add(name);
     } else {
       isIncomplete = true;
     }
+  }
+
+  synchronized void onRemoved(String name) {
+    departedNames.remove(name);
+  }
+
+  synchronized boolean hasDeparted(String name) {
+    return departedNames.contains(name);
   }
 
   synchronized void onEventsLost() {

@@ -37,6 +37,7 @@ final class DirectoryOperations {
   private final ExportTree tree;
   private final OpenFiles files;
   private final ChangeFeed feed;
+  private final OpenFileChanges openFileChanges;
   private final UndoRecorder undo;
   private final DirtyFiles dirtyFiles;
   private final DirectoryScans scans;
@@ -46,6 +47,7 @@ final class DirectoryOperations {
       ExportTree tree,
       OpenFiles files,
       ChangeFeed feed,
+      OpenFileChanges openFileChanges,
       UndoRecorder undo,
       DirtyFiles dirtyFiles,
       DirectoryScans scans) {
@@ -55,6 +57,7 @@ final class DirectoryOperations {
     this.tree = tree;
     this.files = files;
     this.feed = feed;
+    this.openFileChanges = openFileChanges;
   }
 
   /** Cookies are the file system's own, so a position in a directory is valid on every node. */
@@ -135,6 +138,9 @@ final class DirectoryOperations {
           };
       reportChanged(attempt, tree.describe(directory), target.path(), reply);
       reportChanged(attempt, file, target.path() + "/" + name, reply);
+      if (op != Op.REMOVE && op != Op.CREATE) {
+        openFileChanges.reportAll();
+      }
       reply.put(feed.hasChangesBesides(List.of(target.path() + "/" + name)));
     } catch (Errno e) {
       // The request may have been based on a stale cache.
@@ -165,6 +171,9 @@ final class DirectoryOperations {
     }
     Descriptor file = openWithUmask(directory, name, flags | Flags.O_CREAT, mode, umask);
     Attributes created = tree.describe(file);
+    if ((flags & Flags.O_EXCL) != 0) {
+      openFileChanges.reportAll();
+    }
     files.add(
         new OpenFiles.Handle(request.readLong(), file, created.id(), path + "/" + name, attempt));
     return created;
@@ -288,6 +297,7 @@ final class DirectoryOperations {
       reportChanged(attempt, tree.find(destination.number(), newName), newPath, reply);
       reportChanged(
           attempt, replaced == null ? null : tree.find(replaced.number(), ""), newPath, reply);
+      openFileChanges.reportAll();
       reply.put(feed.hasChangesBesides(List.of(from.path() + "/" + name, newPath)));
     } catch (Errno e) {
       feed.report(from, Map.of(name, EntryChange.METADATA));

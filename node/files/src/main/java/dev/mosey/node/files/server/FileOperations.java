@@ -27,6 +27,7 @@ final class FileOperations {
   private final ExportTree tree;
   private final OpenFiles files;
   private final SilentChanges silentChanges;
+  private final OpenFileChanges openFileChanges;
   private final UndoRecorder undo;
   private final Xattrs xattrs;
   private final InitialVersions initialVersions;
@@ -39,6 +40,7 @@ final class FileOperations {
       ExportTree tree,
       OpenFiles files,
       SilentChanges silentChanges,
+      OpenFileChanges openFileChanges,
       UndoRecorder undo,
       InitialVersions initialVersions,
       DirtyFiles dirtyFiles) {
@@ -49,6 +51,7 @@ final class FileOperations {
     this.xattrs = new Xattrs(tree);
     this.files = files;
     this.silentChanges = silentChanges;
+    this.openFileChanges = openFileChanges;
   }
 
   void stat(Frame request, Frame reply) {
@@ -80,6 +83,7 @@ final class FileOperations {
     try {
       // The attributes are older than the data, so a concurrent write always looks like a change.
       Attributes version = tree.describe(file);
+      openFileChanges.onOpen(files.get(number), version);
       read(file, 0, request.readInt(), Attributes.write(reply, version));
       if (access != Flags.O_WRONLY && !target.path().isEmpty()) {
         silentChanges.remember(target.path(), version);

@@ -21,6 +21,7 @@ import java.util.concurrent.ThreadLocalRandom;
 /** Serves one mount on a thread of its own, over any number of successive connections. */
 final class MountSession {
   private static final int HEARTBEAT_MILLIS = 5_000;
+  private static final int OPEN_FILES_MILLIS = 1_000;
 
   /** A session without attempts holds only caches, which a mount can rebuild. */
   private static final long DISCONNECTED_MILLIS = 30_000;
@@ -42,6 +43,7 @@ final class MountSession {
   private boolean isHandshakeDone;
   private long connectedMillis = FileServer.now();
   private long heartbeatMillis = FileServer.now();
+  private long openFilesMillis = FileServer.now();
 
   /** The saved session to delete before the next request: this one, its predecessor, or 0. */
   private long savedNonce;
@@ -155,7 +157,7 @@ final class MountSession {
     router = new RequestRouter(handler, mounts, feed, stream::send, poller::post);
     while (hasAttempts() || FileServer.now() - connectedMillis < DISCONNECTED_MILLIS) {
       FrameSocket.register(socket, poller, 0);
-      poller.await(HEARTBEAT_MILLIS);
+      poller.await(hasAttempts() ? OPEN_FILES_MILLIS : HEARTBEAT_MILLIS);
       if (FrameSocket.isOpen(socket)) {
         serve();
       } else {
@@ -180,6 +182,10 @@ final class MountSession {
     // A host without tasks receives no notices until its next task starts.
     if (isHandshakeDone && hasAttempts() && feed.hasPending()) {
       feed.report();
+    }
+    if (isHandshakeDone && now - openFilesMillis >= OPEN_FILES_MILLIS) {
+      openFilesMillis = now;
+      handler.reportOpenFiles();
     }
     if (now - heartbeatMillis >= HEARTBEAT_MILLIS) {
       heartbeatMillis = now;

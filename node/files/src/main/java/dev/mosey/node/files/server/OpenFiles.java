@@ -5,6 +5,7 @@ import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Target;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,10 @@ final class OpenFiles {
   void add(Handle handle) {
     release(handle.number());
     handles.put(handle.number(), handle);
+  }
+
+  Collection<Handle> all() {
+    return handles.values();
   }
 
   Handle get(long number) {

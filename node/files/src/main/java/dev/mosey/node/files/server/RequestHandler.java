@@ -18,6 +18,7 @@ import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
 import dev.mosey.policy.files.ExportScope;
 import dev.mosey.policy.files.FileVersions;
+import dev.mosey.policy.files.SharedMemoryFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -38,6 +39,7 @@ final class RequestHandler {
   private final ExportTree tree;
   private final ChangeFeed feed;
   private final SilentChanges silentChanges;
+  private final OpenFileChanges openFileChanges;
   private final UndoLogs undoLogs;
   private final UndoRecorder undo;
   private final OpenFiles files;
@@ -73,11 +75,14 @@ final class RequestHandler {
     this.undoLogs = undoLogs;
     this.undo = new UndoRecorder(tree);
     this.files = new OpenFiles(tree);
+    this.openFileChanges = new OpenFileChanges(tree, files, mount);
     this.locks = new LockTable(tree);
     this.dirtyFiles = new DirtyFiles(tree);
     this.fileOperations =
-        new FileOperations(tree, files, silentChanges, undo, initialVersions, dirtyFiles);
-    this.directoryOperations = new DirectoryOperations(tree, files, feed, undo, dirtyFiles, scans);
+        new FileOperations(
+            tree, files, silentChanges, openFileChanges, undo, initialVersions, dirtyFiles);
+    this.directoryOperations =
+        new DirectoryOperations(tree, files, feed, openFileChanges, undo, dirtyFiles, scans);
     this.repair = new CrashRepair(tree, fileOperations, initialVersions, dirtyFiles, undo);
   }
 
@@ -116,6 +121,11 @@ final class RequestHandler {
 
   void sync() {
     tree.sync();
+  }
+
+  /** Called about once per second. */
+  void reportOpenFiles() {
+    openFileChanges.reportChanged();
   }
 
   void closeIdleScans() {
@@ -263,6 +273,7 @@ final class RequestHandler {
       case BARRIER -> feed.flush();
       case LIST -> directoryOperations.list(request, reply);
       case LOOKUP -> directoryOperations.lookup(request, reply);
+      case LOCATE -> reply.put(feed.locate(Target.read(request)));
       case STAT -> fileOperations.stat(request, reply);
       case STATFS -> fileOperations.statfs(request, reply);
       case OPEN -> fileOperations.open(attempt, request, reply);
@@ -327,6 +338,9 @@ final class RequestHandler {
                 handle, attempt, lock.withRange(request.readLong(), request.readLong()));
     if (lock.type() != Flags.F_UNLCK) {
       feed.flush();
+      if (!SharedMemoryFiles.mayBeSqliteLock(handle.path(), lock.start(), lock.length())) {
+        openFileChanges.reportAll();
+      }
     }
     Attributes.write(reply, tree.describe(handle.descriptor())).put(hasSecondRange);
   }

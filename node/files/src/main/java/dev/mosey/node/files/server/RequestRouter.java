@@ -55,7 +55,7 @@ final class RequestRouter {
     fields.readLong();
     long attempt = fields.readLong();
     switch (op) {
-      case ATTACH, UNWATCH, UNPARK_LOCKS -> local.handle(request);
+      case ATTACH, LOCATE, UNWATCH, UNPARK_LOCKS -> local.handle(request);
       case COMMIT, DETACH, BARRIER, MARK -> afterRemoteDisks(op, attempt, request);
       case READ, WRITE, MERGE, RELEASE, LOCK, TEST_LOCK, PARK_LOCK, ADOPT_LOCK, RECLAIM_LOCK -> {
         if (op == Op.RECLAIM_LOCK) {

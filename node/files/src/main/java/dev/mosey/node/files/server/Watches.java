@@ -125,6 +125,8 @@ final class Watches {
     for (Listener listener : listeners.getOrDefault(watch, List.of())) {
       if (mask == (IN_MOVED_FROM | IN_ISDIR)) {
         listener.moves().onMoved(name);
+      } else if (mask == (IN_DELETE | IN_ISDIR)) {
+        listener.moves().onRemoved(name);
       }
       if ((mask & (IN_IGNORED | IN_MOVE_SELF)) != 0) {
         listener.onDirectoryChanged(watch);

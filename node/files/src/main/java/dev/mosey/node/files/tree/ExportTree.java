@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
@@ -26,6 +27,8 @@ public final class ExportTree {
   private static final int PATH_BYTES = 4096;
   private static final long RESOLVE_NO_SYMLINKS = 4;
   private static final int OPEN_HOW_BYTES = 24;
+  private static final int LEASE_PAUSES_MAX = 1_000;
+  private static final long LEASE_PAUSE_NANOS = 1_000_000;
 
   private static final int STATX_MNT_ID = 0x1000;
   private static final int STATX_MASK = Flags.STATX_BASIC_STATS | Flags.STATX_BTIME | STATX_MNT_ID;
@@ -169,10 +172,18 @@ public final class ExportTree {
   public Descriptor open(int directory, String entry, int flags, int mode) {
     int openFlags = flags | Flags.O_NOFOLLOW | ((flags & Flags.O_PATH) == 0 ? Flags.O_NONBLOCK : 0);
     openHow.bytes().putLong(0, openFlags).putLong(8, mode).putLong(16, RESOLVE_NO_SYMLINKS);
-    return new Descriptor(
-        (int)
-            Libc.SYSCALL.call(
-                Flags.SYS_OPENAT2, directory, name(entry), openHow.address(), OPEN_HOW_BYTES));
+    for (int pauses = 0; ; pauses++) {
+      long file =
+          Libc.SYSCALL.tryCall(
+              Flags.SYS_OPENAT2, directory, name(entry), openHow.address(), OPEN_HOW_BYTES);
+      if (file >= 0) {
+        return new Descriptor((int) file);
+      }
+      if (file != -Errno.EAGAIN || pauses == LEASE_PAUSES_MAX) {
+        throw new Errno((int) -file);
+      }
+      LockSupport.parkNanos(LEASE_PAUSE_NANOS); // Another session holds a lease for a moment.
+    }
   }
 
   /** Opens a new file description for a file that is open, even if it has no name any more. */

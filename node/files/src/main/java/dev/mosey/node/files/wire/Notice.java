@@ -10,7 +10,10 @@ public enum Notice {
   ENTRIES_CHANGED,
   /** File id. The details are lost, so the mount must list the directory again. */
   DIRECTORY_CHANGED,
-  /** Attributes of a file that has changed without an inotify event. */
+  /**
+   * Attributes of a file that has changed without an inotify event. For an open file, then a handle
+   * and whether its data may have changed even if the attributes have not.
+   */
   FILE_CHANGED;
 
   public static final List<Notice> ALL = List.of(values());

@@ -112,7 +112,10 @@ public enum Op {
   GET_XATTR(false),
 
   /** Target, name, flags or {@link #REMOVE_XATTR}, value → attributes. */
-  SET_XATTR(true);
+  SET_XATTR(true),
+
+  /** The former target of a directory → the path to which it has moved, or "". */
+  LOCATE(false);
 
   /** Nodes whose versions differ do not mount each other's files. */
   public static final int PROTOCOL_VERSION = 2;

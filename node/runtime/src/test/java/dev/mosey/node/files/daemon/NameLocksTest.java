@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A name that programs create and remove as a lock protects the files that they keep open. */
+/** A name that programs create and remove as a lock protects their files, even open ones. */
 @Tag("extended")
 class NameLocksTest {
   private static final String COUNTER =
@@ -28,6 +28,17 @@ class NameLocksTest {
       def written(): os.pwrite(f, following(os.pread(f, 4, 0)), 0)
       def separately(): os.pwrite(w, following(os.pread(r, 4, 0)), 0)
       def mapped(): m[:4] = following(m[:4])
+      def store(count): os.pwrite(w, count.to_bytes(4, "big"), 0)
+      def linked():
+          count = int(os.readlink(name + ".link")) + 1; store(count)
+          os.symlink(str(count), own + ".new"); os.rename(own + ".new", name + ".link")
+      def sized():
+          count = os.stat(name + ".token").st_size + 1; store(count)
+          os.truncate(name + ".token", count)
+      def marked():
+          if os.path.exists(name + ".mark"): os.unlink(name + ".mark")
+          else: open(name + ".mark", "x").close()
+          written()
       increment = %s
       if increment == separately: os.close(f)
       else: m = mmap.mmap(f, 0)
@@ -61,17 +72,20 @@ class NameLocksTest {
         "os.mkdir(lock)                                  | os.rmdir(lock)       | written",
         "os.mkdir(lock)                                  | os.rmdir(lock)       | mapped",
         "os.mkdir(lock)                                  | os.rmdir(lock)       | separately",
+        "os.mkdir(lock)                                  | os.rmdir(lock)       | linked",
+        "os.mkdir(lock)                                  | os.rmdir(lock)       | sized",
+        "os.mkdir(lock)                                  | os.rmdir(lock)       | marked",
         "os.close(os.open(lock, os.O_CREAT + os.O_EXCL)) | os.unlink(lock)      | mapped",
         "os.symlink(own, lock)                           | os.unlink(lock)      | written",
         "os.link(own, lock)                              | os.unlink(lock)      | mapped",
         "os.rename(name + \".token\", own)     | os.rename(own, name + \".token\") | mapped"
       })
-  void keepsEveryUpdateOfAnOpenFile(String lock, String unlock, String increment)
-      throws IOException {
+  void keepsEveryUpdate(String lock, String unlock, String increment) throws IOException {
     int count = Integer.getInteger("mosey.operations", 100);
     String name = increment + lock.hashCode();
     Files.write(mount.file(name), new byte[2 << 20]);
     Files.createFile(mount.file(name + ".token"));
+    Files.createSymbolicLink(mount.file(name + ".link"), Path.of("0"));
     String script = COUNTER.formatted(name, increment, count, lock, unlock);
     Process home = mount.startAtHome(script);
     List<TestMount.Task> tasks = List.of(mount.start("beta", script), mount.start("gamma", script));

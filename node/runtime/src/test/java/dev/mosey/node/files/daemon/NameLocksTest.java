@@ -19,35 +19,38 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A name that programs create and remove as a lock protects their files, even open ones. */
 @Tag("extended")
 class NameLocksTest {
-  private static final String COUNTER =
-      """
-      exec python3 -uc 'import mmap, os, time
-      name = "%s"; lock = name + ".lock"; own = f"{name}.{os.getpid()}"; open(own, "w").close()
-      r, w, f = (os.open(name, mode) for mode in (os.O_RDONLY, os.O_WRONLY, os.O_RDWR))
-      def following(data): return (int.from_bytes(data, "big") + 1).to_bytes(4, "big")
-      def written(): os.pwrite(f, following(os.pread(f, 4, 0)), 0)
-      def separately(): os.pwrite(w, following(os.pread(r, 4, 0)), 0)
-      def mapped(): m[:4] = following(m[:4])
-      def store(count): os.pwrite(w, count.to_bytes(4, "big"), 0)
-      def linked():
-          count = int(os.readlink(name + ".link")) + 1; store(count)
-          os.symlink(str(count), own + ".new"); os.rename(own + ".new", name + ".link")
-      def sized():
-          count = os.stat(name + ".token").st_size + 1; store(count)
-          os.truncate(name + ".token", count)
-      def marked():
-          if os.path.exists(name + ".mark"): os.unlink(name + ".mark")
-          else: open(name + ".mark", "x").close()
-          written()
-      increment = %s
-      if increment == separately: os.close(f)
-      else: m = mmap.mmap(f, 0)
-      print("ready"); input(); count = 0
-      while count < %d:
-          try: %s
-          except (FileExistsError, FileNotFoundError): time.sleep(0.0002); continue
-          increment(); count += 1; %s; time.sleep(0.001)'
-      """;
+  private static String counter(
+      String name, String increment, int count, String lock, String unlock) {
+    return """
+    exec python3 -uc 'import mmap, os, time
+    name = "%s"; lock = name + ".lock"; own = f"{name}.{os.getpid()}"; open(own, "w").close()
+    r, w, f = (os.open(name, mode) for mode in (os.O_RDONLY, os.O_WRONLY, os.O_RDWR))
+    def following(data): return (int.from_bytes(data, "big") + 1).to_bytes(4, "big")
+    def written(): os.pwrite(f, following(os.pread(f, 4, 0)), 0)
+    def separately(): os.pwrite(w, following(os.pread(r, 4, 0)), 0)
+    def mapped(): m[:4] = following(m[:4])
+    def store(count): os.pwrite(w, count.to_bytes(4, "big"), 0)
+    def linked():
+        count = int(os.readlink(name + ".link")) + 1; store(count)
+        os.symlink(str(count), own + ".new"); os.rename(own + ".new", name + ".link")
+    def sized():
+        count = os.stat(name + ".token").st_size + 1; store(count)
+        os.truncate(name + ".token", count)
+    def marked():
+        if os.path.exists(name + ".mark"): os.unlink(name + ".mark")
+        else: open(name + ".mark", "x").close()
+        written()
+    increment = %s
+    if increment == separately: os.close(f)
+    else: m = mmap.mmap(f, 0)
+    print("ready"); input(); count = 0
+    while count < %d:
+        try: %s
+        except (FileExistsError, FileNotFoundError): time.sleep(0.0002); continue
+        increment(); count += 1; %s; time.sleep(0.001)'
+    """
+        .formatted(name, increment, count, lock, unlock);
+  }
 
   @TempDir static Path root;
   private static TestMount mount;
@@ -86,7 +89,7 @@ class NameLocksTest {
     Files.write(mount.file(name), new byte[2 << 20]);
     Files.createFile(mount.file(name + ".token"));
     Files.createSymbolicLink(mount.file(name + ".link"), Path.of("0"));
-    String script = COUNTER.formatted(name, increment, count, lock, unlock);
+    String script = counter(name, increment, count, lock, unlock);
     Process home = mount.startAtHome(script);
     List<TestMount.Task> tasks = List.of(mount.start("beta", script), mount.start("gamma", script));
     assertThat(home.inputReader().readLine()).isEqualTo("ready");

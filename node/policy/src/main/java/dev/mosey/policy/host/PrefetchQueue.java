@@ -73,12 +73,15 @@ final class PrefetchQueue {
   boolean hasTimedOut(Guest guest, HostTransition transition) {
     HostPolicySettings settings = transition.table.settings;
     long nowMillis = transition.now.epochMillis();
-    double queuedWorkMillis =
-        queuedGuests.size() * meanRunTimeMillis / transition.table.capacity.slots();
     boolean isAdvancing =
         Math.abs(nowMillis - lastExitEpochMillis) < settings.prefetchMillis()
-            && queuedWorkMillis < settings.prefetchTimeoutMillis();
+            && queuedWorkMillis(transition.table.capacity) < settings.prefetchTimeoutMillis();
     return !isAdvancing && nowMillis - guest.arrivedAtMillis() >= settings.prefetchTimeoutMillis();
+  }
+
+  /** Returns how long the queued guests keep the slots busy. Not finite without an estimate. */
+  double queuedWorkMillis(Capacity capacity) {
+    return queuedGuests.size() * meanRunTimeMillis / capacity.slots();
   }
 
   void onSlotReleased(ProcessId id) {

@@ -5,7 +5,10 @@ package dev.mosey.policy.host;
  * trivial task, so one report should cover many such tasks.
  */
 final class ReportSlack {
-  private static final long OFFER_SLACK_MILLIS = 25;
+  private static final long OFFER_SLACK_MILLIS_MIN = 25;
+
+  /** The queued work that keeps the slots busy while the home answers an offer. */
+  private static final long REFILL_MILLIS = 75;
 
   private ReportSlack() {}
 
@@ -33,8 +36,18 @@ final class ReportSlack {
     return isNewBatchTask && isStarting ? Long.MAX_VALUE : 0;
   }
 
-  /** Returns the slack for capacity offers, which must refill the queue before it has drained. */
+  /**
+   * Returns the slack for capacity offers, which must refill the queue before it has drained. Each
+   * offer costs the home a placement round and a journal write, so it should cover many tasks.
+   */
   static long ofCapacity(GuestTable table) {
-    return table.prefetchQueue.isEmpty() ? 0 : OFFER_SLACK_MILLIS;
+    PrefetchQueue queue = table.prefetchQueue;
+    if (queue.isEmpty()) {
+      return 0;
+    }
+    double workMillis = queue.queuedWorkMillis(table.capacity);
+    return Double.isFinite(workMillis)
+        ? Math.max(OFFER_SLACK_MILLIS_MIN, (long) workMillis - REFILL_MILLIS)
+        : OFFER_SLACK_MILLIS_MIN;
   }
 }

@@ -197,6 +197,20 @@ class PrefetchQueueTest {
   }
 
   @Test
+  void delaysOffersWhileQueuedWorkOutlastsRefill() {
+    start(1);
+    runToCompletion(1, 50);
+    start(2, 3, 4, 5, 6, 7);
+    assertThat(host.capacitySlackMillis()).as("250 ms of work").isEqualTo(175);
+    runToCompletion(2, 50);
+    runToCompletion(3, 50);
+    assertThat(host.capacitySlackMillis()).as("150 ms of work").isEqualTo(75);
+    runToCompletion(4, 50);
+    runToCompletion(5, 50);
+    assertThat(host.capacitySlackMillis()).as("50 ms of work").isEqualTo(25);
+  }
+
+  @Test
   void reportsAtOnceIfTaskNeedsLease() {
     List<Order> orders = List.of(new Order.Start(id(1), 1, null, 0, 10_000, null, false));
     Map<Long, JobSpec> specs = Map.of(1L, JobFixtures.job().spec());

@@ -20,6 +20,9 @@ import java.util.Map;
 final class PrefetchQueue {
   private static final double SMOOTHING_FACTOR = 0.125;
 
+  /** A longer preparation, such as starting a mount, does not recur for later tasks. */
+  private static final long PREPARATION_MILLIS_MAX = 100;
+
   /** An unknown run time counts as infinite, which disables prefetching. */
   private static final double UNKNOWN = Double.POSITIVE_INFINITY;
 
@@ -57,7 +60,9 @@ final class PrefetchQueue {
    * take much longer than the program itself.
    */
   void recordRunTime(Guest guest, long exitEpochMillis) {
-    long startEpochMillis = dequeuedAtMillis.getOrDefault(guest.id(), guest.startedAtMillis());
+    long preparingSinceMillis =
+        Math.max(guest.arrivedAtMillis(), guest.startedAtMillis() - PREPARATION_MILLIS_MAX);
+    long startEpochMillis = dequeuedAtMillis.getOrDefault(guest.id(), preparingSinceMillis);
     lastExitEpochMillis = exitEpochMillis;
     double sampleMillis = Math.max(1, exitEpochMillis - startEpochMillis);
     meanRunTimeMillis =

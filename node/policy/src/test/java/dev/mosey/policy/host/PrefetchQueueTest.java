@@ -135,6 +135,14 @@ class PrefetchQueueTest {
   }
 
   @Test
+  void countsPreparationOfFirstTaskAsRuntime() {
+    start(1);
+    nowMillis += 45;
+    runToCompletion(1, 5);
+    assertThat(host.freePrefetchSlots()).isEqualTo(250 / 50);
+  }
+
+  @Test
   void returnsQueuedTaskToHomeAfterTimeout() {
     start(1);
     runToCompletion(1, 5);

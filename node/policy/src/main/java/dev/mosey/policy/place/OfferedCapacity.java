@@ -97,12 +97,11 @@ public record OfferedCapacity(
 
   /**
    * Returns how many tasks with this request may be prefetched. Tasks that need more than a plain
-   * slot are never prefetched, because they might have to wait for several tasks to finish.
+   * slot are never prefetched, because they might have to wait for several tasks to finish. The
+   * caller checks the host's labels.
    */
   int prefetchCount(Resources request) {
-    return ReservationRequests.fitsAnySlot(request)
-            && request.labels().isEmpty()
-            && !state.runsExclusiveTask()
+    return ReservationRequests.fitsAnySlot(request) && !state.runsExclusiveTask()
         ? prefetchSlots
         : 0;
   }

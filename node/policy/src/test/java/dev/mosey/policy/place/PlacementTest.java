@@ -409,6 +409,16 @@ class PlacementTest {
         .isEmpty();
   }
 
+  @Test
+  void prefetchesLabelledTasksOnlyToHostsWithLabel() {
+    Matches matches =
+        match(
+            List.of(head(1, 9, Resources.of(1, 0).withLabels(List.of("live"), 1))),
+            withPrefetch("alpha", 0, 10),
+            withLabel(withPrefetch("beta", 0, 4), "live"));
+    assertThat(tasksPerNode(matches)).containsOnly(Map.entry("beta", 4));
+  }
+
   private static OfferedCapacity withLabel(OfferedCapacity capacity, String label) {
     Resources resources = Resources.NONE.withLabels(List.of(label), Resources.PLENTY);
     return new OfferedCapacity(

@@ -92,12 +92,15 @@ static _Noreturn void exit_with_status(int status) {
 }
 
 static _Noreturn void relay_signals(pid_t supervisor, int supervisor_fd, const sigset_t *all) {
-  int signals = signalfd(-1, all, SFD_CLOEXEC | SFD_NONBLOCK), status = SIGKILL;
+  int signals = signalfd(-1, all, SFD_CLOEXEC | SFD_NONBLOCK), status = SIGKILL, polled_fd = supervisor_fd;
   while (true) {
-    struct pollfd polled[2] = {{signals, POLLIN, 0}, {supervisor_fd, POLLIN, 0}};
+    struct pollfd polled[2] = {{signals, POLLIN, 0}, {polled_fd, POLLIN, 0}};
     poll(polled, 2, -1);
     struct message message;
-    if (recv(supervisor_fd, &message, sizeof message, MSG_DONTWAIT) == sizeof message && message.type == JOB_EXITED) status = message.value;
+    ssize_t size = recv(supervisor_fd, &message, sizeof message, MSG_DONTWAIT);
+    if (size == sizeof message && message.type == JOB_EXITED) status = message.value;
+    /* The socket closes before the kernel has torn down the namespaces, and SIGCHLD arrives only afterwards. */
+    if (size == 0) polled_fd = -1;
     struct signalfd_siginfo info;
     while (read(signals, &info, sizeof info) == sizeof info) {
       int number = (int)info.ssi_signo;

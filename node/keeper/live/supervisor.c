@@ -74,7 +74,7 @@ static _Noreturn void report_and_exit(int exit_code) {
 /* ---- namespace setup ---- */
 
 static bool bind_file(const char *from, const char *to) {
-  int fd = open(to, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  int fd = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600); /* opening /dev/ptmx would allocate a terminal */
   if (fd >= 0) close(fd);
   return mount(from, to, NULL, MS_BIND, NULL) == 0;
 }

@@ -184,7 +184,19 @@ final class AttemptLifecycle {
       callback.run();
       return;
     }
+    if (!isSettled(attempt) && !mayHoldFilesOrLocks(attempt)) {
+      // The commit follows the releases. The home detaches the attempt when its grant is revoked.
+      afterCommit(attempt, callback);
+      return;
+    }
     afterCommit(attempt, () -> detach(attempt, callback));
+  }
+
+  private boolean mayHoldFilesOrLocks(Attempt attempt) {
+    return !attempt.openDirectories.isEmpty()
+        || !locks.ownersOf(attempt).isEmpty()
+        || handles.all().stream().anyMatch(handle -> handle.attempt == attempt)
+        || home.unansweredCalls(attempt).stream().anyMatch(call -> call.op != Op.COMMIT);
   }
 
   private void detach(Attempt attempt, Runnable callback) {

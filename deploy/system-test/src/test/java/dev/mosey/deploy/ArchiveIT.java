@@ -92,8 +92,10 @@ class ArchiveIT {
       assertThat(Files.getLastModifiedTime(lastCache)).isGreaterThan(previousModifiedTime);
       assertThat(cache).isDirectoryContaining("glob:**/worker-*.jsa");
       assertThat(cache.resolve("tools.aot").toFile().length()).isGreaterThan(1 << 20);
+      boolean canMount =
+          mosey.run(home.resolve("lib/node/native/mosd-view") + "", "probe").status() == 0;
       try (Stream<Path> files = Files.list(cache)) {
-        assertThat(files).hasSize(3);
+        assertThat(files).hasSize(canMount ? 5 : 3);
       }
       // The caches move with the installation, so nothing may refer to the old path.
       Path movedHome = Files.move(home, home.resolveSibling("elsewhere"));

@@ -25,6 +25,9 @@ final class HelperPrograms {
           System.getProperty(
               "mosey.view.path", Keepers.nativeDirectory().resolve("mosd-view").toString()));
 
+  /** Null except in the training run of {@code libexec/make-caches}. */
+  private static final String CACHE_OUTPUT_DIRECTORY = System.getenv("MOSEY_HELPER_AOT_OUTPUT");
+
   private HelperPrograms() {}
 
   /** Returns whether this installation can run the helpers. */
@@ -53,10 +56,32 @@ final class HelperPrograms {
                 "-Xmx512m",
                 "--enable-native-access=ALL-UNNAMED",
                 "-cp",
-                ClassLocation.of(main) + File.pathSeparator + ClassLocation.of(CachePolicy.class),
-                main.getName()));
+                ClassLocation.of(main) + File.pathSeparator + ClassLocation.of(CachePolicy.class)));
+    command.addAll(cacheOptions(main));
+    command.add(main.getName());
     command.addAll(List.of(arguments));
     return command;
+  }
+
+  /** Uses or records a helper's ahead-of-time cache, with the options of {@code bin/launch}. */
+  private static List<String> cacheOptions(Class<?> main) {
+    String name = main.getSimpleName() + ".aot";
+    if (CACHE_OUTPUT_DIRECTORY != null) {
+      return List.of(
+          "-XX:AOTCacheOutput=" + Path.of(CACHE_OUTPUT_DIRECTORY, name),
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:-AOTRecordTraining",
+          "-Xlog:disable");
+    }
+    Path cache = ClassLocation.of(main).getParent().resolveSibling("cache").resolve(name);
+    return Files.isReadable(cache)
+        ? List.of(
+            "-XX:AOTCache=" + cache,
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:ArchiveRelocationMode=0",
+            "-XX:-AOTReplayTraining",
+            "-Xlog:disable")
+        : List.of();
   }
 
   /** A null account stands for the daemon's own user. Errors go to the daemon's log. */

@@ -443,6 +443,14 @@ class HomeFilesIT {
         .contains("run.sh was modified");
   }
 
+  /** After sudo or su, the shell's pipes belong to another user. */
+  @Test
+  void mosrunRelaysPipesThatItsUserCannotReopen() {
+    String script =
+        "echo text | { chmod 0 /dev/stdin /dev/stdout; timeout 60 mosrun -r alpha cat; } | cat";
+    assertThat(runInProject(script).ok().out()).isEqualTo("text\n");
+  }
+
   /** A warden starts its next task before the mount has released the previous one. */
   @Test
   void shortTasksInQuickSuccessionEachWriteTheirFile() {

@@ -59,9 +59,14 @@ public record Pipes(String machine, long pid, String in, String out, String err)
     return Path.of("/proc/" + pid + "/fd/" + descriptor);
   }
 
+  /** Ignores a pipe that cannot be reopened, such as one that another user made before su. */
   private static String pipeName(long pid, int descriptor) {
-    String name = readLink(descriptorPath(pid, descriptor));
-    return name != null && name.startsWith(PIPE_PREFIX) ? name : null;
+    Path path = descriptorPath(pid, descriptor);
+    String name = readLink(path);
+    boolean isPipe = name != null && name.startsWith(PIPE_PREFIX);
+    return isPipe && (descriptor == 0 ? Files.isReadable(path) : Files.isWritable(path))
+        ? name
+        : null;
   }
 
   private static String localMachineId() {

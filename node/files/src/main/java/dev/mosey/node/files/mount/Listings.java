@@ -234,6 +234,16 @@ final class Listings {
 
   /** Revalidates a directory's cached entries against the home after events were lost. */
   void refresh(Inode directory) {
+    if (directory.isWatched() && directory.isLost()) {
+      // A failed refresh would drop the subdirectories, before DirectoryRenames has found the path.
+      directory.listing.isComplete = false;
+      notifier.afterInvalidations(() -> refreshNow(directory));
+    } else {
+      refreshNow(directory);
+    }
+  }
+
+  private void refreshNow(Inode directory) {
     if (!directory.isWatched()) {
       return;
     }

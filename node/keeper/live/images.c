@@ -243,7 +243,9 @@ static const char *dump(const struct options *options, pid_t root, const char *d
   const char *argv[ARGUMENTS_MAX] = {options->criu, "dump", "-t", number, "-D", directory, "-o", "dump.log", "-v2", "--leave-stopped",
                                      "--file-locks", "--link-remap", "--ghost-limit", "64M"};
   add_privilege_options(options, argv + 14);
+  remap_links_remove();
   int status = run(argv, options);
+  remap_links_find(snapshot);
   if (status == 127) return format("cannot start CRIU: no such program: %s", options->criu);
   /* On a full disk, CRIU cannot write its log either. */
   struct statvfs disk;

@@ -158,6 +158,11 @@ const char *deleted_files_obstacle(const struct snapshot *snapshot);
 const char *deleted_files_replace(struct snapshot *snapshot);
 const char *deleted_files_check_restorable(const struct snapshot *snapshot);
 
+/* remap_links.c: a dump's links are needed until the next dump, or until the job exits */
+
+void remap_links_find(const struct snapshot *snapshot);
+void remap_links_remove(void);
+
 /* attributes.c: restore while the job is still stopped */
 
 void attributes_write_notes(FILE *notes, const struct snapshot *snapshot);

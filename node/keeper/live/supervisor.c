@@ -404,6 +404,7 @@ static void reap(void) {
   pid_t pid;
   while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
     if (pid == guard_pid) {
+      if (WIFEXITED(status)) remap_links_remove(); /* a killed job may resume from its checkpoint */
       report_exit(status);
       _exit(0);
     }

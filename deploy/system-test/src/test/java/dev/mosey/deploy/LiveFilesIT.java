@@ -244,6 +244,16 @@ class LiveFilesIT {
   }
 
   @Test
+  void checkpointsLeaveNoLinkToAnOpenFileThatLostItsName() throws IOException {
+    job.start("mkdir d; exec 5>d/log; ln d/log d/kept; rm d/log; ready; echo text >&5")
+        .checkpoint()
+        .checkpoint();
+    job.finish();
+
+    assertThat(job.runOn("alpha", "ls d; cat d/*").ok().out()).isEqualTo("kept\ntext\n");
+  }
+
+  @Test
   void readsInputAppendedWhileJobWasFrozen() throws IOException {
     job.start("printf '1\\n2\\n' >in; exec 5<in 6<in; read a <&5; ready; cat <&5; cat <&6")
         .checkpointAndExit();

@@ -443,6 +443,17 @@ class HomeFilesIT {
         .contains("run.sh was modified");
   }
 
+  @Test
+  void migratingAnArrayAsksForItsTasks() {
+    String script =
+        """
+        id=$(mosq submit --move restart -a 1-2 -- sh -c ': >started; sleep 60')
+        until [ -e started ]; do sleep 0.05; done
+        migrate $id beta; mosq cancel $id
+        """;
+    assertThat(runInProject(script).err()).contains("it is an array", "migrate -j");
+  }
+
   /** After sudo or su, the shell's pipes belong to another user. */
   @Test
   void mosrunRelaysPipesThatItsUserCannotReopen() {

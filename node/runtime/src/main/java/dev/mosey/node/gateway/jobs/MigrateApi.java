@@ -212,6 +212,13 @@ public final class MigrateApi {
               if ("never".equals(job.move())) {
                 throw migrationDisabled(idText, job);
               }
+              if (job.host() == null) {
+                throw new ApiException(
+                    CONFLICT,
+                    "not_running",
+                    "cannot migrate " + idText + ": it is an array",
+                    "name one of its tasks, or migrate them all with 'migrate -j'");
+              }
               String lostWork = "restart".equals(job.move()) ? describeLostWork(job) : null;
               return sendToHost(request, idText, NodeName.of(job.host()))
                   .thenApply(

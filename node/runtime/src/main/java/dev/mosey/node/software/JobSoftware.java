@@ -3,6 +3,7 @@ package dev.mosey.node.software;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.JobSpec;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -18,13 +19,22 @@ public interface JobSoftware {
    */
   String SNAPSHOT_VARIABLE = "MOSEY_SNAPSHOT";
 
+  /** In a single-user cluster, tells Mosey's commands in a task how to reach the task's host. */
+  String HOST_KEYS_VARIABLE = "MOSEY_HOST_KEY_DIR";
+
   /**
    * The arguments with which {@code mosd-view} shows a snapshot to a task.
    *
    * @param covered the directories that are replaced with those below {@code root}
    * @param kept the paths inside them that stay as they are
    */
-  record View(Path root, List<String> covered, List<String> kept) {}
+  record View(Path root, List<String> covered, List<String> kept) {
+    /** Returns the file that tasks see as {@code /etc/hosts}; blocks. */
+    public static Path hostsFileOf(@Nullable View view) {
+      Path merged = view == null ? null : view.root().resolveSibling("hosts");
+      return merged != null && Files.exists(merged) ? merged : Path.of("/etc/hosts");
+    }
+  }
 
   /** Returns why the job cannot start here now, or null; blocks. */
   default @Nullable String prepare(JobId job, JobSpec spec) {

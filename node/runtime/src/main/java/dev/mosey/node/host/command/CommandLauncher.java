@@ -123,7 +123,11 @@ final class CommandLauncher {
     JobSpec spec = request.spec();
     network =
         JobNetwork.resolve(services.node(), spec.options().layout(), services.nodeAddresses());
-    services.files().users().runAs(spec.user(), () -> network.writeFiles(request.directory()));
+    Path hosts = JobSoftware.View.hostsFileOf(request.snapshot());
+    services
+        .files()
+        .users()
+        .runAs(spec.user(), () -> network.writeFiles(request.directory(), hosts));
     String script =
         spec.script() == null
             ? ""

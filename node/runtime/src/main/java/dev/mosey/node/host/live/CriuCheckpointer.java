@@ -11,6 +11,7 @@ import dev.mosey.node.host.workload.WorkloadServices;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.node.keeper.WorkloadStream;
+import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.eligibility.MachineCompatibility;
@@ -187,6 +188,11 @@ public final class CriuCheckpointer extends Checkpointer {
       request.spec().exports().directories().forEach(path -> command.addAll(List.of("-x", path)));
     }
     command.addAll(List.of("-x", request.visiblePath(request.directory()).toString()));
+    String keys = request.environment().get(JobSoftware.HOST_KEYS_VARIABLE);
+    if (keys != null) {
+      // A restored job has its first host's environment, so the tools read this in /proc/1/cmdline.
+      command.addAll(List.of("-x", request.visiblePath(Path.of(keys)).toString()));
+    }
     if (request.files() != null) {
       command.addAll(List.of("-m", request.files().mount().anyExport()));
     }

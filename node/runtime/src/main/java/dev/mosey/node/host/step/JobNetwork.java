@@ -74,8 +74,7 @@ public record JobNetwork(NodeName self, SequencedMap<String, InetAddress> addres
   }
 
   /** Writes the files that {@code mosd-view} mounts over the machine's. */
-  public void writeFiles(Path directory) throws IOException {
-    Path hosts = Path.of("/etc/hosts");
+  public void writeFiles(Path directory, Path hosts) throws IOException {
     Files.writeString(
         Files.createDirectories(directory).resolve("hosts"),
         hostsFile(Files.exists(hosts) ? Files.readString(hosts, ISO_8859_1) : ""),

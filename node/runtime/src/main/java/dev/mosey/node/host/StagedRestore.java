@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.host.command.CommandWorkload;
+import dev.mosey.node.host.command.LiveWorkload;
 import dev.mosey.node.host.guest.ProcessCommand;
 import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.workload.WorkloadEvent;
@@ -23,7 +23,7 @@ final class StagedRestore {
   private final CompletableFuture<String> result = new CompletableFuture<>();
 
   /** Completes with null if no workload could be created. */
-  private final CompletableFuture<CommandWorkload> workload = new CompletableFuture<>();
+  private final CompletableFuture<LiveWorkload> workload = new CompletableFuture<>();
 
   private Consumer<WorkloadEvent> owner;
   private WorkloadEvent.Refused failure;
@@ -54,7 +54,7 @@ final class StagedRestore {
       workload.complete(null);
       return;
     }
-    CommandWorkload command = (CommandWorkload) ready.factory().apply(this::onEvent);
+    LiveWorkload command = (LiveWorkload) ready.factory().apply(this::onEvent);
     command.stage();
     workload.complete(command);
   }
@@ -113,6 +113,6 @@ final class StagedRestore {
         command ->
             command == null || hasOwner()
                 ? CompletableFuture.completedFuture(null)
-                : command.discardStaged());
+                : command.discardCompletely());
   }
 }

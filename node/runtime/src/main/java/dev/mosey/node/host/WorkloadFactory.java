@@ -254,7 +254,7 @@ public final class WorkloadFactory {
 
   private Function<Consumer<WorkloadEvent>, Workload> constructorFor(WorkloadRequest request) {
     return switch (request.spec().kind()) {
-      case COMMAND -> events -> new CommandWorkload(request, services, events);
+      case COMMAND -> events -> CommandWorkload.create(request, services, events);
       case JAVA ->
           isTrusted(request.spec())
               ? events -> new InProcessWorkload(request, services, stepExecutor, events)

@@ -4,7 +4,6 @@ import dev.mosey.node.files.wire.Outcome;
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.checkpoint.SigtermMaskDetector;
 import dev.mosey.node.host.live.CriuCheckpointer;
-import dev.mosey.node.host.workload.EarlierUsage;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.ExitDisposition;
 import dev.mosey.node.host.workload.HostHandoverState;
@@ -26,7 +25,6 @@ import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.node.keeper.WorkloadUsage;
 import dev.mosey.node.stream.Attachment;
 import dev.mosey.policy.reason.ExitReasons;
-import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -39,16 +37,16 @@ import java.util.function.Consumer;
  * Runs a command as an OS process tree under the keeper.
  *
  * <p>In the migration modes {@code restart} and {@code never}, a pause stops the processes in
- * place; with {@code restart}, another node then runs the command from the beginning. In the modes
- * {@code checkpoint} and {@code live}, a pause checkpoints and terminates the processes, which are
- * later restored on this or another node; see {@link Checkpointer}. A live migration keeps them
- * stopped instead, until the target has restored its copy.
+ * place; with {@code restart}, another node then runs the command from the beginning. In the mode
+ * {@code checkpoint}, a pause checkpoints and terminates the processes, which are later restarted
+ * on this or another node; see {@link Checkpointer}. {@link LiveWorkload} adds the mode {@code
+ * live}.
  *
  * <p>This class coordinates the life cycle. {@link CommandLauncher} prepares each spawn, {@link
  * CommandStreams} routes the streams, {@link CommandPause} tracks the pause request, and {@link
  * ResultCollector} stores the files after the exit.
  */
-public final class CommandWorkload implements Workload {
+public sealed class CommandWorkload implements Workload permits LiveWorkload {
   private static final int SIGTERM = 15;
   private static final int SIGKILL = 9;
   private static final int SIGCONT = 18;
@@ -60,8 +58,6 @@ public final class CommandWorkload implements Workload {
   private enum Startup {
     /** The first spawn has not reached the program, so no start has been reported. */
     STARTING,
-    /** The program is restored, and waits for {@link #start}. */
-    STAGED,
     STARTED,
     /** A spawn after a checkpoint has not reached the program yet. */
     RESTORING
@@ -69,9 +65,9 @@ public final class CommandWorkload implements Workload {
 
   private record FinalExit(Exit status, boolean unprompted, long atNanos) {}
 
-  private final WorkloadRequest request;
-  private final WorkloadServices services;
-  private final Consumer<WorkloadEvent> events;
+  final WorkloadRequest request;
+  final WorkloadServices services;
+  final Consumer<WorkloadEvent> events;
 
   /** Null if the job's migration mode has no checkpoints. */
   private final Checkpointer checkpointer;
@@ -79,22 +75,19 @@ public final class CommandWorkload implements Workload {
   /** Null unless the command runs in a mount of its home's files. */
   private final MountedFiles mountedFiles;
 
-  private final CommandStreams streams;
+  final CommandStreams streams;
   private final CommandLauncher launcher;
   private final ResultCollector results;
   private final MemoryLimit memoryLimit;
   private final ControlLines controlLines = new ControlLines();
 
-  private final CommandPause pause = new CommandPause();
+  final CommandPause pause = new CommandPause();
   private Startup startup = Startup.STARTING;
   private ExitDisposition disposition = ExitDisposition.REPORT_EXIT;
   private long leaseBootMillis;
 
   /** True if the program is spawned as soon as its lease is renewed. */
   private boolean isSpawnDeferred;
-
-  /** True while the program is stopped for a migration. It may already run on the target. */
-  private boolean isHeld;
 
   /** Completes when the latest spawn's directories are no longer being prepared. */
   private CompletableFuture<Void> preparation = CompletableFuture.completedFuture(null);
@@ -122,12 +115,15 @@ public final class CommandWorkload implements Workload {
   /** Keeps the signals that are sent in the background in order. */
   private CompletableFuture<Void> lastSignal = CompletableFuture.completedFuture(null);
 
-  public CommandWorkload(
-      WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
+  CommandWorkload(
+      WorkloadRequest request,
+      WorkloadServices services,
+      Consumer<WorkloadEvent> events,
+      Checkpointer checkpointer) {
     this.request = request;
     this.services = services;
     this.events = events;
-    this.checkpointer = createCheckpointer(request, services, events);
+    this.checkpointer = checkpointer;
     this.memoryLimit =
         new MemoryLimit(request.spec().resources().memoryMb(), services.blockingExecutor(), events);
     WorkDirectory workDirectory =
@@ -140,29 +136,23 @@ public final class CommandWorkload implements Workload {
     this.results = new ResultCollector(streams, events, workDirectory, mountedFiles);
   }
 
-  /**
-   * Returns the checkpointer for the job's migration mode, or null if that mode has no checkpoints.
-   */
-  private static Checkpointer createCheckpointer(
+  /** Creates the workload for the job's migration mode. */
+  public static CommandWorkload create(
       WorkloadRequest request, WorkloadServices services, Consumer<WorkloadEvent> events) {
     return switch (request.spec().move()) {
-      case CHECKPOINT -> new Checkpointer(request, services, events);
-      case LIVE -> new CriuCheckpointer(request, services, events);
-      case NEVER, RESTART, UNKNOWN -> null;
+      case LIVE ->
+          new LiveWorkload(
+              request, services, events, new CriuCheckpointer(request, services, events));
+      case CHECKPOINT ->
+          new CommandWorkload(
+              request, services, events, new Checkpointer(request, services, events));
+      case NEVER, RESTART, UNKNOWN ->
+          new CommandWorkload(request, services, events, /* checkpointer= */ null);
     };
   }
 
-  /**
-   * Restores a live command without running it, which needs no lease. {@link WorkloadEvent.Staged}
-   * or a failure follows, and {@link #start} then continues the program.
-   */
-  public synchronized void stage() {
-    ((CriuCheckpointer) checkpointer).stage();
-    start(/* leaseBootMillis= */ 0);
-  }
-
-  /** Discards a staged command, and completes when its attempt number can be used again. */
-  public synchronized CompletableFuture<Void> discardStaged() {
+  /** Like {@link #discard}, but completes when the attempt number can be used again. */
+  public synchronized CompletableFuture<Void> discardCompletely() {
     abandonProcesses();
     return CompletableFuture.allOf(preparation, processesGone).thenCompose(_ -> launcher.cleanUp());
   }
@@ -171,9 +161,7 @@ public final class CommandWorkload implements Workload {
   public synchronized void start(long leaseBootMillis) {
     this.leaseBootMillis = leaseBootMillis;
     Blob image = request.image() == null ? null : request.image().blob();
-    if (startup == Startup.STAGED) {
-      spawn();
-    } else if (launcher.needsDirectory()) {
+    if (launcher.needsDirectory()) {
       preparation =
           CompletableFuture.runAsync(
               () -> prepareAndSpawn(image, /* isFirstSpawn= */ true), services.blockingExecutor());
@@ -203,9 +191,7 @@ public final class CommandWorkload implements Workload {
     startup = Startup.STARTED;
     previousCpuMillis = state.cpuMillis();
     streams.restoreByteCounts(state.stdout(), state.stderr());
-    if (checkpointer instanceof CriuCheckpointer criu) {
-      criu.onAdopted(state.pid());
-    }
+
     this.leaseBootMillis = leaseBootMillis;
     if (state.ended() != null) {
       storeFilesAndReportExit(state.ended(), state.itself());
@@ -256,27 +242,12 @@ public final class CommandWorkload implements Workload {
     }
   }
 
-  private void releaseStaged() {
-    if (keeperWorkload != null) {
-      request.applyLease(keeperWorkload, leaseBootMillis);
-      // After an expiry, the keeper kills the program instead.
-      if (leaseBootMillis == 0 || services.bootMillis().getAsLong() < leaseBootMillis) {
-        ((CriuCheckpointer) checkpointer).resume(keeperWorkload);
-      } else {
-        isSpawnDeferred = true;
-      }
-    }
-  }
-
   private synchronized void spawn() {
     isSpawnDeferred = awaitsRenewal();
     if (isSpawnDeferred || disposition == ExitDisposition.IGNORE) {
       return;
     }
-    if (startup == Startup.STAGED) {
-      releaseStaged();
-      return;
-    }
+
     try {
       WorkloadSpec spec = launcher.prepareSpawn(leaseBootMillis);
       controlLines.clear();
@@ -311,18 +282,6 @@ public final class CommandWorkload implements Workload {
   }
 
   @Override
-  public synchronized void setMigrationTarget(NodeName target, EarlierUsage usage) {
-    if (checkpointer instanceof CriuCheckpointer criu) {
-      criu.setMigrationTarget(target, usage);
-    }
-  }
-
-  @Override
-  public EarlierUsage earlierUsage() {
-    return checkpointer instanceof CriuCheckpointer criu ? criu.earlierUsage() : EarlierUsage.NONE;
-  }
-
-  @Override
   public boolean isBlockedOnFiles() {
     return mountedFiles != null && mountedFiles.isBlocked();
   }
@@ -337,12 +296,21 @@ public final class CommandWorkload implements Workload {
     }
   }
 
-  /** The request reaches {@code mosd-live} through the warden, after the deadline. */
-  @Override
-  public synchronized void confirmLease(long shortLeaseId) {
-    if (keeperWorkload != null && checkpointer instanceof CriuCheckpointer criu) {
-      criu.requestEcho(keeperWorkload, shortLeaseId);
-    }
+  /** Returns the processes, or null before a spawn and after its exit. Needs the lock. */
+  final KeeperWorkload processes() {
+    return keeperWorkload;
+  }
+
+  /** Returns true if the processes were discarded or have failed to start. Needs the lock. */
+  final boolean isAbandoned() {
+    return disposition == ExitDisposition.IGNORE;
+  }
+
+  /**
+   * Returns false if the program has exited, or may already run on another node. Needs the lock.
+   */
+  boolean hasActiveProgram() {
+    return keeperWorkload != null;
   }
 
   private boolean awaitsRenewal() {
@@ -351,7 +319,7 @@ public final class CommandWorkload implements Workload {
 
   @Override
   public synchronized void signal(int number) {
-    if (keeperWorkload != null && !((isSuspended || isHeld) && number == SIGCONT)) {
+    if (keeperWorkload != null && !((isSuspended || !hasActiveProgram()) && number == SIGCONT)) {
       keeperWorkload.signal(number, SignalScopes.of(request.spec(), number));
     }
   }
@@ -370,7 +338,7 @@ public final class CommandWorkload implements Workload {
     long mainPid = pid;
     if (keeperWorkload != null
         && mainPid > 0
-        && !((isSuspended || isHeld || awaitsRenewal()) && number == SIGCONT)) {
+        && !((isSuspended || !hasActiveProgram() || awaitsRenewal()) && number == SIGCONT)) {
       lastSignal =
           lastSignal.whenCompleteAsync(
               (_, _) -> sender.accept(new JobProcesses(mainPid)), services.blockingExecutor());
@@ -380,7 +348,7 @@ public final class CommandWorkload implements Workload {
   @Override
   public synchronized void terminate() {
     pause.endSave();
-    if (keeperWorkload == null || isHeld) {
+    if (!hasActiveProgram()) {
       kill();
       return;
     }
@@ -402,7 +370,7 @@ public final class CommandWorkload implements Workload {
     } else if (finalExit == null) {
       // Cancels a spawn that is still being prepared, because the exit is reported here.
       disposition = ExitDisposition.IGNORE;
-      events.accept(WorkloadEvent.Exited.byHost(Exit.signal(SIGKILL), previousCpuMillis));
+      reportKilled();
     }
   }
 
@@ -415,7 +383,7 @@ public final class CommandWorkload implements Workload {
 
   @Override
   public synchronized void pause(int pauseId) {
-    if (keeperWorkload == null || isHeld) {
+    if (!hasActiveProgram()) {
       events.accept(new WorkloadEvent.PauseFailed(pauseId, "the task is not running"));
     } else if (checkpointer != null && checkpointer.unsupportedReason() != null) {
       events.accept(new WorkloadEvent.PauseFailed(pauseId, checkpointer.unsupportedReason()));
@@ -500,9 +468,7 @@ public final class CommandWorkload implements Workload {
 
   @Override
   public synchronized void resume(StoredImage checkpoint) {
-    if (isHeld) {
-      resumeHeld();
-    } else if (checkpoint != null) {
+    if (checkpoint != null) {
       services
           .blockingExecutor()
           .execute(() -> prepareAndSpawn(checkpoint.blob(), /* isFirstSpawn= */ false));
@@ -514,7 +480,7 @@ public final class CommandWorkload implements Workload {
 
   @Override
   public synchronized void checkpoint() {
-    if (keeperWorkload == null || isHeld || pause.isPending()) {
+    if (!hasActiveProgram() || pause.isPending()) {
       return;
     }
     if (isSuspended || awaitsRenewal()) {
@@ -522,11 +488,14 @@ public final class CommandWorkload implements Workload {
     } else if (checkpointer != null && checkpointer.unsupportedReason() != null) {
       events.accept(
           new WorkloadEvent.PauseFailed(CommandPause.NO_PAUSE, checkpointer.unsupportedReason()));
-    } else if (checkpointer instanceof CriuCheckpointer criu) {
-      criu.requestCheckpoint(keeperWorkload);
     } else {
-      poll();
+      requestCheckpoint();
     }
+  }
+
+  /** Takes a checkpoint of the running program. Called with the lock. */
+  void requestCheckpoint() {
+    poll();
   }
 
   @Override
@@ -544,8 +513,7 @@ public final class CommandWorkload implements Workload {
   @Override
   public synchronized void poll() {
     if (checkpointer != null
-        && keeperWorkload != null
-        && !isHeld
+        && hasActiveProgram()
         && !pause.isPending()
         && !isSuspended
         && !awaitsRenewal()) {
@@ -588,8 +556,6 @@ public final class CommandWorkload implements Workload {
       onSavedAndExited();
     } else if (disposition == ExitDisposition.REPORT_LEASE_EXPIRY) {
       events.accept(WorkloadEvent.Lost.leaseExpired(previousCpuMillis));
-    } else if (isHeld) { // The task has not finished, so it has no results to collect.
-      events.accept(WorkloadEvent.Exited.byHost(Exit.signal(SIGKILL), previousCpuMillis));
     } else {
       onFinalExit(exit, failedToSave);
     }
@@ -609,32 +575,20 @@ public final class CommandWorkload implements Workload {
     }
   }
 
-  private void onHeld() {
-    isHeld = true;
-    streams.detach();
-    int pauseId = pause.answer();
-    if (pauseId == CommandPause.NO_PAUSE) {
-      resumeHeld();
-    } else {
-      services
-          .blockingExecutor()
-          .execute(
-              () -> checkpointer.archiveSaved(pauseId, streams.detachedState(), this::resumeHeld));
+  /** Freezes a suspended task again after it has run for a checkpoint. Needs the lock. */
+  final void restoreSuspension() {
+    if (isSuspended) {
+      updateFrozenState();
     }
   }
 
-  private synchronized void resumeHeld() {
-    if (keeperWorkload != null) {
-      isHeld = false;
-      streams.connect(keeperWorkload);
-      ((CriuCheckpointer) checkpointer).resume(keeperWorkload);
-      if (isSuspended) {
-        updateFrozenState();
-      }
-    }
+  /** Reports that the host has killed an unfinished task, which has no results. Needs the lock. */
+  final void reportKilled() {
+    events.accept(WorkloadEvent.Exited.byHost(Exit.signal(SIGKILL), previousCpuMillis));
   }
 
-  private void onFinalExit(WorkloadExit exit, boolean failedToSave) {
+  /** Handles an exit that no restore follows. Called with the lock. */
+  void onFinalExit(WorkloadExit exit, boolean failedToSave) {
     boolean unprompted = WorkloadEvent.Exited.isUnprompted(exit);
     Exit status = WorkloadEvent.Exited.toExit(exit);
     if (failedToSave && status.shellStatus() != KILLED_STATUS) {
@@ -685,6 +639,54 @@ public final class CommandWorkload implements Workload {
             });
   }
 
+  /** Called at least once for each spawn that reaches the program. */
+  void onProgramStarted(KeeperWorkload workload) {
+    synchronized (this) {
+      if (startup == Startup.STARTED) {
+        return;
+      }
+      boolean isRestore = startup == Startup.RESTORING;
+      startup = Startup.STARTED;
+      streams.connect(workload);
+      if (isSuspended && !pause.isPending()) {
+        updateFrozenState();
+      }
+      if (isRestore) {
+        return;
+      }
+    }
+    events.accept(new WorkloadEvent.Started());
+  }
+
+  final void onStartFailed(HelperStatus.NotStarted failure) {
+    disposition = ExitDisposition.IGNORE; // The helper's exit is not the program's.
+    boolean isFirstStart = request.image() == null && startup == Startup.STARTING;
+    RefusalCode code =
+        failure.code() == RefusalCode.RESTORE_FAILED && isFirstStart
+            ? RefusalCode.NOT_ABLE
+            : failure.code();
+    events.accept(launcher.explain(new WorkloadEvent.Refused(code, failure.reason())));
+  }
+
+  /** Handles a line from the helper that launches the program. Called with the lock. */
+  void onHelperStatus(KeeperWorkload workload, HelperStatus status) {
+    if (status instanceof HelperStatus.NotStarted failure) {
+      onStartFailed(failure);
+    } else {
+      onProgramStarted(workload);
+    }
+  }
+
+  /** Called without the lock when the program or its helper can accept more input. */
+  void onInputCapacity(KeeperWorkload workload) {
+    streams.ifAttached(Attachment::onInputConsumed);
+  }
+
+  /** Called without the lock for each sample of the program's memory. */
+  void onMemorySampled(long rssBytes) {
+    memoryLimit.check(rssBytes, this::pid);
+  }
+
   /** Receives keeper events on the keeper's threads. */
   private final class Listener implements WorkloadListener {
     @Override
@@ -699,88 +701,13 @@ public final class CommandWorkload implements Workload {
       }
     }
 
-    private void onProgramStarted(KeeperWorkload workload) {
-      synchronized (CommandWorkload.this) {
-        if (startup == Startup.STARTED) {
-          return;
-        }
-        boolean isRestore = startup == Startup.RESTORING;
-        startup = Startup.STARTED;
-        streams.connect(workload);
-        if (isSuspended && !pause.isPending()) {
-          updateFrozenState();
-        }
-        if (isRestore) {
-          return;
-        }
-      }
-      events.accept(new WorkloadEvent.Started());
-    }
-
     @Override
     public void onControl(KeeperWorkload workload, byte[] bytes) {
       workload.grantControl(bytes.length);
       synchronized (CommandWorkload.this) {
         for (String line : controlLines.add(bytes)) {
-          if (checkpointer instanceof CriuCheckpointer criu) {
-            onHelperReply(workload, criu, line);
-          } else if (HelperStatus.parse(line) instanceof HelperStatus.NotStarted failure) {
-            onStartFailed(failure);
-          } else {
-            onProgramStarted(workload);
-          }
+          onHelperStatus(workload, HelperStatus.parse(line));
         }
-      }
-    }
-
-    private void onHelperReply(KeeperWorkload workload, CriuCheckpointer criu, String line) {
-      switch (HelperStatus.parse(line)) {
-        case HelperStatus.Running running -> {
-          criu.onRunning();
-          onProgramStarted(workload);
-        }
-        case HelperStatus.NotMigratable notMigratable -> {
-          criu.markUnsupported(notMigratable.reason());
-          onProgramStarted(workload);
-        }
-        case HelperStatus.Saved saved -> criu.onSaved();
-        case HelperStatus.Echo(var number) ->
-            events.accept(new WorkloadEvent.LeaseConfirmed(number));
-        case HelperStatus.Held held -> onHeld();
-        case HelperStatus.Staged staged -> {
-          startup = Startup.STAGED;
-          events.accept(new WorkloadEvent.Staged());
-        }
-        case HelperStatus.Checkpointed checkpointed -> {
-          criu.onCheckpointed(streams.stdoutBytes(), streams.stderrBytes());
-          streams.ifAttached(client -> client.setInputHeld(false));
-        }
-        case HelperStatus.AwaitingInput input -> {
-          criu.onAwaitingInput();
-          streams.ifAttached(client -> client.setInputHeld(true));
-          criu.confirmInputIfDrained(workload);
-        }
-        case HelperStatus.DumpFailed failure -> onSaveFailed(criu, failure.reason());
-        case HelperStatus.NotStarted failure -> onStartFailed(failure);
-      }
-    }
-
-    private void onStartFailed(HelperStatus.NotStarted failure) {
-      disposition = ExitDisposition.IGNORE; // The helper's exit is not the program's.
-      boolean isFirstStart = request.image() == null && startup == Startup.STARTING;
-      RefusalCode code =
-          failure.code() == RefusalCode.RESTORE_FAILED && isFirstStart
-              ? RefusalCode.NOT_ABLE
-              : failure.code();
-      events.accept(launcher.explain(new WorkloadEvent.Refused(code, failure.reason())));
-    }
-
-    private void onSaveFailed(CriuCheckpointer criu, String reason) {
-      criu.onDumpFailed();
-      streams.ifAttached(client -> client.setInputHeld(false));
-      events.accept(new WorkloadEvent.PauseFailed(pause.answer(), reason));
-      if (isSuspended) {
-        updateFrozenState();
       }
     }
 
@@ -798,12 +725,7 @@ public final class CommandWorkload implements Workload {
 
     @Override
     public void onInputConsumed(KeeperWorkload workload, WorkloadStream stream) {
-      streams.ifAttached(Attachment::onInputConsumed);
-      synchronized (CommandWorkload.this) {
-        if (checkpointer instanceof CriuCheckpointer criu) {
-          criu.confirmInputIfDrained(workload);
-        }
-      }
+      onInputCapacity(workload);
     }
 
     @Override
@@ -859,16 +781,14 @@ public final class CommandWorkload implements Workload {
     @Override
     public void onUsage(KeeperWorkload workload, WorkloadUsage usage) {
       streams.reportProgress();
-      if (checkpointer instanceof CriuCheckpointer criu) {
-        criu.onUsage(usage.rssBytes());
-      }
+
       events.accept(
           new WorkloadEvent.Usage(
               previousCpuMillis + usage.cpuMicros() / 1000,
               usage.rssBytes(),
               usage.processes(),
               usage.runnable()));
-      memoryLimit.check(usage.rssBytes(), CommandWorkload.this::pid);
+      onMemorySampled(usage.rssBytes());
     }
   }
 }

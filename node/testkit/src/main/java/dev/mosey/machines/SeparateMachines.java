@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 
 /**
  * Machines made of Linux namespaces. Each has its own home directory, {@code /tmp}, {@code
- * /var/tmp}, {@code /dev/shm} and host name, and the last one has an additional system library and
- * supplementary group. Commands run there as an unprivileged user. The machines share the kernel
- * and the network.
+ * /var/tmp}, {@code /dev/shm}, System V objects and host name, and the last one has an additional
+ * system library and supplementary group. Commands run there as an unprivileged user. The machines
+ * share the kernel and the network.
  *
  * <p>A machine is a set of directories, which are mounted in namespaces, so no mount outlives the
  * machine's processes. Root is not required where user namespaces work.
@@ -132,8 +132,7 @@ public final class SeparateMachines implements AutoCloseable {
 
   /** Kills every process of a machine, as a power failure would, and waits until they are gone. */
   public void powerOff(String name) {
-    Path tmp = file(name, Path.of("/tmp"));
-    SystemCommands.killAll(process -> hasTmp(process, tmp));
+    SystemCommands.killAll(process -> runsOn(name, process));
   }
 
   /** Kills all processes and frees the shared memory. The caller deletes the disks. */
@@ -152,13 +151,15 @@ public final class SeparateMachines implements AutoCloseable {
   }
 
   List<ProcessHandle> processes(String name) {
-    Path tmp = file(name, Path.of("/tmp"));
-    return ProcessHandle.allProcesses().filter(process -> hasTmp(process, tmp)).toList();
+    return ProcessHandle.allProcesses().filter(process -> runsOn(name, process)).toList();
   }
 
-  private static boolean hasTmp(ProcessHandle process, Path tmp) {
+  /** Unlike /tmp, a machine's /var/tmp is also that of the jobs that have migrated to it. */
+  private boolean runsOn(String name, ProcessHandle process) {
     try {
-      return Files.isSameFile(Path.of("/proc", Long.toString(process.pid()), "root", "tmp"), tmp);
+      return Files.isSameFile(
+          Path.of("/proc", Long.toString(process.pid()), "root/var/tmp"),
+          file(name, Path.of("/var/tmp")));
     } catch (IOException exitedOrForeign) {
       return false;
     }
@@ -192,7 +193,7 @@ public final class SeparateMachines implements AutoCloseable {
   private void writeScript(String name) throws IOException {
     List<String> lines = new ArrayList<>(List.of("set -eu"));
     String unshare =
-        "unshare --mount --uts --propagation slave" + (isRoot() ? "" : " --map-root-user");
+        "unshare --mount --uts --ipc --propagation slave" + (isRoot() ? "" : " --map-root-user");
     Path holder = directory.resolve(name).resolve("holder");
     Files.deleteIfExists(holder);
     lines.add("case $1 in /*)");
@@ -201,7 +202,7 @@ public final class SeparateMachines implements AutoCloseable {
       lines.add(
           "[ -e %s ] && read -r pid <%1$s && [ /proc/$pid/root/tmp -ef %s ] &&"
               .formatted(quoted(holder), quoted(file(name, Path.of("/tmp")))));
-      lines.add("exec nsenter -t $pid -m -u sh -c \"$(cat \"$0\")\" \"$0\" joined \"$@\"");
+      lines.add("exec nsenter -t $pid -m -u -i sh -c \"$(cat \"$0\")\" \"$0\" joined \"$@\"");
     }
     lines.add("exec " + unshare + " sh \"$0\" mount \"$@\";; mount)");
     lines.add("cd " + quoted(directory.resolve(name)));

@@ -12,9 +12,11 @@ import java.util.List;
  * @param why the text for {@code cause}, or null
  * @param endedWithIt how many child processes were still running and were killed; null if none
  * @param cause why Mosey terminated or failed the task; null if the program exited on its own
+ * @param note what became of files in the task's private directories, or null
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
-public record Exit(Integer code, Integer signal, String why, Integer endedWithIt, Cause cause) {
+public record Exit(
+    Integer code, Integer signal, String why, Integer endedWithIt, Cause cause, String note) {
   /** The text for {@link Cause#OUT_OF_MEMORY}. Older homes recognize the cause by this text. */
   public static final String OUT_OF_MEMORY = "out of memory";
 
@@ -33,6 +35,11 @@ public record Exit(Integer code, Integer signal, String why, Integer endedWithIt
   /** Derives the cause from the text if an older version wrote no code. */
   public Exit {
     cause = Cause.resolve(cause, why);
+  }
+
+  /** Creates an exit without a note. */
+  public Exit(Integer code, Integer signal, String why, Integer endedWithIt, Cause cause) {
+    this(code, signal, why, endedWithIt, cause, /* note= */ null);
   }
 
   /** Creates an exit whose cause is derived from the text of an older version. */
@@ -62,12 +69,17 @@ public record Exit(Integer code, Integer signal, String why, Integer endedWithIt
 
   /** Returns a copy with this text. Prefer {@link #withReason}, which also sets the cause. */
   public Exit because(String reason) {
-    return new Exit(code, signal, reason, endedWithIt);
+    return new Exit(code, signal, reason, endedWithIt).withNote(note);
   }
 
   /** Returns a copy with this reason, which may be null. */
   public Exit withReason(Reason reason) {
-    return new Exit(code, signal, Reason.textOf(reason), endedWithIt, Reason.causeOf(reason));
+    return new Exit(code, signal, Reason.textOf(reason), endedWithIt, Reason.causeOf(reason), note);
+  }
+
+  /** Returns a copy with this note, which may be null. */
+  public Exit withNote(String text) {
+    return new Exit(code, signal, why, endedWithIt, cause, text);
   }
 
   /** Returns the cause and its text, or null if the program ended on its own. */

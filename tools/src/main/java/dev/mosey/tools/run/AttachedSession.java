@@ -503,9 +503,12 @@ final class AttachedSession {
   }
 
   private static String exitReason(JsonValue exit) {
-    return exit.has(ExitKey.ENDED_WITH_IT)
-        ? Exit.wereEndedWithIt((int) exit.number(ExitKey.ENDED_WITH_IT))
-        : exit.text(ExitKey.WHY);
+    String reason =
+        exit.has(ExitKey.ENDED_WITH_IT)
+            ? Exit.wereEndedWithIt((int) exit.number(ExitKey.ENDED_WITH_IT))
+            : exit.text(ExitKey.WHY);
+    String note = exit.text(ExitKey.NOTE);
+    return note == null ? reason : reason == null ? note : reason + "; " + note;
   }
 
   /** Returns a separate client for {@link #onSignal} that targets the session's current node. */

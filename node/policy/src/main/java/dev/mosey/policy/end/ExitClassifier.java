@@ -57,7 +57,8 @@ public enum ExitClassifier {
         exit.cause() == Cause.OUTPUT_FAILED && Reason.causeOf(stopReason) == Cause.SUPERSEDED;
     return stopReason == null || exitedBeforeStop || hasLostWrites
         ? exit
-        : forDisplay(new Exit(exit.code(), exit.signal(), null).withReason(stopReason));
+        : forDisplay(new Exit(exit.code(), exit.signal(), null).withReason(stopReason))
+            .withNote(exit.note());
   }
 
   /**
@@ -67,7 +68,7 @@ public enum ExitClassifier {
   public static Exit forDisplay(Exit exit) {
     boolean isFalseSuccess = exit.shellStatus() == 0 && of(exit) != SUCCESS;
     if (isFalseSuccess) {
-      return Exit.signal(SIGTERM).withReason(exit.reason());
+      return Exit.signal(SIGTERM).withReason(exit.reason()).withNote(exit.note());
     }
     List<String> unmatchedPatterns = exit.unmatchedPatterns();
     return unmatchedPatterns.isEmpty()
@@ -81,7 +82,7 @@ public enum ExitClassifier {
    */
   public static Exit requireFiles(Exit exit) {
     return of(exit) == SUCCESS && exit.lacksFiles()
-        ? Exit.code(MISSING_FILES_EXIT_CODE).withReason(exit.reason())
+        ? Exit.code(MISSING_FILES_EXIT_CODE).withReason(exit.reason()).withNote(exit.note())
         : exit;
   }
 

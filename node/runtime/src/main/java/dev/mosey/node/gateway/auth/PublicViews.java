@@ -64,9 +64,16 @@ public final class PublicViews {
       slurm.retain(SLURM_FIELDS);
     }
     redactReason(job, "reason");
-    redactReason(job.path("exit"), "why");
+    redactExit(job.path("exit"));
     job.path("attempts").forEach(attempt -> redactReason(attempt, "reason"));
     return job;
+  }
+
+  private static void redactExit(JsonNode exit) {
+    redactReason(exit, "why");
+    if (exit instanceof ObjectNode fields) {
+      fields.remove("note"); // It names the user's files.
+    }
   }
 
   private static void redactReason(JsonNode parent, String field) {
@@ -131,7 +138,7 @@ public final class PublicViews {
       return event;
     }
     ObjectNode fields = Json.MAPPER.valueToTree(event);
-    redactReason(fields.path("exit"), "why");
+    redactExit(fields.path("exit"));
     switch (event.event()) {
       case "move" -> redactOutcome(fields, "state");
       case "job-moved" -> {}

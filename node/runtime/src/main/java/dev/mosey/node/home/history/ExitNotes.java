@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Builds the note that tells the user about missing result files, killed child processes and
+ * Builds the note that tells the user about missing or leftover files, killed child processes and
  * delivery problems of a finished task.
  */
 final class ExitNotes {
@@ -25,6 +25,7 @@ final class ExitNotes {
                 exit == null || exit.endedWithIt() == null
                     ? null
                     : Exit.wereEndedWithIt(exit.endedWithIt()),
+                exit == null ? null : exit.note(),
                 event.delivery() == null ? null : event.delivery().note())
             .filter(Objects::nonNull)
             .collect(Collectors.joining("; "));

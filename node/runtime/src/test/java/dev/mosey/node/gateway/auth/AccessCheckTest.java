@@ -302,6 +302,7 @@ class AccessCheckTest {
         .put("comment", "secret")
         .put("input", "/secret/in")
         .put("qos", "low");
+    job.putObject("exit").put("note", "discarded /dev/shm/secret");
     PublicViews.redactJob(job);
     assertThat(job.toString()).contains("low").doesNotContain("secret");
   }
@@ -362,6 +363,7 @@ class AccessCheckTest {
   @ValueSource(
       strings = {
         "'job-ended','exit':{'why':'secret'}",
+        "'job-ended','exit':{'note':'secret'}",
         "'job-requeued','reason':'secret'",
         "'job-changed','reason':'held: secret'",
         "'move','state':'secret'"

@@ -6,7 +6,7 @@ OUT ?= target
 WARNINGS = -std=gnu11 -Wall -Wextra -Werror
 STATIC := $(shell echo 'int main(void) { return 0; }' | $(CC) -static -x c - -o /dev/null 2>/dev/null && echo -static)
 SOURCES = $(wildcard src/*.c)
-LIVE = $(filter-out live/guard.c,$(wildcard live/*.c)) view/ssh_config.c
+LIVE = $(filter-out live/guard.c,$(wildcard live/*.c)) view/ssh_config.c view/temporary.c
 # Live migration manipulates CPU registers and supports only x86-64.
 PROGRAMS = mosd-keeper mosd-session mosd-view mosd-step mosd-pmix $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard)
 

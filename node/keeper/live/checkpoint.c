@@ -23,12 +23,14 @@ static const char *stop_once(const struct options *options, bool includes_locks,
   announce_hold();
   if (!reason && options->export) reason = mount_command(options->export, includes_locks ? "migrate" : "checkpoint");
   snapshot_take(snapshot);
+  segments_find(snapshot);
   const char *permanent = permanent_obstacle(snapshot);
   *is_transient = !permanent;
   return permanent ? permanent : reason ? reason : transient_obstacle(snapshot);
 }
 
-const char *prepare_checkpoint(const struct options *options, bool includes_locks, struct stopped *stopped, struct snapshot *snapshot) {
+const char *prepare_checkpoint(const struct options *options, bool includes_locks, struct image *image, struct snapshot *snapshot) {
+  struct stopped *stopped = &image->stopped;
   bool is_transient;
   const char *reason = stop_once(options, includes_locks, stopped, snapshot, &is_transient);
   for (int attempt = 1; reason && is_transient && attempt < ATTEMPTS; attempt++) {
@@ -36,6 +38,8 @@ const char *prepare_checkpoint(const struct options *options, bool includes_lock
     usleep(FIRST_PAUSE_MICROS << (attempt - 1));
     reason = stop_once(options, includes_locks, stopped, snapshot, &is_transient);
   }
+  if (!reason) reason = system_v_orphan_obstacle(image->started_ns);
+  if (!reason) reason = segments_obstacle(snapshot);
   if (!reason) timerfds_prepare(snapshot);
   if (!reason) epoll_drop_files(snapshot);
   if (!reason) reason = deleted_files_replace(snapshot);

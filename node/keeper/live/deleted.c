@@ -80,8 +80,8 @@ static bool add_replacement(const struct mapping *mapping, const struct snapshot
   struct replacement replacement = {.device = mapping->device, .inode = mapping->inode};
   replacement.path = is_jvm_statistics(mapping) ? NULL : other_name(mapping, snapshot);
   if (!replacement.path) {
-    mkdir(REPLACEMENTS_DIR, 0700);
-    replacement.path = duplicate(REPLACEMENTS_DIR "/deleted-XXXXXX");
+    mkdir(layout.replacements, 0700);
+    replacement.path = duplicate(format("%s/deleted-XXXXXX", layout.replacements));
     replacement.is_copy = true;
     int file = mkostemp(replacement.path, O_CLOEXEC);
     if (file < 0) {
@@ -220,9 +220,9 @@ static bool is_used(const char *path, const struct snapshot *snapshot) {
 
 /* A program that keeps creating shared memory would otherwise leave one copy behind at every checkpoint. */
 static void remove_unused_replacements(const struct snapshot *snapshot) {
-  DIR *directory = opendir(REPLACEMENTS_DIR);
+  DIR *directory = opendir(layout.replacements);
   for (struct dirent *entry; directory && (entry = readdir(directory));)
-    if (starts_with(entry->d_name, "deleted-") && !is_used(format(REPLACEMENTS_DIR "/%s", entry->d_name), snapshot))
+    if (starts_with(entry->d_name, "deleted-") && !is_used(format("%s/%s", layout.replacements, entry->d_name), snapshot))
       unlinkat(dirfd(directory), entry->d_name, 0);
   if (directory) closedir(directory);
 }

@@ -91,7 +91,7 @@ static bool fresh_stat(const char *path, struct stat *file) {
 /* ---- at a checkpoint ---- */
 
 static void add(const char *path, enum use use) {
-  if (*path != '/' || is_below(path, SHM_DIR) || is_kernel_path(path)) return;
+  if (*path != '/' || is_private_path(path) || is_kernel_path(path)) return;
   /* The mappings of one file are adjacent, so searching backwards is quick. */
   for (size_t i = records.count; i-- > 0;) {
     if (strcmp(records.items[i].path, path) != 0) continue;
@@ -119,7 +119,8 @@ static void add_current_directory(pid_t pid, const char *job_directory) {
   ssize_t size = readlink(format("/proc/%d/cwd", pid), path, sizeof path - 1);
   if (size <= 0) return;
   path[size] = 0;
-  bool is_on_every_machine = strcmp(path, "/") == 0 || strcmp(path, "/tmp") == 0 || strcmp(path, "/var/tmp") == 0 || is_system_path(path);
+  bool is_on_every_machine = strcmp(path, "/") == 0 || strcmp(path, TMP_DIR) == 0 || strcmp(path, SHM_DIR) == 0 ||
+                             strcmp(path, "/var/tmp") == 0 || is_system_path(path);
   if (!is_on_every_machine && !(job_directory && is_below(path, job_directory))) add(path, LISTED);
 }
 

@@ -57,6 +57,9 @@ __attribute__((used)) static _Noreturn void guard(long *stack) {
   set_signal_mask(~0ul); /* signals sent to the whole tree are meant for the program */
   long program = raw_syscall(__NR_fork, 0, 0, 0, 0);
   if (program == 0) exec_program(error_fd, argv + 2, envp);
+  /* "pgrep -f" must not find the program twice. */
+  for (long i = 1; i < argc; i++)
+    for (volatile char *byte = argv[i]; *byte; byte++) *byte = 0;
   for (int fd = 0; fd <= error_fd; fd++) raw_syscall(__NR_close, fd, 0, 0, 0); /* the guard must not keep the program's pipes open */
   int status = 127 << 8;
   long reaped = 0;

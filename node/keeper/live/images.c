@@ -2,127 +2,37 @@
  * Writes and restores checkpoint images. An image is a directory with CRIU's files and these additions:
  *   live        Mosey's metadata, one note per line
  *   guard       the guard's binary, which must be identical after a restore
- *   shm/        the job's files in /dev/shm
+ *   shm/        the files in the layout's root, which is /dev/shm for a sandbox (layout.h)
+ *   tmp/, segments/                 in the other layouts, the job's files in /tmp and /dev/shm
  *   job/        the job's private directory
  *   input       unread data from the stdin pipe
  *   libraries/  the system files that the job uses, for a node that has other builds (libraries.c)
- *   shm.manifest, job.manifest      metadata that the copies in shm/ and job/ lack (tree.c)
+ *   NAME.manifest                   metadata that the copies in the directory NAME lack (tree.c)
  *   pages, older, changes, changed  memory that is restored without CRIU (memory.c)
  */
 #define _GNU_SOURCE
 #include "live.h"
-#include "remote.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/capability.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 enum {
-  RESTORE_TIMEOUT_S = 120, /* dumps have no timeout: killing one also killed the job in one of six trials */
   ARGUMENTS_MAX = 32,
-  VERSION = 3,
-  COPY_BATCH_SIZE = 512,
+  VERSION = 4,
+  SANDBOX_VERSION = 3, /* earlier releases can restore a sandbox */
   DUMPS_MAX = 4,
 };
 
-/*
- * Makes the capabilities ambient, because a non-root process loses all others at exec. CAP_SETUID and CAP_SETGID are
- * left out: CRIU would switch to uid 0, which is not mapped in this namespace.
- */
-static void keep_capabilities(void) {
-  struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
-  struct __user_cap_data_struct data[2];
-  if (syscall(SYS_capget, &header, data) < 0) return;
-  for (int i = 0; i < 2; i++) data[i].inheritable = data[i].permitted;
-  if (syscall(SYS_capset, &header, data) < 0) return;
-  for (unsigned capability = 0; capability < 64; capability++)
-    if (capability != CAP_SETUID && capability != CAP_SETGID && data[capability / 32].permitted & 1u << capability % 32)
-      prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, capability, 0, 0);
-}
-
-static _Noreturn void execute(const char *const *argv, const struct options *options) {
-  char runtime_dir[PATH_MAX + 32];
-  snprintf(runtime_dir, sizeof runtime_dir, "XDG_RUNTIME_DIR=%s", CRIU_CACHE_DIR);
-  /* CRIU_FAULT=130 disables hardware breakpoints, because CRIU 4.1 does not detect machines that lack them. */
-  char *environment[] = {(char *)"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", (char *)"LC_ALL=C", runtime_dir,
-                         (char *)"CRIU_FAULT=130", NULL};
-  int null_fd = open("/dev/null", O_RDWR);
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, NULL);
-  for (int fd = 0; fd < 3; fd++) dup2(null_fd, fd);
-  if (!options->is_root) keep_capabilities();
-  /* execvp searches the PATH of this process, which is the job's until it is replaced here. */
-  environ = environment;
-  execvp(argv[0], (char *const *)argv);
-  _exit(127);
-}
-
-static int exit_code(int status) { return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status); }
-
-static int run(const char *const *argv, const struct options *options) {
-  pid_t pid = fork();
-  int status = 0;
-  if (pid == 0) execute(argv, options);
-  while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) continue;
-  return pid < 0 ? 126 : exit_code(status);
-}
-
-static int run_restore(const char *const *argv, const struct options *options) {
-  pid_t pid = fork();
-  if (pid == 0) {
-    alarm(RESTORE_TIMEOUT_S); /* the alarm survives exec, and execute unblocks SIGALRM */
-    raise(SIGSTOP);
-    execute(argv, options);
-  }
-  return pid < 0 ? 126 : exit_code(watch_restore(pid));
-}
-
-/* Copies a directory's contents, except INTERNAL_DIR and PRIVATE_DIR. Sparse files stay sparse. */
-static bool copy_into(const char *from, const char *to, const struct options *options) {
-  DIR *directory = opendir(from);
-  if (!directory) return errno == ENOENT;
-  const char *argv[COPY_BATCH_SIZE + 8] = {"cp", "-a", "--sparse=always", "--reflink=auto", "-t", to, "--"};
-  size_t first = 7, count = first;
-  bool copied = true;
-  struct dirent *entry;
-  do {
-    entry = readdir(directory);
-    bool is_excluded = entry && (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
-                                 (strcmp(from, SHM_DIR) == 0 && (strcmp(entry->d_name, ".mosey") == 0 || strcmp(entry->d_name, "job") == 0)));
-    char *path = NULL;
-    if (entry && !is_excluded && asprintf(&path, "%s/%s", from, entry->d_name) > 0) argv[count++] = path;
-    if (count > first && (!entry || count == COPY_BATCH_SIZE + 7)) {
-      mkdir(to, 0700);
-      argv[count] = NULL;
-      copied &= run(argv, options) == 0;
-      while (count > first) free((void *)argv[--count]);
-    }
-  } while (entry);
-  closedir(directory);
-  return copied;
-}
-
 static const char *join_path(const char *directory, const char *name) { return format("%s/%s", directory, name); }
-
-void delete_tree(const char *path, const struct options *options) {
-  const char *argv[] = {"rm", "-rf", "--", path, NULL};
-  if (access(path, F_OK) == 0) run(argv, options);
-}
 
 /* ---- CRIU errors and options ---- */
 
@@ -177,20 +87,15 @@ static size_t add_privilege_options(const struct options *options, const char **
 
 /* ---- checkpoint ---- */
 
-static pid_t last_pid(void) {
-  int pid = 0;
-  FILE *file = fopen("/proc/sys/kernel/ns_last_pid", "re");
-  if (file && fscanf(file, "%d", &pid) != 1) pid = 0;
-  if (file) fclose(file);
-  return pid;
-}
-
 static bool write_notes(const struct options *options, const char *directory, const struct image *image, const struct snapshot *snapshot,
                         struct image_request request) {
   FILE *file = fopen(join_path(directory, "live"), "we");
   if (!file) return false;
-  fprintf(file, "version %d\nlast-pid %d\nmonotonic-ns %ld\nboottime-ns %ld\nstarted-ns %ld\n", VERSION, image->last_pid, image->monotonic_ns,
-          image->boottime_ns, image->started_ns);
+  fprintf(file, "version %d\nlast-pid %d\nmonotonic-ns %ld\nboottime-ns %ld\nstarted-ns %ld\n", layout.kind == SANDBOX ? SANDBOX_VERSION : VERSION,
+          image->last_pid, image->monotonic_ns, image->boottime_ns, image->started_ns);
+  fprintf(file, "highest-pid %d\n", pids_highest());
+  if (layout.kind != SANDBOX) fprintf(file, "layout %d %s\n", layout.kind, layout.task_dir);
+  if (layout.kind == PLAIN) fprintf(file, "node %s\n", options->node);
   for (int i = 0; i < 3; i++)
     if (*image->streams[i]) fprintf(file, "stream-%d %s\n", i, image->streams[i]);
   EACH(pid, image->stopped.pids) fprintf(file, "stopped %d\n", *pid);
@@ -198,6 +103,8 @@ static bool write_notes(const struct options *options, const char *directory, co
   attributes_write_notes(file, snapshot);
   files_write_notes(file, snapshot, options->directory);
   locales_write_notes(file);
+  environment_write_notes(file);
+  segments_write_notes(file);
   scratch_write_notes(file, snapshot, image->started_ns, options);
   bool written = (!request.includes_libraries || libraries_write(file, directory, snapshot, request.base_image)) && !ferror(file);
   return fclose(file) == 0 && written;
@@ -244,7 +151,7 @@ static const char *dump(const struct options *options, pid_t root, const char *d
                                      "--file-locks", "--link-remap", "--ghost-limit", "64M"};
   add_privilege_options(options, argv + 14);
   remap_links_remove();
-  int status = run(argv, options);
+  int status = run_program(argv, options);
   remap_links_find(snapshot);
   if (status == 127) return format("cannot start CRIU: no such program: %s", options->criu);
   /* On a full disk, CRIU cannot write its log either. */
@@ -263,7 +170,7 @@ static const char *save_tree(const struct options *options, const char *root, co
   snprintf(manifest, sizeof manifest, "%s/%s.manifest", directory, name);
   const char *reason = tree_write_manifest(root, manifest);
   if (reason || !copies) return reason;
-  if (!copy_into(root, copy, options)) return format("cannot copy the job's files in %s; the disk may be full", root);
+  if (!copy_into(root, copy, is_saved_with_parent, options)) return format("cannot copy the job's files in %s; the disk may be full", root);
   tree_reduce(copy, manifest);
   return NULL;
 }
@@ -275,7 +182,7 @@ static const char *save_tree(const struct options *options, const char *root, co
 static const char *dump_with_all_signals(const struct options *options, pid_t root, const char *directory, const struct snapshot *snapshot,
                                          bool skips_pages, int *skipped) {
   for (int dumps = 0; dumps < DUMPS_MAX; dumps++) {
-    delete_tree(directory, options);
+    remove_tree(directory);
     if (mkdir(directory, 0700) < 0) return errno_message("cannot write the checkpoint", errno);
     *skipped = skips_pages ? memory_skip_pages(directory) : 0;
     int pending = count_pending_signals();
@@ -297,21 +204,24 @@ const char *image_write(const struct options *options, pid_t root, struct image 
   const char *reason = dump_with_all_signals(options, root, staging, snapshot, request.base_image != NULL, &skipped);
   /* Timers ran until CRIU read their remaining time. With an earlier clock reading, they would expire early. */
   clocks_save(image);
-  image->last_pid = last_pid();
+  image->last_pid = pids_last();
   if (request.base_image && (reason || !memory_write(staging, request.base_image, skipped))) {
     request.base_image = NULL;
     return image_write(options, root, image, snapshot, request, input);
   }
-  if (!reason) reason = save_tree(options, SHM_DIR, staging, "shm", true);
-  if (!reason && options->private_dir) reason = save_tree(options, PRIVATE_DIR, staging, "job", !request.kills_job);
-  if (!reason && !(copy_file(GUARD_PATH, join_path(staging, "guard")) && write_notes(options, staging, image, snapshot, request) &&
+  if (!reason) reason = save_tree(options, layout.root, staging, "shm", true);
+  if (!reason && layout.kind != SANDBOX) reason = save_tree(options, TMP_DIR, staging, "tmp", true);
+  if (!reason && layout.kind != SANDBOX) reason = save_tree(options, SHM_DIR, staging, "segments", true);
+  if (!reason && options->private_dir) reason = save_tree(options, layout.private_dir, staging, "job", !request.kills_job);
+  if (!reason && !(copy_file(layout.guard, join_path(staging, "guard")) && write_notes(options, staging, image, snapshot, request) &&
                    copy_input(input, join_path(staging, "input"))))
     reason = errno_message("cannot write the checkpoint", errno);
   if (!reason && request.includes_locks) reason = locks_park(options->export, staging, snapshot);
   if (!reason && options->export) reason = mount_mark(options->export, staging);
-  if (!reason) delete_tree(join_path(options->images, "commit"), options);
+  if (!reason) remove_tree(join_path(options->images, "commit"));
   if (!reason && rename(staging, join_path(options->images, "commit")) < 0) reason = errno_message("cannot rename the finished checkpoint", errno);
-  if (reason) delete_tree(staging, options);
+  if (reason) remove_tree(staging);
+  else segments_record();
   return reason;
 }
 
@@ -327,12 +237,26 @@ const char *image_move_private_dir(const struct options *options) {
 
 bool image_exists(const char *directory) { return access(join_path(directory, "live"), F_OK) == 0; }
 
+static bool read_layout(const char *words) {
+  int kind, offset = 0;
+  bool is_valid = sscanf(words, "%d %n", &kind, &offset) == 1 && (kind == PLAIN || kind == MIGRATED) && starts_with(words + offset, TASK_DIR_PREFIX);
+  if (is_valid) layout_set((enum layout_kind)kind, words + offset);
+  return is_valid;
+}
+
 static bool read_note(const char *name, char *value, const char *directory, struct image *image) {
   if (strcmp(name, "uses") == 0) return files_read_note(value);
   if (strcmp(name, "file") == 0) return files_read_legacy_note(value);
   if (strcmp(name, "library") == 0) return libraries_read_note(value);
   if (strcmp(name, "program") == 0) return libraries_read_legacy_note(value, directory);
   if (strcmp(name, "scratch") == 0) return scratch_read_note(value);
+  if (strcmp(name, "layout") == 0) return read_layout(value);
+  if (strcmp(name, "segment") == 0) return segments_read_note(value);
+  if (strcmp(name, "host-input") == 0) return host_files_read_input(value);
+  if (strcmp(name, "host-entry") == 0) host_files_read_entry(value);
+  if (strcmp(name, "tmpdir") == 0) environment_read_note(value);
+  if (strcmp(name, "node") == 0) image->node = duplicate(value);
+  if (strcmp(name, "highest-pid") == 0) image->highest_pid = atoi(value);
   if (strcmp(name, "scratch-created-ns") == 0) scratch_read_creation_time(value);
   if (strcmp(name, "locale") == 0) locales_read_note(value);
   if (strcmp(name, "call") == 0) waits_read_note(value);
@@ -347,7 +271,8 @@ static bool read_note(const char *name, char *value, const char *directory, stru
   return true;
 }
 
-const char *image_read(const char *directory, struct image *image) {
+const char *image_read(const struct options *options, struct image *image) {
+  const char *directory = options->source;
   FILE *file = fopen(join_path(directory, "live"), "re");
   if (!file) return errno_message("cannot read the checkpoint", errno);
   char *line = NULL;
@@ -362,6 +287,8 @@ const char *image_read(const char *directory, struct image *image) {
   }
   fclose(file);
   free(line);
+  bool is_same_node = !options->is_staged && image->node && options->node && strcmp(image->node, options->node) == 0;
+  if (layout.kind == PLAIN && !is_same_node) layout.kind = MIGRATED;
   return is_valid ? NULL : version > VERSION ? "the checkpoint is from a newer version of Mosey" : "the checkpoint is damaged";
 }
 
@@ -373,17 +300,27 @@ static pid_t only_child(void) {
   return pid;
 }
 
+static const char *restore_tree(const struct options *options, const char *name, const char *root) {
+  char copy[PATH_MAX];
+  snprintf(copy, sizeof copy, "%s/%s", options->source, name);
+  if (!copy_into(copy, root, NULL, options)) return format("cannot restore the job's files in %s", root);
+  return tree_rebuild(root, format("%s.manifest", copy));
+}
+
 static const char *restore_files(const struct options *options, struct image *image) {
   const char *source = options->source;
-  char shm[PATH_MAX];
-  snprintf(shm, sizeof shm, "%s/shm", source);
-  if (!copy_file(join_path(source, "guard"), GUARD_PATH) || !copy_into(shm, SHM_DIR, options)) return "cannot restore the job's files in " SHM_DIR;
-  const char *reason = tree_rebuild(SHM_DIR, join_path(source, "shm.manifest"));
-  if (!reason && options->private_dir) reason = tree_rebuild(PRIVATE_DIR, join_path(source, "job.manifest"));
+  if (!copy_file(join_path(source, "guard"), layout.guard)) return format("cannot restore the job's files in %s", layout.root);
+  const char *reason = restore_tree(options, "shm", layout.root);
+  if (!reason) reason = restore_tree(options, "segments", SHM_DIR);
+  segments_record();
+  if (!reason) reason = tree_rebuild(TMP_DIR, join_path(source, "tmp.manifest"));
+  if (!reason && options->private_dir) reason = tree_rebuild(layout.private_dir, join_path(source, "job.manifest"));
   if (!reason && !memory_prepare(source)) reason = "the checkpoint is damaged";
   if (!reason) reason = locales_check();
   if (!reason) reason = libraries_restore(source);
   if (!reason) reason = scratch_check();
+  if (!reason) reason = host_files_check();
+  if (!reason) reason = environment_restore();
   if (!reason) reason = files_restore(options->shares_directory ? options->directory : NULL, !options->is_staged, &image->is_stale);
   if (!reason && !criu_apply_edits(source)) reason = "the checkpoint is damaged";
   libraries_clear();
@@ -392,6 +329,7 @@ static const char *restore_files(const struct options *options, struct image *im
 
 const char *image_restore(const struct options *options, struct image *image, const int streams[3], pid_t *root) {
   const char *reason = locks_check_host(options);
+  if (!reason) reason = pids_check_limit(image->highest_pid);
   if (!reason) reason = restore_files(options, image);
   if (!reason && !options->is_root && !criu_drop_groups(options->source)) reason = "cannot prepare the checkpoint for this node";
   if (reason) return reason;
@@ -415,6 +353,6 @@ const char *image_restore(const struct options *options, struct image *image, co
 
 /* Leaves an empty directory for the next image. */
 void image_delete(const struct options *options) {
-  delete_tree(options->images, options);
+  remove_tree(options->images);
   mkdir(options->images, 0700);
 }

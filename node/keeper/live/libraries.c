@@ -138,8 +138,9 @@ static bool is_installed(const struct library *library, int source, off_t offset
 }
 
 static bool redirect(struct library *library, int source, off_t offset) {
-  char copy[] = REPLACEMENTS_DIR "/library-XXXXXX";
-  mkdir(REPLACEMENTS_DIR, 0700);
+  char copy[PATH_MAX];
+  snprintf(copy, sizeof copy, "%s/library-XXXXXX", layout.replacements);
+  mkdir(layout.replacements, 0700);
   int file = mkostemp(copy, O_CLOEXEC);
   if (file < 0) return false;
   off_t end = offset + library->size;

@@ -2,26 +2,20 @@
 #ifndef MOSEY_LIVE_H
 #define MOSEY_LIVE_H
 
+#include "layout.h"
 #include "util.h"
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <sys/types.h>
 
-/* Paths inside the job's mount namespace, which are the same on every node. */
-#define SHM_DIR "/dev/shm"                 /* a private tmpfs that migrates with the job */
-#define INTERNAL_DIR SHM_DIR "/.mosey"     /* Mosey's own files */
-#define GUARD_PATH INTERNAL_DIR "/guard"   /* migrates too, because a restore needs the identical binary */
-#define STDIN_PATH INTERNAL_DIR "/stdin"   /* a bind mount of the job's stdin file */
-#define CRIU_CACHE_DIR INTERNAL_DIR "/run" /* CRIU's cache of this kernel's features */
-#define HOST_CACHE_DIR SHM_DIR "/mosey-%u" /* the same cache outside the namespace, per uid */
-#define REPLACEMENTS_DIR SHM_DIR "/.named" /* replacements for deleted files and for libraries */
-#define PRIVATE_DIR SHM_DIR "/job"         /* the job's private directory on disk, which migrates with it */
-
 /* The largest pipe that an unprivileged user may have. It holds all input that the daemon can have in flight. */
 enum { PIPE_BYTES = 1 << 20 };
+
+enum { COMMAND_LINE_BYTES = PATH_MAX + 32, NOTED_PATHS_MAX = 64 };
 
 enum { STATUS_SAVED = 85, STATUS_FAILED = 125 };
 
@@ -31,7 +25,8 @@ struct options {
   const char *criu, *guard;
   const char *images;      /* a new image is left in its subdirectory "commit" */
   const char *source;      /* the image to resume from, if there is one */
-  const char *private_dir; /* the host path of PRIVATE_DIR, or NULL if the job has none */
+  const char *private_dir; /* the host path of layout.private_dir, or NULL if the job has none */
+  const char *node;        /* this node's name; NULL: a new job gets a sandbox */
   char *directory;         /* the job's initial working directory */
   bool shares_directory;   /* every node that runs the job sees the same working directory */
   const char *export;      /* a directory on the mount of the home's files; NULL: there is no mount */
@@ -44,13 +39,18 @@ struct options {
 
 /* One packet between the outer mosd-live process and the supervisor inside the namespaces. */
 struct message {
-  enum { FORWARD_SIGNAL, JOB_EXITED } type;
+  enum {
+    FORWARD_SIGNAL,
+    JOB_EXITED,
+    JOB_SAVED,
+    PROGRAM_EXITED, /* other processes of the job remain, for the warden to deal with */
+  } type;
   int value; /* a signal number, or a wait(2) status */
 };
 
 /* supervisor.c */
 
-/* Runs as PID 1 of the new namespaces. */
+/* Runs as the first process of the new namespaces. */
 _Noreturn void supervisor_run(const struct options *options, int outer_fd);
 
 /* probe.c: checkpoints and restores a test program, and prints one line with the result and any suggested fix */
@@ -63,12 +63,28 @@ int find_program(const char *name, char *path);
 /* replies.c: lines sent to the daemon */
 
 void reply(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Sends a reply of any length. */
+void reply_in_full(const char *start, const char *rest);
 /* Blocks until all replies have been read or the reader has closed the pipe. */
 void await_replies_read(void);
 /* Returns "CONTEXT: error text" in a buffer that the next call overwrites. */
 const char *errno_message(const char *context, int error);
 
-/* procfs.c: the job's processes, which are all in the PID namespace except this supervisor */
+/* commands.c: lines from the daemon */
+
+/* Returns false on timeout or end of file. */
+bool next_command(char command[COMMAND_LINE_BYTES], int timeout_ms);
+/* Returns -1 after end of file. */
+int command_descriptor(void);
+
+/* programs.c: runs CRIU and cp with the supervisor's capabilities */
+
+int run_program(const char *const *argv, const struct options *options);
+int run_restore(const char *const *argv, const struct options *options);
+/* Copies the entries of a directory that pass the filter, which may be NULL. Sparse files stay sparse. */
+bool copy_into(const char *from, const char *to, bool (*filter)(const char *path), const struct options *options);
+
+/* procfs.c: the job's processes, which are the descendants of this supervisor */
 
 /* Reads /proc/PROCESS/NAME as far as it fits; "" if it does not exist. */
 void read_proc_file(pid_t process, const char *name, char *text, size_t capacity);
@@ -77,7 +93,11 @@ uint64_t status_number(pid_t thread, const char *field, int base);
 /* Returns the state letter of /proc/THREAD/stat; 'X' if the thread is gone. */
 char state_of(pid_t thread);
 pid_t parent_of(pid_t process);
-/* These return the sum of the action's results. */
+bool has_pid_namespace(void);
+bool is_in_job(pid_t process);
+/* Returns the child of the guard that runs the job's program, or 0. */
+pid_t program_of(pid_t guard);
+/* These return the sum of the action's results. Parents come before their children. */
 int each_process(int (*action)(pid_t));
 int each_thread(int (*action)(pid_t));
 int each_thread_of(pid_t process, int (*action)(pid_t));
@@ -114,11 +134,87 @@ void resume_all(struct stopped *stopped);
  */
 
 struct descriptor;
+struct image;
 struct snapshot;
+
+/* pids.c */
+
+/* Returns the counter of the job's PID namespace, or 0 if it has none. */
+pid_t pids_last(void);
+/* Sets the counter; 0 chooses a new one. */
+const char *pids_continue_after(pid_t last);
+pid_t pids_highest(void);
+const char *pids_check_limit(pid_t needed);
+
+/* namespace.c */
+
+/* Mounts the layout's directories, and reopens the streams in them. A restore also gets the image's files in /tmp. */
+const char *namespace_set_up(const struct options *options, bool is_restore, const int streams[3]);
+/* After the job's exit: saves or notes the files in a private /dev/shm. */
+void namespace_finish(const struct options *options);
+
+/* environment.c */
+
+void environment_prepare(void);
+void environment_write_notes(FILE *notes);
+void environment_read_note(char *word);
+const char *environment_restore(void);
+
+/* leftovers.c */
+
+void leftovers_use_list(const char *path);
+/* Creates and locks the job's directory in the host's /tmp. Returns its descriptor, or -1. */
+int leftovers_claim_directory(const char *path);
+void leftovers_add_internal(const char *path);
+void leftovers_add_note(const char *text);
+void leftovers_set_segments(const struct strings *paths);
+void leftovers_unlock(void);
+/* Removes Mosey's own files, and the job's too unless they are kept. Prints any note for the user. */
+void leftovers_release(bool keeps_files);
+/* Returns "FIRST" or "FIRST and N more". */
+const char *describe_files(const char *first, size_t count);
+
+/* segments.c */
+
+/* Runs before a plain job starts or is restored. */
+const char *segments_prepare(void);
+void segments_find(const struct snapshot *snapshot);
+const char *segments_obstacle(const struct snapshot *snapshot);
+/* Adds the segments to the leftovers, once an image has them. */
+void segments_record(void);
+void segments_write_notes(FILE *notes);
+bool segments_read_note(char *words);
+
+/* host_files.c: paths outside the host's /tmp and /dev/shm are ignored */
+
+/* Shows the path after a migration, if the target has it. */
+void host_files_add(const char *path);
+/* Also refuses a target that lacks it. */
+void host_files_require(const char *path);
+void host_files_write_notes(FILE *notes, bool (*is_written)(const char *path));
+void host_files_read_entry(char *word);
+bool host_files_read_input(char *words);
+const struct strings *host_files_visible(const struct options *options);
+const char *host_files_check(void);
+
+/* names.c */
+
+bool is_name_byte(char byte);
+void names_add(const char *path, bool is_in_current_directory);
+void names_scan(const char *text, size_t size, void (*on_found)(const char *path));
+void names_clear(void);
+
+/* system_v.c */
+
+enum system_v_kind { SYSTEM_V_MEMORY, SYSTEM_V_SEMAPHORES, SYSTEM_V_QUEUE };
+
+bool uses_system_v(enum system_v_kind kind, const struct snapshot *snapshot);
+/* With the host's PIDs, nothing shows whether a process that has exited was the job's. */
+const char *system_v_orphan_obstacle(int64_t job_started_ns);
 
 /* checkpoint.c: on success the job is stopped and the snapshot describes it. The caller resumes the job either way. */
 
-const char *prepare_checkpoint(const struct options *options, bool includes_locks, struct stopped *stopped, struct snapshot *snapshot);
+const char *prepare_checkpoint(const struct options *options, bool includes_locks, struct image *image, struct snapshot *snapshot);
 
 /* mount.c: both run while the job is stopped */
 
@@ -245,7 +341,8 @@ int base_image_descriptor(void);
 /* images.c: an image is a directory with CRIU's files and Mosey's own */
 
 struct image {
-  pid_t last_pid;
+  pid_t last_pid, highest_pid;
+  char *node;                        /* where the image was taken; NULL unless the job is plain */
   int64_t monotonic_ns, boottime_ns; /* as the job saw them */
   int64_t started_ns;                /* when the job first started, on the real-time clock */
   char streams[3][64];               /* the names of the standard streams that are pipes, else "" */
@@ -266,12 +363,12 @@ const char *image_write(const struct options *options, pid_t root, struct image 
                         int input);
 /* Completes the image of a job that has been killed, by moving its private directory in. */
 const char *image_move_private_dir(const struct options *options);
-const char *image_read(const char *directory, struct image *image);
+/* Also sets the layout. */
+const char *image_read(const struct options *options, struct image *image);
 const char *image_restore(const struct options *options, struct image *image, const int streams[3], pid_t *root);
 bool restore_unread_input(const char *images, int stream);
 /* Deletes the image after a successful restore. */
 void image_delete(const struct options *options);
-void delete_tree(const char *path, const struct options *options);
 
 /* clocks.c */
 

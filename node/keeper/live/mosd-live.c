@@ -4,12 +4,17 @@
  *   warden -- mosd-live -- supervisor -- guard -- PROGRAM -- descendants
  *                          \___________ private namespaces ____________/
  *
- * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-x DIR]... [-s] [-h] IMAGES PROGRAM ARGUMENT...
+ * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-x DIR]... [-n NODE] [-l LIST] [-s] [-h] IMAGES PROGRAM ARGUMENT...
  * mosd-live [-c CRIU] [-g GUARD] [-w MILLISECONDS] -p
+ * mosd-live -l LIST -k|-d
  *
- *   -t  a directory that migrates with the job, which sees it as /dev/shm/job on every node
+ *   -t  a directory that migrates with the job, which sees it under the same path on every node
  *   -m  a directory on the mount of the home's files
  *   -x  a directory that is not local scratch space: an export, or one of Mosey's own
+ *   -n  this node's name; a new job then starts plain instead of in a sandbox (see layout.h)
+ *   -l  a file in which to list what the job has in the host's /tmp and /dev/shm (see leftovers.c)
+ *   -k  after the job has finished: keep its files, and print any note for the user
+ *   -d  after the job has migrated or been abandoned: delete its files
  *   -s  the working directory is known to be shared between nodes
  *   -h  keep the restored job stopped until the command "resume", because it still exists on another node
  *   -p  test whether live migration works on this node, and print the result
@@ -27,6 +32,7 @@
  *   stale REASON  the image cannot be restored on any node
  */
 #define _GNU_SOURCE
+#include "../view/view.h"
 #include "live.h"
 
 #include <errno.h>
@@ -65,12 +71,13 @@ static bool map_ids(pid_t pid) {
   return write_proc_file(pid, "setgroups", "deny") && write_proc_file(pid, "uid_map", user) && write_proc_file(pid, "gid_map", group);
 }
 
-static _Noreturn void run_plain(const struct options *options, const sigset_t *mask, const char *reason) {
+static _Noreturn void run_unmovable(const struct options *options, const sigset_t *mask, const char *reason) {
   if (image_exists(options->source)) {
     reply("lost %s", reason);
     _exit(STATUS_FAILED);
   }
   reply("plain %s", reason);
+  provide_temporary_directory(NULL);
   fcntl(COMMAND_FD, F_SETFD, FD_CLOEXEC);
   fcntl(REPLY_FD, F_SETFD, FD_CLOEXEC);
   sigprocmask(SIG_SETMASK, mask, NULL);
@@ -91,27 +98,53 @@ static _Noreturn void exit_with_status(int status) {
   _exit(128 + WTERMSIG(status));
 }
 
+/* The daemon releases the leftovers in the other cases, in which there may be something to report or to wait for. */
+static _Noreturn void finish(struct message end) {
+  if (end.type == JOB_SAVED) leftovers_release(/* keeps_files= */ false);
+  if (end.type == JOB_EXITED && layout.kind == PLAIN) leftovers_release(/* keeps_files= */ true);
+  exit_with_status(end.value);
+}
+
 static _Noreturn void relay_signals(pid_t supervisor, int supervisor_fd, const sigset_t *all) {
-  int signals = signalfd(-1, all, SFD_CLOEXEC | SFD_NONBLOCK), status = SIGKILL, polled_fd = supervisor_fd;
+  int signals = signalfd(-1, all, SFD_CLOEXEC | SFD_NONBLOCK), polled_fd = supervisor_fd;
+  struct message end = {PROGRAM_EXITED, SIGKILL};
   while (true) {
     struct pollfd polled[2] = {{signals, POLLIN, 0}, {polled_fd, POLLIN, 0}};
     poll(polled, 2, -1);
-    struct message message;
-    ssize_t size = recv(supervisor_fd, &message, sizeof message, MSG_DONTWAIT);
-    if (size == sizeof message && message.type == JOB_EXITED) status = message.value;
+    ssize_t size = recv(supervisor_fd, &end, sizeof end, MSG_DONTWAIT);
+    if (size == sizeof end && end.type == PROGRAM_EXITED) finish(end);
     /* The socket closes before the kernel has torn down the namespaces, and SIGCHLD arrives only afterwards. */
     if (size == 0) polled_fd = -1;
     struct signalfd_siginfo info;
     while (read(signals, &info, sizeof info) == sizeof info) {
       int number = (int)info.ssi_signo;
       if (number == SIGCHLD && waitpid(supervisor, NULL, WNOHANG) == supervisor) {
-        if (recv(supervisor_fd, &message, sizeof message, MSG_DONTWAIT) == sizeof message && message.type == JOB_EXITED) status = message.value;
-        exit_with_status(status);
+        /* A signal that the supervisor has not read causes one ECONNRESET. */
+        while (recv(supervisor_fd, &end, sizeof end, MSG_DONTWAIT) < 0 && errno == ECONNRESET) continue;
+        finish(end);
       }
-      message = (struct message){FORWARD_SIGNAL, number};
+      struct message message = {FORWARD_SIGNAL, number};
       if (number != SIGCHLD) send(supervisor_fd, &message, sizeof message, MSG_NOSIGNAL);
     }
   }
+}
+
+/* Otherwise "pgrep -f" and "pkill -f" would take this process and the supervisor for copies of the job's program. */
+static void hide_arguments(char **arguments) {
+  for (; *arguments; arguments++) {
+    char *shown = *arguments;
+    *arguments = duplicate(shown);
+    memset(shown, 0, strlen(shown));
+  }
+}
+
+static bool create_task_directory(void) {
+  char path[] = TASK_DIR_PREFIX "XXXXXX";
+  if (!mkdtemp(path)) return false;
+  layout_set(PLAIN, path);
+  if (leftovers_claim_directory(path) >= 0) return true;
+  rmdir(path);
+  return false;
 }
 
 static char *input_file(void) {
@@ -133,12 +166,19 @@ int main(int count, char **arguments) {
   struct options options = {.criu = "criu", .guard = "mosd-guard", .is_root = geteuid() == 0, .probe_timeout_ms = 10000};
   bool is_probe = false;
   syscall(SYS_close_range, REPLY_FD + 1, ~0u, 0); /* leaked descriptors could not be checkpointed */
-  for (int option; (option = getopt(count, arguments, "+c:g:t:m:w:x:psh")) > 0;) {
+  layout_set(SANDBOX, NULL);
+  for (int option; (option = getopt(count, arguments, "+c:g:t:m:w:x:n:l:kdpsh")) > 0;) {
     if (option == 'c') options.criu = optarg;
     if (option == 'g') options.guard = optarg;
     if (option == 't') options.private_dir = optarg;
     if (option == 'm') options.export = optarg;
     if (option == 'x') *APPEND(options.portable_directories) = optarg;
+    if (option == 'n') options.node = optarg;
+    if (option == 'l') leftovers_use_list(optarg);
+    if (option == 'k' || option == 'd') {
+      leftovers_release(option == 'k');
+      return 0;
+    }
     if (option == 'h') options.is_staged = true;
     if (option == 's') options.shares_directory = true;
     if (option == 'w') options.probe_timeout_ms = atoi(optarg);
@@ -153,6 +193,7 @@ int main(int count, char **arguments) {
   }
   options.images = arguments[optind];
   options.argv = arguments + optind + 1;
+  hide_arguments(options.argv);
   options.directory = getcwd(NULL, 0);
   options.input_file = input_file();
   /* If the daemon could not collect the previous run's image, that image is still in "commit". */
@@ -166,8 +207,10 @@ int main(int count, char **arguments) {
   sigfillset(&all);
   sigprocmask(SIG_SETMASK, &all, &old_mask);
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0 || pipe2(start_pipe, O_CLOEXEC) < 0)
-    run_plain(&options, &old_mask, "cannot open more file descriptors");
-  int namespaces = CLONE_NEWPID | CLONE_NEWNS | (options.is_root ? 0 : CLONE_NEWUSER);
+    run_unmovable(&options, &old_mask, "cannot open more file descriptors");
+  if (options.node && !image_exists(options.source) && !create_task_directory())
+    run_unmovable(&options, &old_mask, errno_message("cannot create a directory in " TMP_DIR, errno));
+  int namespaces = (layout.kind == PLAIN ? 0 : CLONE_NEWPID) | CLONE_NEWNS | (options.is_root ? 0 : CLONE_NEWUSER);
   pid_t supervisor = (pid_t)syscall(SYS_clone, namespaces | SIGCHLD, 0, 0, 0, 0);
   if (supervisor == 0) {
     char byte;
@@ -177,15 +220,16 @@ int main(int count, char **arguments) {
     close(start_pipe[0]);
     supervisor_run(&options, sockets[1]);
   }
-  if (supervisor < 0) run_plain(&options, &old_mask, errno_message("cannot create namespaces on this node", errno));
+  if (supervisor < 0) run_unmovable(&options, &old_mask, errno_message("cannot create namespaces on this node", errno));
   close(start_pipe[0]);
   if (!options.is_root && !map_ids(supervisor)) {
     const char *reason = errno_message("cannot set up a user namespace on this node", errno);
     close(start_pipe[1]);
     waitpid(supervisor, NULL, 0);
-    run_plain(&options, &old_mask, reason);
+    run_unmovable(&options, &old_mask, reason);
   }
   close(sockets[1]);
+  leftovers_unlock(); /* the supervisor has inherited the locks */
   if (write(start_pipe[1], "", 1) != 1) _exit(STATUS_FAILED);
   close(start_pipe[1]);
   relay_signals(supervisor, sockets[0], &all);

@@ -9,14 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/sem.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
 enum { MEMORY_DEVICES = 1, SECCOMP_FILTER = 2 };
 
 static const char TERMINAL[] = "the job uses a terminal";
-static const char SYSTEM_V_MEMORY[] = "the job uses System V shared memory";
+static const char SHARED_MEMORY[] = "the job uses System V shared memory";
 static const char NETWORK[] = "the job has an open network connection";
 
 static const struct snapshot *job;
@@ -48,7 +47,7 @@ static const char *descriptor_obstacle(const struct descriptor *descriptor) {
     return format("the job has the device %s open", path);
   if (sscanf(path, "/proc/%d/task/%d", &process, &thread) == 2 && process != thread)
     return format("the job has %s open, and CRIU cannot reopen the files of a thread", path);
-  if (is_below(path, SHM_DIR) && is_sqlite_database(descriptor))
+  if (is_private_path(path) && is_sqlite_database(descriptor))
     return format("the job has the SQLite database %s open, and SQLite stops writing to a file that was copied; keep it in a shared directory", path);
   return NULL;
 }
@@ -62,7 +61,7 @@ static int check_process(pid_t pid) {
   if (obstacle || state_of(pid) == 'Z') return 0;
   if (getuid() && status_number(pid, "Seccomp", 10) == SECCOMP_FILTER) obstacle = "the job uses a seccomp filter";
   else if (status_number(pid, "TracerPid", 10)) obstacle = "the job is being traced by a debugger (ptrace)";
-  else if (mount_namespace(pid) && mount_namespace(pid) != mount_namespace(1)) obstacle = "the job has created its own namespaces";
+  else if (mount_namespace(pid) && mount_namespace(pid) != mount_namespace(getpid())) obstacle = "the job has created its own namespaces";
   return 0;
 }
 
@@ -70,25 +69,6 @@ static int is_mpi_launcher(pid_t pid) {
   char name[32];
   read_proc_file(pid, "comm", name, sizeof name);
   return starts_with(name, "mpirun") || starts_with(name, "mpiexec") || starts_with(name, "orterun") || starts_with(name, "prterun");
-}
-
-static bool has_used_semaphores(int id, int count) {
-  for (int i = 0; i < count; i++)
-    if (semctl(id, i, GETPID) > 0) return true;
-  return false;
-}
-
-/* The tables record which processes last used an object. A process outside the job's PID namespace appears as 0. */
-static bool uses_system_v(const char *table, const char *columns) {
-  char line[512];
-  bool is_used = false;
-  FILE *file = fopen(format("/proc/sysvipc/%s", table), "re");
-  while (file && !is_used && fgets(line, sizeof line, file)) {
-    int first, second;
-    if (sscanf(line, columns, &first, &second) == 2) is_used = strcmp(table, "sem") == 0 ? has_used_semaphores(first, second) : first || second;
-  }
-  if (file) fclose(file);
-  return is_used;
 }
 
 const char *permanent_obstacle(const struct snapshot *snapshot) {
@@ -99,12 +79,12 @@ const char *permanent_obstacle(const struct snapshot *snapshot) {
   }
   each_process(check_process);
   if (!obstacle && has_unmovable_connection(snapshot)) obstacle = NETWORK;
-  if (!obstacle && uses_system_v("shm", "%*d %*d %*o %*u %d %d")) obstacle = SYSTEM_V_MEMORY;
+  if (!obstacle && uses_system_v(SYSTEM_V_MEMORY, snapshot)) obstacle = SHARED_MEMORY;
   const char *channel = obstacle == TERMINAL ? "pseudo-terminals" : obstacle == NETWORK ? "TCP"
-                                             : obstacle == SYSTEM_V_MEMORY ? "System V shared memory" : NULL;
+                                             : obstacle == SHARED_MEMORY ? "System V shared memory" : NULL;
   if (channel && each_process(is_mpi_launcher)) return format("the processes of mpirun communicate through %s, which cannot be checkpointed", channel);
-  if (!obstacle && uses_system_v("sem", "%*d %d %*o %d")) obstacle = "the job uses System V semaphores, which cannot leave this node";
-  if (!obstacle && uses_system_v("msg", "%*d %*d %*o %*u %*u %d %d"))
+  if (!obstacle && uses_system_v(SYSTEM_V_SEMAPHORES, snapshot)) obstacle = "the job uses System V semaphores, which cannot leave this node";
+  if (!obstacle && uses_system_v(SYSTEM_V_QUEUE, snapshot))
     obstacle = "the job uses a System V message queue, which cannot leave this node";
   return obstacle;
 }
@@ -127,15 +107,17 @@ static bool may_be_linked_later(const struct descriptor *descriptor) {
   return (descriptor->flags & O_TMPFILE) == O_TMPFILE && descriptor->file.st_nlink == 0 && !is_scratch;
 }
 
-/* Only files in the job's private directories are out of reach of other programs. */
 static const char *transient_descriptor_obstacle(const struct descriptor *descriptor) {
   const char *path = descriptor->path;
   if (*path != '/' || starts_with(path, "/memfd:")) return NULL;
-  bool is_private = is_below(path, SHM_DIR);
+  bool is_private = is_private_path(path);
   if (descriptor->holds_lock && !is_private && !descriptor->is_deleted)
     return format("the job holds a lock on %s, which another program could take while the job is not running", path);
+  pid_t process;
+  if (!has_pid_namespace() && sscanf(path, "/proc/%d", &process) == 1 && !is_in_job(process) && state_of(process) != 'X')
+    return format("the job has %s open, which belongs to a process outside the job", path);
   if (may_be_linked_later(descriptor)) return "the job is writing an unnamed file (O_TMPFILE), which it could not link after a migration";
-  if (S_ISFIFO(descriptor->file.st_mode) && !is_private && !descriptor->is_deleted && !has_both_ends(descriptor))
+  if (S_ISFIFO(descriptor->file.st_mode) && !is_hidden_path(path) && !descriptor->is_deleted && !has_both_ends(descriptor))
     return format("the job uses the named pipe %s, whose other end is outside the job", path);
   if (S_ISDIR(descriptor->file.st_mode) && is_private && descriptor->position != 0)
     return format("the job is reading the directory %s, and a copy would list its files in another order", path);
@@ -149,7 +131,7 @@ static const char *transient_descriptor_obstacle(const struct descriptor *descri
 static const struct mapping *exposed_mapping_at(pid_t pid, uint64_t address) {
   EACH(mapping, job->mappings) {
     if (mapping->pid != pid || address < mapping->from || address >= mapping->to) continue;
-    bool is_copied_before_kill = is_below(mapping->path, SHM_DIR) && !is_below(mapping->path, PRIVATE_DIR);
+    bool is_copied_before_kill = is_private_path(mapping->path) && !is_below(mapping->path, layout.private_dir);
     return mapping->is_shared && *mapping->path == '/' && !mapping->is_deleted && !is_copied_before_kill ? mapping : NULL;
   }
   return NULL;

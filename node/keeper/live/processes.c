@@ -50,10 +50,10 @@ static bool pause_poll(int poll) {
   return poll < POLLS_MAX;
 }
 
-/* A child that is forked in the meantime is found by the next poll. */
+/* A pass can miss a child that is forked or orphaned meanwhile, so two in a row must find everything stopped. */
 bool stop_all(struct stopped *stopped) {
   signalled = stopped;
-  for (int poll = 0; each_process(request_stop); poll++)
+  for (int poll = 0; each_process(request_stop) || each_process(request_stop); poll++)
     if (!pause_poll(poll)) return false;
   return true;
 }

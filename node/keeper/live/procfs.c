@@ -1,4 +1,4 @@
-/* Reads the job's processes and threads from /proc, which shows only them and this supervisor, PID 1. */
+/* Reads the job's processes and threads from /proc, which may also show all others of the machine. */
 #define _GNU_SOURCE
 #include "live.h"
 
@@ -8,6 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+enum { PID_LIMIT = 1 << 22 };
+
+struct pids {
+  pid_t *items;
+  size_t count;
+};
 
 void read_proc_file(pid_t process, const char *name, char *text, size_t capacity) {
   char path[96];
@@ -35,14 +42,48 @@ char state_of(pid_t thread) {
 
 pid_t parent_of(pid_t process) { return (pid_t)status_number(process, "PPid", 10); }
 
-int each_process(int (*action)(pid_t)) {
-  DIR *proc = opendir("/proc");
-  int sum = 0;
-  for (struct dirent *entry; proc && (entry = readdir(proc));) {
-    pid_t pid = atoi(entry->d_name);
-    if (pid > 1) sum += action(pid);
+bool has_pid_namespace(void) { return getpid() == 1; }
+
+bool is_in_job(pid_t process) {
+  if (has_pid_namespace()) return process > 1;
+  for (pid_t ancestor = parent_of(process); ancestor > 1; ancestor = parent_of(ancestor))
+    if (ancestor == getpid()) return true;
+  return false;
+}
+
+static void add_children(pid_t parent, struct pids *pids) {
+  char path[64];
+  snprintf(path, sizeof path, "/proc/%d/task", parent);
+  DIR *threads = opendir(path);
+  for (struct dirent *entry; threads && (entry = readdir(threads));) {
+    snprintf(path, sizeof path, "/proc/%d/task/%d/children", parent, atoi(entry->d_name));
+    FILE *children = *entry->d_name == '.' ? NULL : fopen(path, "re");
+    for (pid_t child; children && fscanf(children, "%d", &child) == 1;) *APPEND(*pids) = child;
+    if (children) fclose(children);
   }
-  if (proc) closedir(proc);
+  if (threads) closedir(threads);
+}
+
+/* The other children are orphans. The program has the next PID after the guard's, even if the counter has wrapped since. */
+pid_t program_of(pid_t guard) {
+  struct pids children = {0};
+  pid_t program = 0;
+  add_children(guard, &children);
+  EACH(child, children) {
+    if (!program || (*child - guard + PID_LIMIT) % PID_LIMIT < (program - guard + PID_LIMIT) % PID_LIMIT) program = *child;
+  }
+  CLEAR(children);
+  return program;
+}
+
+/* The kernel's lists of children are exact only while no process forks or exits. */
+int each_process(int (*action)(pid_t)) {
+  struct pids job = {0};
+  int sum = 0;
+  add_children(getpid(), &job);
+  for (size_t i = 0; i < job.count; i++) add_children(job.items[i], &job);
+  EACH(pid, job) sum += action(*pid);
+  CLEAR(job);
   return sum;
 }
 

@@ -25,6 +25,8 @@ void reply(const char *format, ...) {
   while (write(REPLY_FD, line, (size_t)size) < 0 && errno == EINTR) continue;
 }
 
+void reply_in_full(const char *start, const char *rest) { dprintf(REPLY_FD, "%s%s\n", start, rest); }
+
 void await_replies_read(void) {
   struct pollfd hangup = {.fd = REPLY_FD}; /* with no events, poll reports only that the reader has closed the pipe */
   int unread = 0;

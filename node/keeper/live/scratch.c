@@ -2,8 +2,9 @@
  * Finds files on the machine's own disks that a job has written and closed, and may open again. These stay on the machine.
  *
  * Without privileges, Linux does not show which process wrote a file. A file counts as the job's if it belongs to the job's user,
- * has changed since the job started, and either its path is in the job's memory or it is in /tmp and its name has one of the job's
- * process ids. The job then resumes only where that file is.
+ * has changed since the job started, and either its path or name (names.c) is in the job's memory, or it is in a temporary directory
+ * and its name has one of the job's process ids. The job then resumes only where that file is. The unchanged files that the search
+ * finds are inputs, which go to host_files.c.
  */
 #define _GNU_SOURCE
 #include "live.h"
@@ -20,10 +21,9 @@
 #include <unistd.h>
 
 /* Bounds the downtime. Paths live in heaps and stacks, not in large arrays. */
-enum { MAPPING_BYTES_MAX = 16 << 20, SCANNED_BYTES_MAX = 64 << 20, CHUNK_PAGES = 64, PATHS_MAX = 64, LOOKUPS_MAX = 20000 };
+enum { MAPPING_BYTES_MAX = 16 << 20, SCANNED_BYTES_MAX = 64 << 20, CHUNK_PAGES = 64, LOOKUPS_MAX = 20000 };
 
-static const char *const DIRECTORIES[] = {"/tmp", "/var/tmp"};
-static const char *const SYSTEM_DIRECTORIES[] = {"/bin", "/dev", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/sys", "/usr"};
+static const char *const SYSTEM_DIRECTORIES[] = {"/bin", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/sys", "/usr"};
 static const char *const NETWORK_TYPES[] = {"9p", "afs", "autofs", "beegfs", "ceph", "cifs", "fuse.", "gpfs", "lustre", "nfs", "smb", "virtiofs"};
 static const uint64_t PRESENT_OR_SWAPPED = 3ull << 62;
 
@@ -33,8 +33,9 @@ struct scratch_file {
   int64_t created_ns; /* 0: unknown. Inode numbers alone can be equal on two machines. */
 };
 
-static LIST(char *) roots;   /* the entries of "/" under which a job may write */
-static LIST(char *) ignored; /* directories that every host sees, or that belong to Mosey */
+static struct strings roots;   /* the entries of "/" under which a job may write */
+static struct strings ignored; /* directories that every host sees, or that belong to Mosey */
+static struct strings inherited; /* the paths in the job's first environment, which it need not ever use */
 static LIST(struct scratch_file) found;
 static int64_t started_ns;
 static int lookups;
@@ -50,10 +51,8 @@ static int64_t created_ns(const char *path) {
 }
 
 static bool is_ignored(const char *path) {
-  EACH(directory, ignored) {
-    if (is_below(path, *directory)) return true;
-  }
-  return starts_with(path, "/tmp/hsperfdata_") || starts_with(path, "/tmp/mosey-mount-");
+  return is_below_any(path, &ignored) || is_private_path(path) || (is_below(path, "/dev") && !is_below(path, SHM_DIR)) ||
+         starts_with(path, "/tmp/hsperfdata_") || starts_with(path, "/tmp/mosey-mount-");
 }
 
 static void ignore(const char *directory) {
@@ -73,44 +72,86 @@ static void list_roots(const struct options *options) {
   for (size_t i = 0; i < LENGTH(SYSTEM_DIRECTORIES); i++) ignore(SYSTEM_DIRECTORIES[i]);
   EACH(directory, options->portable_directories) ignore(*directory);
   ignore(getenv("HOME"));
-  if (options->directory && strcmp(options->directory, "/tmp") != 0) ignore(options->directory);
+  if (options->directory && strcmp(options->directory, TMP_DIR) != 0 && strcmp(options->directory, SHM_DIR) != 0) ignore(options->directory);
+  ignore(format(HOST_CACHE_DIR, getuid()));
   ignore_network_mounts();
+  strings_add(&roots, TMP_DIR "/");
+  strings_add(&roots, SHM_DIR "/");
   DIR *entries = opendir("/");
   for (struct dirent *entry; entries && (entry = readdir(entries));) {
     const char *path = format("/%s/", entry->d_name);
-    if (*entry->d_name != '.' && !is_ignored(path)) *APPEND(roots) = duplicate(path);
+    if (*entry->d_name != '.' && !is_ignored(path)) strings_add(&roots, path);
   }
   if (entries) closedir(entries);
 }
 
-/* Such a directory changes whenever another program creates an entry next to the job's own directories. */
-static bool is_common_directory(const char *path) {
-  EACH(directory, ignored) {
-    if (is_below(*directory, path)) return true;
+static bool contains_any(const char *directory, const struct strings *paths) {
+  EACH(path, *paths) {
+    if (is_below(*path, directory)) return true;
   }
-  return !strchr(path + 1, '/') || strcmp(path, "/var/tmp") == 0;
+  return false;
+}
+
+/* Such a directory changes whenever another program creates an entry in it. */
+static bool is_common_directory(const char *path) {
+  return contains_any(path, &ignored) || contains_any(path, &inherited) || !strchr(path + 1, '/') || strcmp(path, "/var/tmp") == 0 ||
+         strcmp(path, SHM_DIR) == 0;
+}
+
+static bool is_found(const char *path) {
+  EACH(known, found) {
+    if (strcmp(known->path, path) == 0) return true;
+  }
+  return false;
+}
+
+static void add_found(const char *path, ino_t inode) {
+  if (found.count < NOTED_PATHS_MAX && !is_found(path)) *APPEND(found) = (struct scratch_file){duplicate(path), inode, created_ns(path)};
+}
+
+/* A migrated job gets an empty $TMPDIR, because the host's would have files named after other jobs' PIDs. */
+static bool leads_to_temporary_directory(const char *path) {
+  const char *entry = scratch_entry_of(path), *temporary = getenv("TMPDIR");
+  return entry && temporary && is_below(temporary, entry);
+}
+
+static void check_path(const char *path) {
+  char resolved[PATH_MAX];
+  struct stat file = {0};
+  if (is_ignored(path) || ++lookups > LOOKUPS_MAX) return;
+  bool has_changed = is_recent(path, &file);
+  if (!leads_to_temporary_directory(path)) host_files_add(path);
+  if (!file.st_mode || S_ISSOCK(file.st_mode) || !(has_changed || scratch_entry_of(path)) || !realpath(path, resolved) || is_ignored(resolved)) return;
+  if (!S_ISREG(file.st_mode) && is_common_directory(resolved)) return;
+  if (has_changed) add_found(path, file.st_ino);
+  if (has_changed) host_files_add(path);
+  else if (!contains_any(resolved, &inherited)) host_files_require(path);
 }
 
 static void check_candidate(const char *start, const char *end) {
-  char path[PATH_MAX], resolved[PATH_MAX];
+  char path[PATH_MAX];
   size_t size = 0;
   while (start + size < end && size < sizeof path - 1 && (unsigned char)start[size] > ' ' && !strchr("\"':;", start[size])) size++;
   memcpy(path, start, size);
   path[size] = 0;
-  struct stat file;
-  if (found.count == PATHS_MAX || is_ignored(path) || ++lookups > LOOKUPS_MAX || !is_recent(path, &file)) return;
-  if (S_ISSOCK(file.st_mode) || !realpath(path, resolved) || is_ignored(resolved) || is_common_directory(resolved)) return;
-  EACH(known, found) {
-    if (strcmp(known->path, path) == 0) return;
-  }
-  *APPEND(found) = (struct scratch_file){duplicate(path), file.st_ino, created_ns(path)};
+  check_path(path);
+}
+
+/* "/data/tmp/x" does not name "/tmp/x". free() overwrites the start of a string, and leaves the task directory's suffix. */
+static bool continues_path(const char *text, const char *slash) {
+  const char *start = slash, *suffix = layout.kind == SANDBOX ? layout.task_dir : layout.task_dir + strlen(TASK_DIR_PREFIX);
+  if ((size_t)(slash - text) >= strlen(suffix) && memcmp(slash - strlen(suffix), suffix, strlen(suffix)) == 0) return true;
+  while (start > text && is_name_byte(start[-1])) start--;
+  return start < slash && start > text && start[-1] == '/';
 }
 
 static void scan_text(const char *text, size_t size) {
   const char *end = text + size;
+  names_scan(text, size, check_path);
   for (const char *cursor = text; (cursor = memchr(cursor, '/', (size_t)(end - cursor))) && cursor + 1 < end; cursor++) {
     EACH(root, roots) {
-      if (cursor[1] == (*root)[1] && strlen(*root) < (size_t)(end - cursor) && memcmp(cursor, *root, strlen(*root)) == 0) check_candidate(cursor, end);
+      if (cursor[1] == (*root)[1] && strlen(*root) < (size_t)(end - cursor) && memcmp(cursor, *root, strlen(*root)) == 0 && !continues_path(text, cursor))
+        check_candidate(cursor, end);
     }
   }
 }
@@ -150,20 +191,76 @@ static void clear_found(void) {
   CLEAR(found);
 }
 
-static void check_names(const char *parent, const struct snapshot *snapshot) {
-  DIR *entries = opendir(parent);
+/* Which entries of a directory names.c looks for. */
+enum search { NO_ENTRIES, RECENT_ENTRIES, ALL_ENTRIES, RELATIVE_PATHS };
+
+static void check_names(const char *parent, enum search search, const struct snapshot *snapshot) {
+  char path[PATH_MAX];
+  struct stat file;
+  DIR *entries = is_ignored(parent) ? NULL : opendir(parent);
+  int count = 0;
   for (struct dirent *entry; entries && (entry = readdir(entries));) {
-    const char *path = format("%s/%s", parent, entry->d_name);
-    if (is_named_after_process(entry->d_name, snapshot)) check_candidate(path, path + strlen(path));
+    snprintf(path, sizeof path, "%s/%s", parent, entry->d_name);
+    if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 || starts_with(entry->d_name, "mosey-") || is_ignored(path)) continue;
+    if (is_named_after_process(entry->d_name, snapshot) && is_recent(path, &file)) check_path(path);
+    /* In a very large directory, only the names that match are looked up. */
+    if (search > RECENT_ENTRIES || (search == RECENT_ENTRIES && (++count > LOOKUPS_MAX || is_recent(path, &file))))
+      names_add(path, search == RELATIVE_PATHS);
   }
   if (entries) closedir(entries);
+}
+
+/* The first process is the guard, whose environment never changes. */
+static void list_inherited_paths(const struct snapshot *snapshot) {
+  char *variable = NULL, resolved[PATH_MAX];
+  size_t capacity = 0;
+  FILE *file = snapshot->mappings.count ? fopen(format("/proc/%d/environ", snapshot->mappings.items->pid), "re") : NULL;
+  while (file && getdelim(&variable, &capacity, 0, file) > 0) {
+    for (char *rest = variable, *path; (path = strsep(&rest, "=:,; "));)
+      if (*path == '/' && !is_ignored(path) && realpath(path, resolved)) strings_add(&inherited, resolved);
+  }
+  if (file) fclose(file);
+  free(variable);
+}
+
+/* files.c compares open files, but two machines' /dev/shm can easily have the same inode number. */
+static void check_open_file(const char *path, ino_t inode, bool is_writable) {
+  if (layout.kind == SANDBOX || !scratch_entry_of(path)) return;
+  host_files_add(path);
+  if (is_writable && !is_ignored(path)) add_found(path, inode);
+}
+
+static void check_open_files(const struct snapshot *snapshot) {
+  struct strings directories = {0};
+  EACH(descriptor, snapshot->descriptors) {
+    if (!descriptor->is_deleted) check_open_file(descriptor->path, descriptor->file.st_ino, (descriptor->flags & O_ACCMODE) != O_RDONLY);
+  }
+  EACH(mapping, snapshot->mappings) {
+    if (!mapping->is_deleted) check_open_file(mapping->path, mapping->inode, mapping->is_shared && mapping->may_write);
+    if (mapping != snapshot->mappings.items && mapping[-1].pid == mapping->pid) continue;
+    char current[PATH_MAX] = "";
+    if (readlink(format("/proc/%d/cwd", mapping->pid), current, sizeof current - 1) > 0) strings_add(&directories, current);
+  }
+  EACH(current, directories) {
+    host_files_add(*current);
+    if (layout.kind == PLAIN && (strcmp(*current, TMP_DIR) == 0 || strcmp(*current, SHM_DIR) == 0)) check_names(*current, RELATIVE_PATHS, snapshot);
+  }
+  strings_clear(&directories);
 }
 
 void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t job_started_ns, const struct options *options) {
   started_ns = job_started_ns;
   lookups = 0;
   list_roots(options);
-  for (size_t i = 0; i < LENGTH(DIRECTORIES); i++) check_names(DIRECTORIES[i], snapshot);
+  list_inherited_paths(snapshot);
+  check_open_files(snapshot);
+  check_names(TMP_DIR, NO_ENTRIES, snapshot);
+  check_names("/var/tmp", NO_ENTRIES, snapshot);
+  check_names(SHM_DIR, ALL_ENTRIES, snapshot);
+  EACH(path, inherited) {
+    struct stat file;
+    if (stat(*path, &file) == 0 && nanos(file.st_ctim) >= started_ns) check_names(*path, RECENT_ENTRIES, snapshot);
+  }
   size_t scanned = 0;
   EACH(mapping, snapshot->mappings) {
     bool is_small = mapping->to - mapping->from <= MAPPING_BYTES_MAX || strcmp(mapping->path, "[heap]") == 0;
@@ -180,11 +277,12 @@ void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t j
     write_word(notes, file->path, strlen(file->path));
     fprintf(notes, "\nscratch-created-ns %ld\n", file->created_ns);
   }
+  host_files_write_notes(notes, is_found);
   clear_found();
-  EACH(root, roots) free(*root);
-  CLEAR(roots);
-  EACH(directory, ignored) free(*directory);
-  CLEAR(ignored);
+  names_clear();
+  strings_clear(&roots);
+  strings_clear(&ignored);
+  strings_clear(&inherited);
 }
 
 void scratch_read_creation_time(const char *words) {

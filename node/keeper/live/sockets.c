@@ -74,9 +74,8 @@ const char *external_socket_obstacle(const struct snapshot *snapshot) {
     struct sockaddr_un peer = {0};
     struct ucred owner = {0};
     socklen_t peer_size = sizeof peer - 1, owner_size = sizeof owner;
-    /* A process outside the job's PID namespace has the PID 0 here. */
     bool is_external = getpeername(socket, (struct sockaddr *)&peer, &peer_size) == 0 && peer.sun_family == AF_UNIX && *peer.sun_path &&
-                       getsockopt(socket, SOL_SOCKET, SO_PEERCRED, &owner, &owner_size) == 0 && owner.pid == 0;
+                       getsockopt(socket, SOL_SOCKET, SO_PEERCRED, &owner, &owner_size) == 0 && !is_in_job(owner.pid);
     close(socket);
     if (!is_external) continue;
     return format("the job is connected to a service on this node through %s%s", peer.sun_path,
@@ -99,14 +98,14 @@ static bool has_public_name(const struct descriptor *descriptor) {
   if (borrowed < 0) return true;
   getsockname(borrowed, &address.any, &size);
   close(borrowed);
-  if (address.any.sa_family == AF_UNIX) return size > sizeof(sa_family_t) && !is_below(address.local.sun_path, SHM_DIR);
+  if (address.any.sa_family == AF_UNIX) return size > sizeof(sa_family_t) && !is_private_path(address.local.sun_path);
   return (address.any.sa_family != AF_INET && address.any.sa_family != AF_INET6) || address.internet.sin_port != 0;
 }
 
 bool has_exclusive_endpoint(const struct snapshot *snapshot) {
   EACH(descriptor, snapshot->descriptors) {
     if (S_ISSOCK(descriptor->file.st_mode) && has_public_name(descriptor)) return true;
-    if (S_ISFIFO(descriptor->file.st_mode) && *descriptor->path == '/' && !descriptor->is_deleted && !is_below(descriptor->path, SHM_DIR)) return true;
+    if (S_ISFIFO(descriptor->file.st_mode) && *descriptor->path == '/' && !descriptor->is_deleted && !is_private_path(descriptor->path)) return true;
   }
   return false;
 }

@@ -39,7 +39,6 @@ struct walk {
   FILE *manifest;
   void *links; /* a search tree of the files that have several names */
   size_t root_size;
-  bool skips_mounts;
   char path[PATH_MAX];
 };
 
@@ -85,8 +84,7 @@ static bool list_children(struct walk *walk) {
     if (strcmp(child->d_name, ".") == 0 || strcmp(child->d_name, "..") == 0) continue;
     errno = ENAMETOOLONG;
     is_listed = snprintf(walk->path + size, sizeof walk->path - size, "/%s", child->d_name) < (int)(sizeof walk->path - size);
-    if (is_listed && !(walk->skips_mounts && (strcmp(walk->path, INTERNAL_DIR) == 0 || strcmp(walk->path, PRIVATE_DIR) == 0)))
-      is_listed = list_entry(walk);
+    if (is_listed && is_saved_with_parent(walk->path)) is_listed = list_entry(walk);
     if (is_listed) walk->path[size] = 0;
   }
   if (directory) closedir(directory);
@@ -115,10 +113,11 @@ static bool list_entry(struct walk *walk) {
 }
 
 const char *tree_write_manifest(const char *root, const char *manifest) {
-  struct walk walk = {.manifest = fopen(manifest, "we"), .root_size = strlen(root), .skips_mounts = strcmp(root, SHM_DIR) == 0};
+  struct walk walk = {.manifest = fopen(manifest, "we"), .root_size = strlen(root)};
   if (!walk.manifest) return errno_message("cannot write the checkpoint", errno);
   snprintf(walk.path, sizeof walk.path, "%s", root);
-  const char *reason = list_entry(&walk) ? NULL : format("cannot read %s: %s", walk.path, strerror(errno));
+  bool is_listed = is_private_path(root) ? list_entry(&walk) : list_children(&walk);
+  const char *reason = is_listed ? NULL : format("cannot read %s: %s", walk.path, strerror(errno));
   if ((ferror(walk.manifest) | fclose(walk.manifest)) && !reason) reason = errno_message("cannot write the checkpoint", errno);
   tdestroy(walk.links, free);
   return reason;

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "util.h"
 
+#include <dirent.h>
 #include <limits.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -25,6 +26,18 @@ void *allocate(size_t size) { return checked(calloc(1, size ? size : 1)); }
 
 char *duplicate(const char *text) { return checked(strdup(text)); }
 
+void strings_add(struct strings *strings, const char *text) {
+  EACH(known, *strings) {
+    if (strcmp(*known, text) == 0) return;
+  }
+  *APPEND(*strings) = duplicate(text);
+}
+
+void strings_clear(struct strings *strings) {
+  EACH(text, *strings) free(*text);
+  CLEAR(*strings);
+}
+
 const char *format(const char *pattern, ...) {
   static char texts[16][PATH_MAX + 256];
   static unsigned next;
@@ -48,6 +61,13 @@ bool starts_with(const char *text, const char *prefix) { return strncmp(text, pr
 bool is_below(const char *path, const char *directory) {
   size_t size = strlen(directory);
   return strncmp(path, directory, size) == 0 && (path[size] == 0 || path[size] == '/');
+}
+
+bool is_below_any(const char *path, const struct strings *directories) {
+  EACH(directory, *directories) {
+    if (is_below(path, *directory)) return true;
+  }
+  return false;
 }
 
 int64_t now_ns(clockid_t clock) {
@@ -95,6 +115,29 @@ bool copy_file(const char *from, const char *to) {
   if (in_fd >= 0) close(in_fd);
   if (out_fd >= 0) close(out_fd);
   return copied;
+}
+
+static void remove_children(int parent, const char *name, dev_t device) {
+  struct stat file;
+  if (fstatat(parent, name, &file, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISDIR(file.st_mode) || file.st_dev != device) return;
+  if ((file.st_mode & S_IRWXU) != S_IRWXU) fchmodat(parent, name, S_IRWXU, 0);
+  DIR *directory = fdopendir(openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  for (struct dirent *child; directory && (child = readdir(directory));) {
+    if (strcmp(child->d_name, ".") == 0 || strcmp(child->d_name, "..") == 0 || unlinkat(dirfd(directory), child->d_name, 0) == 0) continue;
+    remove_children(dirfd(directory), child->d_name, device);
+    unlinkat(dirfd(directory), child->d_name, AT_REMOVEDIR);
+  }
+  if (directory) closedir(directory);
+}
+
+void remove_contents(const char *path) {
+  struct stat file;
+  if (lstat(path, &file) == 0) remove_children(AT_FDCWD, path, file.st_dev);
+}
+
+void remove_tree(const char *path) {
+  remove_contents(path);
+  remove(path);
 }
 
 bool is_kernel_path(const char *path) { return is_below(path, "/proc") || is_below(path, "/sys"); }

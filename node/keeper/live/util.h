@@ -42,6 +42,15 @@ void *grow(void *items, size_t count, size_t item_size);
 void *allocate(size_t size);
 char *duplicate(const char *text);
 
+/* A small set of strings, which it owns. */
+struct strings {
+  char **items;
+  size_t count;
+};
+
+void strings_add(struct strings *strings, const char *text);
+void strings_clear(struct strings *strings);
+
 /* Formats a message or a path. The result stays valid for the next 15 calls. */
 const char *format(const char *pattern, ...) __attribute__((format(printf, 1, 2)));
 
@@ -51,12 +60,16 @@ bool write_text(const char *path, const char *text);
 bool starts_with(const char *text, const char *prefix);
 /* Whether the path is the directory or is inside it. */
 bool is_below(const char *path, const char *directory);
+bool is_below_any(const char *path, const struct strings *directories);
 /* Whether the path is in /proc or /sys. */
 bool is_kernel_path(const char *path);
 int64_t nanos(struct timespec time);
 int64_t now_ns(clockid_t clock);
 
 bool copy_file(const char *from, const char *to);
+/* These delete as much as they can, also in read-only directories. They follow no links and stay on one file system. */
+void remove_tree(const char *path);
+void remove_contents(const char *path);
 
 /* Writes a space and then the bytes as one word: spaces, control characters and '%' become %XX. */
 void write_word(FILE *file, const char *bytes, size_t size);

@@ -29,8 +29,6 @@
 enum { ERESTARTSYS = 512, ERESTARTNOHAND = 514, ERESTART_RESTARTBLOCK = 516 };
 enum { SYSCALL_INSTRUCTION_BYTES = 2, TIMEOUTS_BYTES = 16 * PAGE, CLOCK_IDS_MAX = 16 };
 
-/* Holds the shortened timeouts of a process. The file's name is how later checkpoints find the mapping again. */
-#define TIMEOUTS REPLACEMENTS_DIR "/timeouts"
 #define REGISTER(name) offsetof(struct user_regs_struct, name)
 
 /* The calls whose relative timeout the kernel does not update in place. */
@@ -273,14 +271,17 @@ static int rewind_thread(pid_t thread) {
   return 0;
 }
 
+/* The mapping holds a process's shortened timeouts. Later checkpoints find it again by the file's name. */
 static uint64_t map_timeouts(struct remote *remote) {
-  uint64_t known = find_mapping(remote->thread, TIMEOUTS, NULL);
+  char path[PATH_MAX];
+  snprintf(path, sizeof path, "%s/timeouts", layout.replacements);
+  uint64_t known = find_mapping(remote->thread, path, NULL);
   if (known) return known;
-  mkdir(REPLACEMENTS_DIR, 0700);
-  int file = open(TIMEOUTS, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  mkdir(layout.replacements, 0700);
+  int file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   bool exists = file >= 0 && ftruncate(file, TIMEOUTS_BYTES) == 0;
   if (file >= 0) close(file);
-  long fd = exists ? remote_open(remote, TIMEOUTS, O_RDONLY | O_CLOEXEC) : -1;
+  long fd = exists ? remote_open(remote, path, O_RDONLY | O_CLOEXEC) : -1;
   if (fd < 0) return 0;
   long address = REMOTE_CALL(remote, SYS_mmap, 0, TIMEOUTS_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE, fd);
   REMOTE_CALL(remote, SYS_close, fd);

@@ -38,7 +38,7 @@ static bool uses_open_mpi_4(const char *program) {
 /* A single task needs no server, except that Open MPI 4 aborts in any step without one. */
 static bool needs_server(const struct plan *plan) {
   if (plan->expects_pmix) return true;
-  if (getenv("MOSEY_STEP_LIVE")) return false; /* the server's TCP socket could prevent checkpoints */
+  if (getenv("MOSEY_STEP_LIVE")) return false; /* with an explicit --move live: the server's TCP socket could prevent checkpoints */
   return plan->tasks > 1 || uses_open_mpi_4(plan->command[0]);
 }
 

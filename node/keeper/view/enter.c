@@ -72,13 +72,9 @@ static int find_program(const char *name, char path[PATH_MAX]) {
 /* The submitter's runtime directory belongs to a login session on the home. */
 static void replace_runtime_directory(void) {
   const char *inherited = getenv("XDG_RUNTIME_DIR");
-  char path[48];
-  struct stat directory;
   if (!inherited || access(inherited, W_OK) == 0) return;
-  snprintf(path, sizeof path, "/tmp/mosey-runtime-%u", getuid());
-  mkdir(path, 0700);
-  bool is_private = lstat(path, &directory) == 0 && directory.st_uid == getuid() && directory.st_mode == (S_IFDIR | 0700);
-  if (is_private) setenv("XDG_RUNTIME_DIR", path, 1);
+  const char *path = user_directory("runtime");
+  if (path) setenv("XDG_RUNTIME_DIR", path, 1);
   else unsetenv("XDG_RUNTIME_DIR");
 }
 
@@ -98,7 +94,7 @@ _Noreturn void enter(char **options, int option_count, char **arguments) {
   char **program = arguments + 6, number[16], found[PATH_MAX] = "";
   redirect_failures(REPLY_FD, "snapshot ");
   const char *names = option_count > 0 && options[0][1] == 'n' ? options[0] : NULL;
-  bool has_snapshot = option_count > !!names, has_namespace = *entry || has_snapshot || can_unshare();
+  bool has_snapshot = option_count > !!names, has_namespace = *entry || has_snapshot || (names && can_unshare());
   if (*entry) enter_mount(entry, arguments[1], arguments[2]);
   else if (has_namespace) unshare_as(getuid(), getgid());
   if (*entry && option_count > 0 && unshare(CLONE_NEWNS) < 0) fail("cannot create a namespace", NULL);
@@ -112,6 +108,7 @@ _Noreturn void enter(char **options, int option_count, char **arguments) {
     int error = find_program(program[0], found);
     snprintf(number, sizeof number, "%d", error);
     if (error) refuse("refused", number);
+    provide_temporary_directory(NULL);
     dprintf(REPLY_FD, "up\n");
     close(COMMAND_FD);
     close(REPLY_FD);

@@ -62,6 +62,14 @@ void cover_with_copy(const char *directory);
 /* Covers /etc/passwd or /etc/group with a copy that begins with the line. */
 void prepend_line(const char *file, const char *copy, const char *line);
 
+/* temporary.c */
+
+bool make_temporary_directory(const char *path);
+/* Returns this user's directory /tmp/mosey-PURPOSE-UID, or NULL if it cannot be used. */
+const char *user_directory(const char *purpose);
+/* Creates a missing $TMPDIR, or else warns and replaces it. NULL selects a directory of the user. */
+void provide_temporary_directory(const char *replacement);
+
 /* ssh_config.c: the directory for the copies is private to the mount namespace */
 void cover_ssh_config(const char *copies);
 

@@ -92,6 +92,106 @@ class LiveByDefaultIT {
   }
 
   @Test
+  void concurrentTasksDoNotShareScratchFilesNamedAfterPids() throws IOException {
+    Files.writeString(
+        mosey.homeFile("alpha", "by-default/job"),
+        """
+        meet() { touch $2.$1; until [ -e $2.1 -a -e $2.2 ]; do sleep 0.05; done; }
+        echo $1 >/tmp/scratch.$$; meet $1 written
+        for i in {1..400}; do (: >/tmp/scratch.$BASHPID); done; meet $1 forked
+        cp /tmp/scratch.$$ /dev/shm/subject.$1
+        """);
+
+    run("mosq submit --wait --on beta --lock -a 1-2 -- bash job {}").ok();
+
+    assertThat(
+            mosey
+                .runOn("beta", "cat /dev/shm/subject.?; rm /dev/shm/subject.? /tmp/scratch.*")
+                .ok()
+                .out())
+        .isEqualTo("1\n2\n");
+  }
+
+  @Test
+  void reportsFilesThatMigratedTaskLeavesAndCleansUpOnSource() throws IOException {
+    String id =
+        start(
+            "mosq submit --not alpha --lock",
+            """
+            echo $TMPDIR >directory
+            exec /usr/bin/python3 -c 'import mmap, os, sys, time
+            fd = os.open("/dev/shm/mapped", os.O_RDWR | os.O_CREAT); os.ftruncate(fd, 4)
+            memory = mmap.mmap(fd, 4); print("ready", file=sys.stderr)
+            while not os.path.exists("go"): time.sleep(0.05)
+            memory[:] = b"kept"'
+            """);
+    mosey.run("migrate", id, "gamma").ok();
+
+    Installation.CommandResult wait = run("touch go; mosq wait " + id).ok();
+
+    assertThat(wait.out() + wait.err()).contains("left /dev/shm/mapped", "on gamma");
+    String note = mosey.json("mosq", "show", id).path("note").asText();
+    String directory = note.replaceFirst(".*(/tmp/mosey-migrated-\\w+).*", "$1");
+    assertThat(mosey.runOn("gamma", "cat " + directory + "/shm/mapped").out()).isEqualTo("kept");
+    String list = "ls -d /dev/shm/mapped " + run("cat directory").ok().line();
+    mosey.await("the clean-up", () -> mosey.runOn("beta", list).out(), String::isEmpty);
+  }
+
+  @Test
+  void arrayAndAttachedCommandNoteDiscardedFiles() {
+    String id = run("mosq submit --move live -a 3-4 touch /dev/shm/out").ok().line();
+
+    assertThat(run("mosq wait " + id).ok().err()).contains("discarded /dev/shm/out", "2 tasks");
+    assertThat(run("mosrun --move live touch /dev/shm/out").ok().err())
+        .contains("discarded /dev/shm/out");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false", "true"})
+  void backgroundProcessesMayFinishAndAreOtherwiseReported(boolean migrates) throws IOException {
+    String id =
+        start(
+            "mosq submit --lock",
+            "mkfifo $TMPDIR/p; sleep 300 & tac <$TMPDIR/p & exec >$TMPDIR/p; seq 2; ready");
+    if (migrates) {
+      mosey.run("migrate", id, "gamma").ok();
+    }
+
+    assertThat(finish(id)).isEqualTo("2\n1\n");
+    assertThat(mosey.json("mosq", "show", id).path("note").asText())
+        .startsWith("1 background process was killed");
+  }
+
+  @Test
+  void stagedFilesAndInputMigrate() throws IOException {
+    String id =
+        start(
+            "echo input >text; mosq submit --lock --in job --out result --stdin text",
+            "echo ready >&2; until [ $(hostname) = pc-gamma ]; do sleep 0.1; done; cat >result");
+    mosey.run("migrate", id, "gamma").ok();
+
+    finish(id);
+    assertThat(run("cat result").ok().line()).isEqualTo("input");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "TMPDIR=/tmp/missing/a mosrun -r beta, /tmp/missing/a/",
+    "TMPDIR=/tmp/missing/b mosrun -r beta --move never, /tmp/missing/b/",
+    "TMPDIR=/tmp/missing/c mosrun -r alpha --move never, /tmp/missing/c/",
+    "TMPDIR=/missing mosrun -r beta, /tmp/mosey-task-",
+    "TMPDIR=/missing mosrun -r beta --move never, /tmp/mosey-tmp-",
+    "mosrun -r alpha mosrun -r beta --move never, /tmp/tmp."
+  })
+  void temporaryDirectoryExists(String launcher, String prefix) {
+    Installation.CommandResult result = run(launcher + " mktemp").ok();
+
+    assertThat(result.line()).startsWith(prefix);
+    assertThat(result.err().contains("cannot use TMPDIR"))
+        .isEqualTo(launcher.contains("=/missing"));
+  }
+
+  @Test
   void keepsChosenTemporaryDirectory() throws IOException {
     String id = start("TMPDIR=$PWD mosq submit", "ready; echo kept >$TMPDIR/temporary");
     mosey.run("migrate", id, "gamma").ok();

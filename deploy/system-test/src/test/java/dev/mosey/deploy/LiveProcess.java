@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.machines.Machine;
 import dev.mosey.machines.SeparateMachines;
 import dev.mosey.machines.Testbed;
+import dev.mosey.node.keeper.SegmentUsers;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.Trees;
 import java.io.BufferedReader;
@@ -47,6 +48,9 @@ final class LiveProcess implements AutoCloseable {
   private final Path image;
   private final List<String> environment = new ArrayList<>();
   private boolean runsAsCaller;
+  private boolean startsPlain;
+  private boolean listsLeftovers;
+  private String host;
   private String script;
   private Path criuWrapper;
   private Process process;
@@ -87,6 +91,27 @@ final class LiveProcess implements AutoCloseable {
   LiveProcess asCaller() {
     runsAsCaller = true;
     return this;
+  }
+
+  /** Starts the job as one that is live through the tune. */
+  LiveProcess plain() {
+    startsPlain = true;
+    listsLeftovers = true;
+    return this;
+  }
+
+  LiveProcess sandboxed() {
+    startsPlain = false;
+    return this;
+  }
+
+  /** Does what the daemon does after the task has finished, and returns the note. */
+  String keepLeftovers() {
+    return runOn(host, "../mosd-live -l " + stateDirectory + "/leftovers -k").ok().out();
+  }
+
+  void deleteLeftovers() {
+    runOn(host, "../mosd-live -l " + stateDirectory + "/leftovers -d").ok();
   }
 
   LiveProcess withEnvironment(String variable, String value) {
@@ -144,6 +169,9 @@ final class LiveProcess implements AutoCloseable {
     process.getOutputStream().write((lines + "\n").getBytes(StandardCharsets.UTF_8));
     process.getOutputStream().flush();
     String reply = replies.readLine();
+    if (reply != null && reply.startsWith("segments ")) {
+      return sendCommand(SegmentUsers.answer(process.pid(), reply.split(" ", 2)[1]));
+    }
     if ("kept".equals(reply) || "saved".equals(reply)) {
       collectImage(reply.equals("saved"));
     }
@@ -206,6 +234,7 @@ final class LiveProcess implements AutoCloseable {
   }
 
   private String launch(String machine, boolean isRestore) throws IOException {
+    host = machine;
     stateDirectory = Files.createDirectory(sharedDirectory.resolve("state-" + ++runCount));
     Path images = Files.createDirectory(stateDirectory.resolve("images"));
     if (isRestore) {
@@ -224,6 +253,8 @@ final class LiveProcess implements AutoCloseable {
     command.addAll(environment);
     String criu = criuWrapper == null ? criu() : criuWrapper.toString();
     command.addAll(List.of("sh", "-c", REDIRECT, "sh", sharedDirectory + "/mosd-live", "-c", criu));
+    command.addAll(startsPlain ? List.of("-n", machine) : List.of());
+    command.addAll(listsLeftovers ? List.of("-l", stateDirectory + "/leftovers") : List.of());
     command.addAll(
         List.of(
             "-g",

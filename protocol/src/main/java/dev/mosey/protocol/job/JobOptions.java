@@ -53,6 +53,7 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   private static final String UNEXPORTED = "unexported";
   private static final String LIVE = "live";
   private static final String LIVE_IF_POSSIBLE = "if possible";
+  private static final String LIVE_START = "live_start";
   private static final String TIME_ZONE = "time_zone";
   private static final String SYSTEM_OF = "system_of";
   private static final String SNAPSHOT = "snapshot";
@@ -112,9 +113,22 @@ public record JobOptions(@JsonValue Map<String, String> values) {
     return with(LIVE, LIVE_IF_POSSIBLE);
   }
 
+  /**
+   * True if a live job shares its host's processes, {@code /tmp} and {@code /dev/shm} until it
+   * migrates. Only a home that can place the checkpoints of such a job requests this.
+   */
+  public boolean startsPlain() {
+    return values.containsKey(LIVE_START);
+  }
+
+  /** Returns a copy with {@link #startsPlain}, which only nodes set. */
+  public JobOptions withPlainStart() {
+    return with(LIVE_START, "plain");
+  }
+
   /** Returns a copy without the options that a node gives to live jobs. */
   public JobOptions withoutLive() {
-    return with(LIVE, null).with(CHECKPOINT_LEASE, null);
+    return with(LIVE, null).with(LIVE_START, null).with(CHECKPOINT_LEASE, null);
   }
 
   /** Returns why the job is not live although that is the default, or null. */

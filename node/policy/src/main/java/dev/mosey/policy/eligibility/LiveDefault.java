@@ -39,7 +39,7 @@ public final class LiveDefault {
     }
     return spec.toBuilder()
         .move(MoveMode.LIVE)
-        .options(spec.options().withLiveIfPossible())
+        .options(spec.options().withLiveIfPossible().withPlainStart())
         .build();
   }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -28,9 +29,21 @@ import org.jspecify.annotations.Nullable;
  *     dumps of a newer version.
  * @param xsaveBytes the size of the CPU's register save area; 0 for nodes and images of versions
  *     that do not report it. Such nodes cannot restore the images of this version.
+ * @param imageVersion the version of Mosey's own files in an image, or the latest that a node reads
  */
 public record MachineCompatibility(
-    long features, String library, String build, int criuVersion, int xsaveBytes) {
+    long features,
+    String library,
+    String build,
+    int criuVersion,
+    int xsaveBytes,
+    int imageVersion) {
+  /** The image version of this release; see {@code node/keeper/live/images.c}. */
+  public static final int IMAGE_VERSION = 4;
+
+  /** The version of a sandbox's images, and of the nodes and images that state none. */
+  private static final int SANDBOX_IMAGE_VERSION = 3;
+
   /** Matches any build of the C library. */
   public static final String ANY_BUILD = "any";
 
@@ -60,6 +73,9 @@ public record MachineCompatibility(
    */
   private static final String XSAVE_RESOURCE = RESOURCE_PREFIX + "xsave:";
 
+  /** Also sorts after the main resource, which starts with a hexadecimal digit. */
+  private static final String IMAGE_RESOURCE = RESOURCE_PREFIX + "image:";
+
   private static final Pattern RESOURCE_PATTERN =
       Pattern.compile(RESOURCE_PREFIX + "([0-9a-f]+):([^:]+):([^:]+)(?::([0-9]+))?");
 
@@ -80,7 +96,7 @@ public record MachineCompatibility(
 
   /** Creates the properties that an older version reports, which lack the XSAVE size. */
   public MachineCompatibility(long features, String library, String build, int criuVersion) {
-    this(features, library, build, criuVersion, 0);
+    this(features, library, build, criuVersion, 0, SANDBOX_IMAGE_VERSION);
   }
 
   /** Creates the properties of a machine with the given CPU flags. Unknown flags are ignored. */
@@ -100,12 +116,18 @@ public record MachineCompatibility(
             ? Integer.parseInt(matcher.group(1)) * MAJOR_VERSION_FACTOR
                 + Integer.parseInt(matcher.group(2))
             : 0;
-    return new MachineCompatibility(features, library, build, encodedVersion, xsaveBytes);
+    return new MachineCompatibility(
+        features, library, build, encodedVersion, xsaveBytes, imageVersion);
   }
 
   /** Returns a copy with this size of the register save area. */
   public MachineCompatibility withXsaveBytes(int bytes) {
-    return new MachineCompatibility(features, library, build, criuVersion, bytes);
+    return new MachineCompatibility(features, library, build, criuVersion, bytes, imageVersion);
+  }
+
+  /** Returns a copy with this image version. */
+  public MachineCompatibility withImageVersion(int version) {
+    return new MachineCompatibility(features, library, build, criuVersion, xsaveBytes, version);
   }
 
   /**
@@ -118,7 +140,12 @@ public record MachineCompatibility(
       int criuVersion = fields.length > 3 ? Integer.parseInt(fields[3]) : 0;
       int xsaveBytes = fields.length > 4 ? Integer.parseInt(fields[4]) : 0;
       return new MachineCompatibility(
-          Long.parseUnsignedLong(fields[0], 16), fields[1], fields[2], criuVersion, xsaveBytes);
+          Long.parseUnsignedLong(fields[0], 16),
+          fields[1],
+          fields[2],
+          criuVersion,
+          xsaveBytes,
+          fields.length > 5 ? Integer.parseInt(fields[5]) : SANDBOX_IMAGE_VERSION);
     }
     if (format == null || !format.startsWith(V1_FORMAT_PREFIX)) {
       return null;
@@ -139,28 +166,41 @@ public record MachineCompatibility(
       long features = Long.parseUnsignedLong(matcher.group(1), 16);
       int criuVersion = matcher.group(4) == null ? 0 : Integer.parseInt(matcher.group(4));
       return new MachineCompatibility(
-          features, matcher.group(2), matcher.group(3), criuVersion, xsaveBytesIn(resources));
+          features,
+          matcher.group(2),
+          matcher.group(3),
+          criuVersion,
+          numberIn(resources, XSAVE_RESOURCE, 0),
+          numberIn(resources, IMAGE_RESOURCE, SANDBOX_IMAGE_VERSION));
     }
     return null;
   }
 
-  private static int xsaveBytesIn(Resources resources) {
-    SortedMap<String, Double> tail = resources.amounts().tailMap(XSAVE_RESOURCE);
-    return !tail.isEmpty() && tail.firstKey().startsWith(XSAVE_RESOURCE)
-        ? Integer.parseInt(tail.firstKey().substring(XSAVE_RESOURCE.length()))
-        : 0;
+  private static int numberIn(Resources resources, String prefix, int defaultValue) {
+    SortedMap<String, Double> tail = resources.amounts().tailMap(prefix);
+    return !tail.isEmpty() && tail.firstKey().startsWith(prefix)
+        ? Integer.parseInt(tail.firstKey().substring(prefix.length()))
+        : defaultValue;
   }
 
   /** Encodes the properties as entries that a node publishes with its resources. */
   public Map<String, Double> toResources() {
-    String main = RESOURCE_PREFIX + joinFields(":");
-    return xsaveBytes == 0
-        ? Map.of(main, Resources.PLENTY)
-        : Map.of(main, Resources.PLENTY, XSAVE_RESOURCE + xsaveBytes, Resources.PLENTY);
+    Map<String, Double> resources = new TreeMap<>();
+    resources.put(RESOURCE_PREFIX + joinFields(":"), Resources.PLENTY);
+    if (xsaveBytes > 0) {
+      resources.put(XSAVE_RESOURCE + xsaveBytes, Resources.PLENTY);
+    }
+    if (imageVersion > SANDBOX_IMAGE_VERSION) {
+      resources.put(IMAGE_RESOURCE + imageVersion, Resources.PLENTY);
+    }
+    return resources;
   }
 
   /** Returns the format string for images created on this machine. */
   public String format() {
+    if (imageVersion > SANDBOX_IMAGE_VERSION) {
+      return FORMAT_PREFIX + joinFields(" ") + " " + xsaveBytes + " " + imageVersion;
+    }
     return FORMAT_PREFIX + joinFields(" ") + (xsaveBytes == 0 ? "" : " " + xsaveBytes);
   }
 
@@ -171,14 +211,17 @@ public record MachineCompatibility(
 
   /** Returns the requirements of a job. One that runs in a snapshot brings its own C library. */
   public MachineCompatibility forJob(JobSpec spec) {
+    int version = spec.options().startsPlain() ? imageVersion : SANDBOX_IMAGE_VERSION;
     return spec.options().snapshot() == null
-        ? this
-        : new MachineCompatibility(features, SNAPSHOT_LIBRARY, ANY_BUILD, criuVersion, xsaveBytes);
+        ? withImageVersion(version)
+        : new MachineCompatibility(
+            features, SNAPSHOT_LIBRARY, ANY_BUILD, criuVersion, xsaveBytes, version);
   }
 
   /** Returns the requirements of an image that bundles its libraries. */
   public MachineCompatibility withBundledLibraries() {
-    return new MachineCompatibility(features, library, ANY_BUILD, criuVersion, xsaveBytes);
+    return new MachineCompatibility(
+        features, library, ANY_BUILD, criuVersion, xsaveBytes, imageVersion);
   }
 
   /**
@@ -209,7 +252,7 @@ public record MachineCompatibility(
    */
   public @Nullable String findIncompatibility(String node, MachineCompatibility target) {
     // This check comes first, because an older node also reports fewer CPU features.
-    if (xsaveBytes > 0 && target.xsaveBytes == 0) {
+    if ((xsaveBytes > 0 && target.xsaveBytes == 0) || imageVersion > target.imageVersion) {
       return node + " runs an older Mosey, which cannot restore this version's checkpoints";
     }
     long missingFeatures = features & ~target.features;

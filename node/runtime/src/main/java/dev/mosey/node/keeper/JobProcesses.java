@@ -29,6 +29,8 @@ public final class JobProcesses {
   /** The program of a live job is below mosd-live, its supervisor and the guard. */
   private static final int LIVE_WRAPPER_DEPTH = 3;
 
+  private static final long PID_LIMIT = 1 << 22;
+
   private final ProcessTable table = ProcessTable.read();
   private final long mainPid;
   private final Map<Long, Entry> members;
@@ -106,11 +108,15 @@ public final class JobProcesses {
     return links;
   }
 
+  /** Returns the child with the next PID after its parent's, even if the counter has wrapped. */
   private long firstChild(long parent) {
+    long parentPid = namespacePid(parent);
     return members.values().stream()
         .filter(entry -> entry.parent() == parent)
         .map(Entry::pid)
-        .min(Comparator.comparingLong(JobProcesses::namespacePid))
+        .min(
+            Comparator.comparingLong(
+                pid -> Math.floorMod(namespacePid(pid) - parentPid, PID_LIMIT)))
         .orElse(0L);
   }
 

@@ -7,6 +7,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -124,11 +125,41 @@ final class ProcessTable {
     String assignment = variable + "=" + value;
     Set<Long> matches = new HashSet<>();
     for (Entry entry : entries.values()) {
-      if (!entry.isDead() && environmentContains(entry.threadId(), assignment)) {
+      if (!entry.isDead() && isMarked(entry.threadId(), assignment)) {
         matches.add(entry.pid());
       }
     }
     return matches;
+  }
+
+  private static boolean isMarked(long pid, String assignment) {
+    return !isInLiveNamespace(pid) && environmentContains(pid, assignment);
+  }
+
+  /**
+   * A migrated program has the environment from its first node, which may be on this machine too.
+   * Its supervisor's environment names the current node, and the program cannot outlive that.
+   */
+  private static boolean isInLiveNamespace(long pid) {
+    try {
+      long init = pid;
+      for (long next = pid;
+          hasOtherPidNamespace(next);
+          next = Long.parseLong(statFields(next)[1])) {
+        init = next;
+      }
+      return init != pid
+          && Files.readString(PROC.resolve(init + "/comm"), StandardCharsets.ISO_8859_1)
+              .startsWith("mosd-live");
+    } catch (IOException e) {
+      return true; // The process or a parent has exited. The next scan looks again.
+    }
+  }
+
+  /** NSpid has one number for each namespace, starting with that of {@code /proc}. */
+  private static boolean hasOtherPidNamespace(long pid) throws IOException {
+    return Files.readAllLines(PROC.resolve(pid + "/status"), StandardCharsets.ISO_8859_1).stream()
+        .anyMatch(line -> line.startsWith("NSpid:") && line.indexOf('\t') < line.lastIndexOf('\t'));
   }
 
   /** Returns true if the process's initial environment contains the {@code NAME=value} entry. */
@@ -186,7 +217,7 @@ final class ProcessTable {
     for (int attempt = 0; attempt < NEWEST_SCANS && !hasStopped; attempt++) {
       long newestPid = newestPid();
       for (long pid = newestPid + 2; pid > Math.max(1, newestPid - NEWEST_PID_COUNT); pid--) {
-        if (!excludedPids.contains(pid) && environmentContains(pid, assignment)) {
+        if (!excludedPids.contains(pid) && isMarked(pid, assignment)) {
           hasStopped |= SystemCalls.kill(pid, SystemCalls.SIGSTOP);
         }
       }
@@ -202,6 +233,10 @@ final class ProcessTable {
     } catch (IOException | NumberFormatException e) {
       throw new IllegalStateException("cannot read /proc/loadavg: " + e.getMessage(), e);
     }
+  }
+
+  Collection<Entry> entries() {
+    return entries.values();
   }
 
   /** Returns the parent's PID, or 0 if the process is not in the snapshot. */

@@ -24,6 +24,8 @@ public final class HostMount {
   /** A restarted daemon has adopted its predecessor's tasks within this time. */
   private static final long ADOPTION_NANOS = Duration.ofSeconds(30).toNanos();
 
+  private static final boolean IS_HELPER_INSTALLED = HelperPrograms.areInstalled();
+
   private final String id;
   private final JobSpec spec;
   private final Map<String, TaskMount> tasks = new HashMap<>();
@@ -92,7 +94,11 @@ public final class HostMount {
     return HelperPrograms.viewCommand("enter", arguments);
   }
 
-  /** Like {@link #command}, for a task that needs only a snapshot. */
+  public static boolean isHelperInstalled() {
+    return IS_HELPER_INSTALLED;
+  }
+
+  /** Like {@link #command}, for a task that needs no mount. */
   public static List<String> commandWithoutMount(
       Path directory, Path input, boolean isLive, List<String> program) {
     List<String> arguments =

@@ -227,7 +227,15 @@ final class CommandLauncher {
   private boolean usesView() {
     return mountedFiles != null
         || request.snapshot() != null
-        || StepEnvironment.networkDirectory(request) != null;
+        || StepEnvironment.networkDirectory(request) != null
+        || mayLackTemporaryDirectory();
+  }
+
+  /** {@code mosd-view} creates a missing {@code $TMPDIR}, as {@code mosd-live} does. */
+  private boolean mayLackTemporaryDirectory() {
+    return !request.spec().movesAsItIs()
+        && !request.environment().getOrDefault("TMPDIR", "/tmp").equals("/tmp")
+        && HostMount.isHelperInstalled();
   }
 
   private List<String> snapshotOptions() {

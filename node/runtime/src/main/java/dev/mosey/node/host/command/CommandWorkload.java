@@ -133,7 +133,8 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
         request.files() == null ? null : new MountedFiles(request, this::killProcesses);
     this.launcher =
         new CommandLauncher(request, services, streams, checkpointer, workDirectory, mountedFiles);
-    this.results = new ResultCollector(streams, events, workDirectory, mountedFiles);
+    this.results =
+        new ResultCollector(request, services, streams, events, workDirectory, mountedFiles);
   }
 
   /** Creates the workload for the job's migration mode. */
@@ -451,7 +452,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     }
   }
 
-  private synchronized long pid() {
+  synchronized long pid() {
     return pid;
   }
 

@@ -25,6 +25,9 @@ sealed interface HelperStatus {
   /** The program is paused, and the helper waits for all pending input to reach its stdin. */
   record AwaitingInput() implements HelperStatus {}
 
+  /** The program is paused, and the helper asks whether other processes use its shared memory. */
+  record AwaitingSegmentUsers(String question) implements HelperStatus {}
+
   /** The reply to the command {@code echo}. */
   record Echo(long number) implements HelperStatus {}
 
@@ -47,6 +50,7 @@ sealed interface HelperStatus {
       case "echo" -> new Echo(argument.matches("\\d{1,18}") ? Long.parseLong(argument) : 0);
       case "kept" -> new Checkpointed();
       case "input" -> new AwaitingInput();
+      case "segments" -> new AwaitingSegmentUsers(argument);
       case "unable" -> new DumpFailed(argument);
       case "refused" -> fromErrno(argument);
       case "directory" ->

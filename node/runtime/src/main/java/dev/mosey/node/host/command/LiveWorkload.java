@@ -8,6 +8,7 @@ import dev.mosey.node.host.workload.WorkloadEvent.StoredImage;
 import dev.mosey.node.host.workload.WorkloadRequest;
 import dev.mosey.node.host.workload.WorkloadServices;
 import dev.mosey.node.keeper.KeeperWorkload;
+import dev.mosey.node.keeper.SegmentUsers;
 import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.protocol.id.NodeName;
 import java.util.function.Consumer;
@@ -158,8 +159,17 @@ public final class LiveWorkload extends CommandWorkload {
         streams.ifAttached(client -> client.setInputHeld(true));
         criu.confirmInputIfDrained(workload);
       }
+      case HelperStatus.AwaitingSegmentUsers(var question) ->
+          services.blockingExecutor().execute(() -> reportSegmentUsers(workload, question));
       case HelperStatus.DumpFailed failure -> onDumpFailed(failure.reason());
       case HelperStatus.NotStarted failure -> onStartFailed(failure);
+    }
+  }
+
+  private void reportSegmentUsers(KeeperWorkload workload, String question) {
+    String answer = SegmentUsers.answer(pid(), question);
+    synchronized (this) {
+      CriuCheckpointer.sendCommand(workload, answer);
     }
   }
 

@@ -2,9 +2,13 @@ package dev.mosey.node.host.command;
 
 import dev.mosey.node.files.daemon.TaskMount;
 import dev.mosey.node.files.wire.Outcome;
+import dev.mosey.node.host.workload.Leftovers;
 import dev.mosey.node.host.workload.MountedFiles;
 import dev.mosey.node.host.workload.WorkloadEvent;
+import dev.mosey.node.host.workload.WorkloadRequest;
+import dev.mosey.node.host.workload.WorkloadServices;
 import dev.mosey.node.stream.Attachment;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Exit;
 import java.util.function.Consumer;
 
@@ -21,9 +25,16 @@ final class ResultCollector {
   /** Null unless the command runs in a mount of its home's files. */
   private final MountedFiles mountedFiles;
 
+  /** Null unless the command is live. */
+  private final Leftovers leftovers;
+
+  private final NodeName host;
+
   private volatile boolean isKilled;
 
   ResultCollector(
+      WorkloadRequest request,
+      WorkloadServices services,
       CommandStreams streams,
       Consumer<WorkloadEvent> events,
       WorkDirectory workDirectory,
@@ -32,10 +43,12 @@ final class ResultCollector {
     this.events = events;
     this.workDirectory = workDirectory;
     this.mountedFiles = mountedFiles;
+    this.leftovers = request.spec().movesAsItIs() ? services.files().leftoversOf(request) : null;
+    this.host = services.node();
   }
 
   boolean hasFiles() {
-    return workDirectory != null || mountedFiles != null;
+    return workDirectory != null || mountedFiles != null || leftovers != null;
   }
 
   void recordKill() {
@@ -54,7 +67,11 @@ final class ResultCollector {
         workDirectory == null
             ? new WorkDirectory.Results(exit, /* files= */ null)
             : workDirectory.collectResults(exit);
-    events.accept(new WorkloadEvent.Exited(results.exit(), cpuMillis, unprompted, results.files()));
+    String note =
+        leftovers == null ? null : leftovers.keep().map(text -> text + " on " + host).orElse(null);
+    events.accept(
+        new WorkloadEvent.Exited(
+            results.exit().withNote(note), cpuMillis, unprompted, results.files()));
   }
 
   /** Reports that writes were lost. A task killed by its host is reported as exited instead. */

@@ -4,7 +4,9 @@ import dev.mosey.node.files.daemon.Resumption;
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.workload.EarlierUsage;
 import dev.mosey.node.host.workload.ErrorMessages;
+import dev.mosey.node.host.workload.Leftovers;
 import dev.mosey.node.host.workload.LiveTools;
+import dev.mosey.node.host.workload.LiveVariables;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadRequest;
 import dev.mosey.node.host.workload.WorkloadServices;
@@ -35,6 +37,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Checkpoints an unmodified command with CRIU. The command runs under {@code mosd-live} (see {@code
@@ -62,19 +65,6 @@ public final class CriuCheckpointer extends Checkpointer {
   /** Smaller images are not used as a base, because sending them is as fast as comparing them. */
   private static final long BASE_BYTES_MIN = 8 << 20;
 
-  /**
-   * Keeps common libraries from using what cannot be checkpointed, without changing their results:
-   * io_uring in libuv (Julia, Node.js), and a helper daemon and the network transports in Open MPI.
-   */
-  private static final Map<String, String> ENVIRONMENT_DEFAULTS =
-      Map.of(
-          "UV_USE_IO_URING",
-          "0",
-          "OMPI_MCA_ess_singleton_isolated",
-          "1",
-          "OMPI_MCA_btl",
-          "^tcp,ofi,usnic,openib,uct");
-
   /** The progress of the latest spawn, as {@code mosd-live} reports it. */
   private enum Phase {
     /** The program is being started or restored, or runs without support for checkpoints. */
@@ -86,6 +76,7 @@ public final class CriuCheckpointer extends Checkpointer {
 
   private final LiveTools tools;
   private final CheckpointCycle cycle;
+  private final Leftovers leftovers;
   private final DirectorySize privateFiles;
 
   /** Migrates with the program, which sees it under the same path on every node. */
@@ -157,7 +148,8 @@ public final class CriuCheckpointer extends Checkpointer {
         isDetached ? services.settings().java().pace(request.spec()) : new CheckpointPace(0, 0);
     this.cycle = new CheckpointCycle(pace);
     this.privateDirectory = request.privateDirectory();
-    this.privateFiles = new DirectorySize(privateDirectory, services.blockingExecutor());
+    this.leftovers = services.files().leftoversOf(request);
+    this.privateFiles = new DirectorySize(this::migratingDirectories, services.blockingExecutor());
     if (!request.devices().isEmpty()) {
       unsupportedReason =
           "the job has been assigned a device ("
@@ -167,6 +159,11 @@ public final class CriuCheckpointer extends Checkpointer {
     if (request.image() != null) {
       baseTakenAtMillis = request.image().wholeAtMillis();
     }
+  }
+
+  private Stream<Path> migratingDirectories() {
+    return Stream.concat(
+        Stream.of(privateDirectory), leftovers.temporaryDirectory(user()).stream());
   }
 
   @Override
@@ -184,6 +181,10 @@ public final class CriuCheckpointer extends Checkpointer {
     if (isStaged) {
       command.add("-h");
     }
+    if (request.spec().options().startsPlain()) {
+      command.addAll(List.of("-n", services.node().value()));
+    }
+    command.addAll(List.of("-l", request.visiblePath(leftovers.list()).toString()));
     if (request.spec().exports() != null) {
       request.spec().exports().directories().forEach(path -> command.addAll(List.of("-x", path)));
     }
@@ -207,7 +208,7 @@ public final class CriuCheckpointer extends Checkpointer {
 
   @Override
   public void addEnvironmentDefaults(Map<String, String> environment) {
-    ENVIRONMENT_DEFAULTS.forEach(environment::putIfAbsent);
+    LiveVariables.addDefaults(environment, request.spec());
   }
 
   @Override
@@ -268,7 +269,7 @@ public final class CriuCheckpointer extends Checkpointer {
   public void prepareDirectory(Blob image) throws IOException {
     if (image == null) {
       super.prepareDirectory(/* image= */ null);
-      users().callAs(user(), () -> Files.createDirectories(privateDirectory.resolve("tmp")));
+      users().callAs(user(), () -> Files.createDirectories(privateDirectory));
     } else {
       // The private directory is restored from the image.
       users().runAs(user(), () -> Trees.delete(privateDirectory));
@@ -524,7 +525,8 @@ public final class CriuCheckpointer extends Checkpointer {
     }
   }
 
-  private static void sendCommand(KeeperWorkload workload, String command) {
+  /** Sends a line to {@code mosd-live}. The caller holds the workload's lock. */
+  public static void sendCommand(KeeperWorkload workload, String command) {
     byte[] line = (command + "\n").getBytes(StandardCharsets.US_ASCII);
     if (workload.inputCapacity(WorkloadStream.CONTROL) >= line.length) {
       workload.write(WorkloadStream.CONTROL, line);

@@ -7,17 +7,18 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Measures a directory in the background, for a caller that polls and must not block. */
+/** Measures directories in the background, for a caller that polls and must not block. */
 final class DirectorySize {
-  private final Path directory;
+  private final Supplier<Stream<Path>> directories;
   private final Executor blockingExecutor;
   private CompletableFuture<Long> measurement;
   private long bytes;
 
-  DirectorySize(Path directory, Executor blockingExecutor) {
-    this.directory = directory;
+  DirectorySize(Supplier<Stream<Path>> directories, Executor blockingExecutor) {
+    this.directories = directories;
     this.blockingExecutor = blockingExecutor;
   }
 
@@ -29,7 +30,9 @@ final class DirectorySize {
   /** Starts a measurement unless one is running. Returns true if one has just finished. */
   boolean refresh() {
     if (measurement == null) {
-      measurement = CompletableFuture.supplyAsync(this::measure, blockingExecutor);
+      measurement =
+          CompletableFuture.supplyAsync(
+              () -> directories.get().mapToLong(DirectorySize::measure).sum(), blockingExecutor);
     }
     if (!measurement.isDone()) {
       return false;
@@ -39,7 +42,7 @@ final class DirectorySize {
     return true;
   }
 
-  private long measure() {
+  private static long measure(Path directory) {
     LongAdder total = new LongAdder();
     try (Stream<Path> files =
         Files.find(directory, Integer.MAX_VALUE, (_, attributes) -> attributes.isRegularFile())) {

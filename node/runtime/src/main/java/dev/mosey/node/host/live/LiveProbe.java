@@ -54,7 +54,10 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
 
   /** Returns the properties that determine which images this machine can restore. */
   public MachineCompatibility compatibility() {
-    return CompatibilityProbe.localMachine().withCriu(criuVersion).withXsaveBytes(xsaveBytes);
+    return CompatibilityProbe.localMachine()
+        .withCriu(criuVersion)
+        .withXsaveBytes(xsaveBytes)
+        .withImageVersion(MachineCompatibility.IMAGE_VERSION);
   }
 
   /** Returns true if live migration works on this machine. */

@@ -147,8 +147,13 @@ public final class GuestFiles {
     users.makeDirectory(request.spec().user(), request.directory());
   }
 
-  /** Deletes the directory recursively, and only logs a failure. */
+  public Leftovers leftoversOf(WorkloadRequest request) {
+    return new Leftovers(users, request.directory());
+  }
+
+  /** Deletes the directory recursively, with any {@link Leftovers}, and only logs a failure. */
   public void delete(Path directory) {
+    new Leftovers(users, directory).delete();
     try {
       users.deleteDirectory(directory);
     } catch (IOException e) {

@@ -34,6 +34,7 @@ public final class TaskEnvironment {
     if (spec.attached() == null || spec.attached().beside() == null) {
       ThreadVariables.removeDefaults(variables);
     }
+    LiveVariables.removeInherited(variables);
     variables.putAll(spec.taskVariables());
     if (spec.options().setsThreads()) {
       variables.putAll(ThreadVariables.defaults(variables, threadCount(spec)));

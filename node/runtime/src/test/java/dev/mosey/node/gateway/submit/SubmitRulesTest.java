@@ -7,6 +7,7 @@ import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.spec.SpecFields;
 import dev.mosey.policy.eligibility.LiveDefault;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.SubmitRequest;
@@ -311,5 +312,24 @@ class SubmitRulesTest {
             spec, NodeName.of("beta"), Resources.of(4, 0), Set.of(), /* hasImage= */ false);
     assertThat(onHost.move()).isEqualTo(MoveMode.NEVER);
     assertThat(onHost.options().liveObstacle()).startsWith("beta does not support live migration");
+  }
+
+  @Test
+  void onlyJobThatStartsPlainNeedsNodesWithTheCurrentImageVersion() {
+    JobSpec explicit = toSpec("{'command':['x'],'cwd':'/','move':'live'}");
+    JobSpec plain =
+        LiveDefault.atSubmission(
+            toSpec("{'command':['x'],'cwd':'/'}"), /* usesLocalFiles= */ false);
+    MachineCompatibility released =
+        MachineCompatibility.of(Set.of("avx2"), "debian-glibc-2.36", "abc").withXsaveBytes(832);
+    MachineCompatibility current =
+        MachineCompatibility.fromResources(
+            Resources.of(
+                released.withImageVersion(MachineCompatibility.IMAGE_VERSION).toResources()));
+    MachineCompatibility image = MachineCompatibility.ofImage(current.forJob(plain).format());
+
+    assertThat(image.findIncompatibility("beta", current)).isNull();
+    assertThat(image.findIncompatibility("beta", released)).contains("older Mosey");
+    assertThat(current.forJob(explicit).format()).isEqualTo(released.format());
   }
 }

@@ -1,0 +1,308 @@
+package dev.mosey.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.keeper.OrphanSweep;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks that a job shares its host's processes and scratch directories until it migrates. */
+class PlainJobIT {
+  private static final String MAPS_COUNTER =
+      """
+      import mmap
+      fd = os.open("/dev/shm/counter", os.O_RDWR | os.O_CREAT, 0o600); os.ftruncate(fd, 1)
+      counter = mmap.mmap(fd, 1); counter[0] += 1
+      """;
+
+  private final LiveProcess job = new LiveProcess().plain();
+
+  @AfterEach
+  void stop() {
+    job.close();
+  }
+
+  private String on(String machine, String command) {
+    return job.runOn(machine, command).ok().out();
+  }
+
+  /** Lists what is in a machine's scratch directories, apart from the testbed and CRIU's cache. */
+  private String scratchFiles(String machine) {
+    return on(
+        machine,
+        "find /tmp/mosey-task-* /tmp/mosey-migrated-* /dev/shm/* 2>/dev/null"
+            + " | sed '/^.dev.shm.mosey-/d'");
+  }
+
+  @Test
+  void seesAndLeavesWhatDirectRunWould() throws IOException {
+    on("alpha", "echo staged >/dev/shm/in; sleep 300 >/dev/null 2>&1 & echo $! >neighbor");
+    job.start(
+        """
+        f=$(mktemp); echo early >$f; echo $f >name; echo $$ >pid
+        ready; cat /dev/shm/in; kill -0 $(cat neighbor) && echo alive
+        echo result >/dev/shm/out; pgrep -fc only-this-script-has-this-word
+        """);
+
+    assertThat(on("alpha", "cat $(cat name) /proc/$(cat pid)/comm")).isEqualTo("early\nsh\n");
+    assertThat(job.checkpoint().finish()).isEqualTo("staged\nalive\n1\n");
+    assertThat(job.keepLeftovers()).isEmpty();
+    assertThat(on("alpha", "cat /dev/shm/out $(cat name)")).isEqualTo("result\nearly\n");
+  }
+
+  @Test
+  void takesItsProcessesAndFilesAlongAndLeavesOthersAlone() throws IOException {
+    on("alpha", "sleep 300 >/dev/null 2>&1 & echo $! >neighbor");
+    job.start(
+        """
+        (sleep 300 & echo $! >$TMPDIR/p); (setsid sleep 300 & echo $! >>$TMPDIR/p)
+        list() { ps -o pid=,ppid=,pgid=,sid= -p $$,$(paste -sd, $TMPDIR/p) | xargs; }
+        until [ $(pgrep -c -s $(tail -1 $TMPDIR/p)) = 1 ]; do :; done
+        list >before; ready; list | diff before - && echo same
+        kill $(cat $TMPDIR/p); rm $TMPDIR/p
+        """);
+
+    assertThat(job.checkpoint().migrate("beta").migrate("gamma").finish()).isEqualTo("same\n");
+    assertThat(job.keepLeftovers()).isEmpty();
+    assertThat(on("alpha", "ps -o state= -p $(cat neighbor)")).isEqualTo("S\n");
+    assertThat(TestMachines.NODES).map(this::scratchFiles).containsOnly("");
+  }
+
+  @Test
+  void hasItsOwnScratchDirectoriesAfterMigrationAndKeepsTheirFiles() throws IOException {
+    job.start(
+        """
+        echo $$ >pid; echo ready; until [ -e arrived ]; do sleep 0.02; done
+        echo mine >/tmp/s.$$; echo result >/dev/shm/out; echo written
+        until [ -e go ]; do sleep 0.02; done; cat /tmp/s.$$
+        """);
+    job.migrate("beta");
+    on("beta", "touch arrived");
+    job.awaitOutput("written\n");
+    on("beta", "echo other >/tmp/s.$(cat pid)");
+    on("alpha", "echo other >/tmp/s.$(cat pid)");
+
+    assertThat(job.migrate("alpha").finish()).isEqualTo("written\nmine\n");
+    String note = job.keepLeftovers().strip();
+    assertThat(note).contains("and 1 more");
+    String directory = note.substring(note.lastIndexOf(' ') + 1);
+    assertThat(on("alpha", "cd " + directory + "; cat tmp/* shm/*")).isEqualTo("mine\nresult\n");
+  }
+
+  @Test
+  void resumesAmongItsHostsFilesAfterFreezeOrCrash() throws IOException {
+    job.start(
+        "echo one >/tmp/x.$$; echo two >$TMPDIR/t; (py '"
+            + MAPS_COUNTER
+            + "ready(); print(counter[0])'); cat $TMPDIR/t; mv /tmp/x.$$ /tmp/result");
+    job.migrate("alpha").checkpoint().powerOff("alpha");
+    on("alpha", "printf x >/dev/shm/counter; echo later | tee /tmp/mosey-task-*/tmp/t");
+
+    assertThat(job.restore("alpha")).isEqualTo("up");
+    assertThat(job.finish()).isEqualTo("1\ntwo\n");
+    assertThat(on("alpha", "cat /tmp/result")).isEqualTo("one\n");
+  }
+
+  @Test
+  void doesNotReplaceSegmentThatAnotherProgramCreatedDuringFreeze() throws IOException {
+    job.start("py '" + MAPS_COUNTER + "ready()'").checkpointAndExit();
+    on("alpha", "echo other >/dev/shm/counter");
+
+    assertThat(job.restore("alpha")).startsWith("lost").contains("/dev/shm/counter");
+    job.deleteLeftovers();
+    assertThat(on("alpha", "cat /dev/shm/counter")).isEqualTo("other\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"fork", "spawn", "forkserver"})
+  void migratesPoolWithSharedMemory(String method) throws IOException {
+    job.start(
+        """
+        py '
+        import multiprocessing, multiprocessing.shared_memory as shm
+        context = multiprocessing.get_context("%s")
+        value, block = context.Value("i", 7), shm.SharedMemory(create=True, size=1)
+        block.buf[0] = 9
+        with context.Pool(2) as pool:
+            pool.map(time.sleep, [0.3, 0.3], 1); ready()
+            reopened = shm.SharedMemory(block.name)
+            print(pool.map(abs, [-1, -2]), value.value, reopened.buf[0])
+        block.unlink()'
+        """
+            .formatted(method));
+
+    assertThat(job.checkpoint().migrate("beta").migrate("gamma").finish())
+        .isEqualTo("[1, 2] 7 9\n");
+    assertThat(job.keepLeftovers()).isEmpty();
+    assertThat(TestMachines.NODES).map(this::scratchFiles).containsOnly("");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"true", "rm /dev/shm/counter"})
+  void refusesCheckpointWhileAnotherProgramSharesItsMemory(String command) throws IOException {
+    job.start("py '" + MAPS_COUNTER + "ready(); print(counter[0])'");
+    on("alpha", "exec 9<>/dev/shm/counter; sleep 300 >/dev/null 2>&1 & echo $! >other; " + command);
+
+    assertThat(job.sendCommand("keep"))
+        .startsWith("unable")
+        .contains("/dev/shm/counter", on("alpha", "cat other").strip());
+    on(
+        "alpha",
+        "p=$(cat other); printf A 1<>/proc/$p/fd/9; kill $p; while [ -e /proc/$p/fd/9 ]; do :;"
+            + " done");
+    assertThat(job.migrate("beta").finish()).isEqualTo("65\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          echo x >/tmp/x.$$; ready                         | /tmp/x.
+          echo x >/dev/shm/x.$$; ready                     | /dev/shm/x.
+          cd /tmp; echo x >relative; echo ready; sleep 300 | /tmp/relative
+          echo x >$SCRATCH/state; ready                    | /var/tmp/shared/state
+          i=7; sh -c "echo >$SCRATCH/part$i"; ready        | /var/tmp/shared/part7
+          ready; cat /dev/shm/index                        | /dev/shm/index
+          ready; cat /tmp/inputs/one                       | /tmp/inputs/one
+          exec 5<>/dev/shm/index; ready                    | /dev/shm/index
+          ready; : shm_open /index                         | /dev/shm/index
+          """)
+  void staysWithLocalFilesThatItUses(String script, String file) throws IOException {
+    stageInputs("alpha");
+    job.withEnvironment("SCRATCH", "/var/tmp/shared").start(script).checkpointAndExit();
+
+    assertThat(job.restore("beta")).startsWith("lost").contains(file);
+    job.deleteLeftovers();
+    assertThat(scratchFiles("beta")).isEmpty();
+    assertThat(job.restore("alpha")).isEqualTo("up");
+  }
+
+  /** The pause makes the files older than the job, even on the kernel's coarse clock. */
+  private void stageInputs(String machine) {
+    on(
+        machine,
+        "mkdir /tmp/inputs /var/tmp/shared; echo in | tee /dev/shm/index /tmp/inputs/one; sleep"
+            + " 0.05");
+  }
+
+  @Test
+  void seesInputsThatAreStagedOnEveryNode() throws IOException {
+    TestMachines.NODES.forEach(this::stageInputs);
+    job.start("exec 5</tmp/inputs/one; ready; cat /dev/shm/index - <&5");
+
+    assertThat(job.migrate("beta").migrate("gamma").finish()).isEqualTo("in\nin\n");
+    assertThat(job.keepLeftovers()).isEmpty();
+    assertThat(on("beta", "cat /dev/shm/index /tmp/inputs/one")).isEqualTo("in\nin\n");
+    assertThat(on("gamma", "cat /dev/shm/index /tmp/inputs/one")).isEqualTo("in\nin\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void neighborsFilesInInheritedDirectoriesDoNotKeepIt(boolean isPlain) throws IOException {
+    on("alpha", "mkdir -p /tmp/session/dconf /var/tmp/shared; echo bus >/tmp/session/bus");
+    (isPlain ? job : job.sandboxed())
+        .withEnvironment("XDG_RUNTIME_DIR", "/tmp/session")
+        .withEnvironment("TMPDIR", "/tmp/user/1000")
+        .withEnvironment("SCRATCH", "/var/tmp/shared")
+        .start(
+            """
+            cp $XDG_RUNTIME_DIR/bus $XDG_RUNTIME_DIR/own; (py 'ready()')
+            cat $XDG_RUNTIME_DIR/own; mkdir $XDG_RUNTIME_DIR/dconf; dirname $(mktemp)
+            """);
+    on(
+        "alpha",
+        "for d in /tmp/session /tmp/user/1000 /var/tmp/shared /dev/shm /tmp; do"
+            + " mktemp -p $d; touch $d/data $d/scratch.$$; done");
+
+    assertThat(job.migrate("beta").finish()).isEqualTo("bus\n/tmp/user/1000\n");
+  }
+
+  @Test
+  void refusesCheckpointWithSystemVObjectOfChildThatHasExited() throws IOException {
+    job.start("id=$(ipcmk -M 4096 | tr -dc 0-9); ready; ipcrm -m $id");
+
+    assertThat(job.sendCommand("save")).startsWith("unable").contains("System V", "ipcrm -m");
+    job.finish();
+  }
+
+  @Test
+  void ignoresSystemVObjectsOfOtherPrograms() throws IOException {
+    job.start("ready; echo finished");
+    on(
+        "alpha",
+        "perl -e 'shmget 0, 4096, 0600; mkdir q(made); sleep 300' >/dev/null 2>&1 & until [ -e made"
+            + " ]; do sleep 0.02; done");
+
+    assertThat(job.migrate("beta").finish()).isEqualTo("finished\n");
+  }
+
+  @Test
+  void abandonedAttemptLeavesNothingBehind() throws IOException {
+    job.start("mkdir -p $TMPDIR/a/b; chmod 0 $TMPDIR/a; py '" + MAPS_COUNTER + "ready()'");
+    assertThat(job.sendCommand("hold\nsave")).isEqualTo("held");
+    job.powerOff("alpha");
+    assertThat(scratchFiles("alpha")).contains("/dev/shm/counter", "/tmp/a");
+
+    job.deleteLeftovers();
+    assertThat(scratchFiles("alpha")).isEmpty();
+  }
+
+  @Test
+  void signalReachesProgramRatherThanOrphanAfterMigration() throws IOException {
+    job.start("trap 'echo caught' USR1; (setsid sleep 300 &); (trap '' USR1; ready) & wait; wait");
+    job.migrate("beta");
+    on("beta", "kill -USR1 " + job.handle().pid());
+
+    job.awaitOutput("caught\n");
+  }
+
+  @Test
+  void nextDaemonFindsProcessesThatOutliveTheSupervisor() throws IOException {
+    String fence = UUID.randomUUID().toString();
+    job.withEnvironment(OrphanSweep.FENCE_VARIABLE, fence).start("sleep 300 & ready; echo $!");
+    long orphan = Long.parseLong(job.finish().strip());
+
+    assertThat(OrphanSweep.sweep(fence).found()).map(OrphanSweep.Survivor::pid).contains(orphan);
+  }
+
+  @Test
+  void nextDaemonSparesJobThatHasMigratedToAnotherNodeOfItsMachine() throws IOException {
+    String fence = UUID.randomUUID().toString();
+    job.withEnvironment(OrphanSweep.FENCE_VARIABLE, fence).start("ready; echo finished");
+    job.withEnvironment(OrphanSweep.FENCE_VARIABLE, "beta").migrate("beta");
+
+    assertThat(OrphanSweep.sweep(fence).found()).isEmpty();
+    assertThat(job.finish()).isEqualTo("finished\n");
+  }
+
+  @Test
+  void sandboxNotesDiscardedFiles() throws IOException {
+    job.sandboxed().start("mktemp >/dev/null; ready; echo result >/dev/shm/out").finish();
+
+    assertThat(job.keepLeftovers()).startsWith("discarded /dev/shm/out,");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void tasksWithOwnPidsCountFarApart(boolean migrates) throws IOException {
+    List<Integer> pids = new ArrayList<>();
+    for (String task : List.of("1", "2")) {
+      on("alpha", "rm -f go; : >../output");
+      (migrates ? job : job.sandboxed())
+          .withEnvironment("MOSEY_JOB", "alpha.1")
+          .withEnvironment("MOSEY_TASK", task)
+          .start("ready; sh -c 'echo $$'; true");
+      pids.add(Integer.parseInt((migrates ? job.migrate("beta") : job).finish().strip()));
+    }
+
+    assertThat(Math.abs(pids.get(0) - pids.get(1))).isGreaterThan(5_000);
+  }
+}

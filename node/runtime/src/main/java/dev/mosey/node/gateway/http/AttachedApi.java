@@ -201,7 +201,7 @@ public final class AttachedApi {
           continue;
         }
         boolean isFinished = isFinished(job);
-        if (job.host() != null) {
+        if (job.host() != null && !isLostWithHost(job)) {
           NodeName host = NodeName.of(job.host());
           long waitMillis = isFinished ? 0 : HOST_WAIT_MILLIS;
           if (streams.streamOutput(
@@ -268,7 +268,7 @@ public final class AttachedApi {
   private void relayInput(ProcessId id, InputStream in) throws IOException, InterruptedException {
     while (true) {
       JobView job = locateTask(id, null, node -> streams.streamInput(node, id, 0, in));
-      if (job == null) {
+      if (job == null || isLostWithHost(job)) {
         return;
       }
       boolean isFinished = isFinished(job);
@@ -358,6 +358,17 @@ public final class AttachedApi {
     } finally {
       placements.remove(id, placement);
     }
+  }
+
+  /**
+   * True if the job has ended without a status from its host, which is gone. After an exit that the
+   * host has reported, the client keeps waiting for it, because it has the rest of the output.
+   */
+  private boolean isLostWithHost(JobView job) {
+    return isFinished(job)
+        && (job.exit() == null || (job.exit().code() == null && job.exit().signal() == null))
+        && job.host() != null
+        && !reachableNodes.get().contains(NodeName.of(job.host()));
   }
 
   private static boolean isRunning(JobView job) {

@@ -8,12 +8,13 @@ import java.nio.file.Path;
  * Identifies the pipes that are a client's standard streams. A host on the same machine connects
  * the program directly to them, as a shell would, which avoids forwarding the data.
  *
- * @param machine the client's boot id and pid namespace
+ * @param machine the client's boot id and pid namespace, or null if the pipes must not be opened
  * @param pid the client's process id
  * @param in the kernel's name for the client's stdin, such as {@code pipe:[123]}, or null if it is
  *     not a pipe
  * @param out the equivalent for stdout
- * @param err the equivalent for stderr
+ * @param err the equivalent for stderr. If it equals {@code out}, the program gets one pipe for
+ *     both streams on any host. The two may then also name another kind of file.
  */
 public record Pipes(String machine, long pid, String in, String out, String err) {
   private static final String PIPE_PREFIX = "pipe:[";
@@ -25,6 +26,11 @@ public record Pipes(String machine, long pid, String in, String out, String err)
     String err = pipeName(pid, 2);
     String machine = in == null && out == null && err == null ? null : localMachineId();
     return machine == null ? null : new Pipes(machine, pid, in, out, err);
+  }
+
+  /** True if the client's stdout and stderr are one file, as after {@code 2>&1}. */
+  public boolean sharesOutput() {
+    return out != null && out.equals(err);
   }
 
   /** Returns the local path of the client's stdin pipe, or null if it is not accessible. */

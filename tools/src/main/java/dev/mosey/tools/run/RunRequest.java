@@ -21,6 +21,8 @@ import dev.mosey.tools.submit.SubmitCommand;
 import dev.mosey.tools.submit.SubmitOptions;
 import dev.mosey.tools.submit.SystemOption;
 import dev.mosey.tools.submit.WorkingDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,9 +134,7 @@ final class RunRequest {
     boolean needsDevice =
         arguments.has(SubmitOptions.NEED) || arguments.has(SubmitOptions.GPU_TYPE);
     JsonValue.Members attached = new JsonValue.Members().put("now", !queued && !needsDevice);
-    attached
-        .put("terminal", terminal)
-        .put("pipes", terminal == null && !isMigratable ? pipes() : null);
+    attached.put("terminal", terminal).put("pipes", terminal == null ? pipes(isMigratable) : null);
     attached.put("kept", arguments.has(KEEP) ? true : null).put("beside", targetTaskId);
     body.put("attached", attached);
     return body;
@@ -202,21 +202,39 @@ final class RunRequest {
   }
 
   /**
-   * Describes the caller's pipes for direct use, or returns null if this process must relay the
-   * streams.
+   * Describes the caller's pipes for direct use, and whether its stdout and stderr are one file.
+   * Returns null if there is neither.
    */
-  private JsonValue.Members pipes() {
-    Pipes pipes = Pipes.of(context.caller().signals().pid());
-    // A client that reattaches to a detached program could not use the first client's pipes.
-    if (pipes == null || arguments.has(DETACH) || arguments.has(COMMAND_FILE)) {
+  private JsonValue.Members pipes(boolean isMigratable) {
+    // A client that reattaches to a detached program has other streams than the first client.
+    if (arguments.has(DETACH)) {
       return null;
     }
-    return new JsonValue.Members()
-        .put("machine", pipes.machine())
-        .put("pid", pipes.pid())
-        .put("in", arguments.has(NO_STDIN) ? null : pipes.in())
-        .put("out", pipes.out())
-        .put("err", pipes.err());
+    long pid = context.caller().signals().pid();
+    Pipes pipes = isMigratable || arguments.has(COMMAND_FILE) ? null : Pipes.of(pid);
+    JsonValue.Members description = new JsonValue.Members().put("pid", pid);
+    if (pipes != null) {
+      description
+          .put("machine", pipes.machine())
+          .put("in", arguments.has(NO_STDIN) ? null : pipes.in())
+          .put("out", pipes.out())
+          .put("err", pipes.err());
+    }
+    if ((pipes == null || !pipes.sharesOutput()) && sharesOutput(pid)) {
+      return description.put("out", "stdout").put("err", "stdout");
+    }
+    return pipes == null ? null : description;
+  }
+
+  /** Ignores /dev/null, because a read-only copy of it stands in for a closed stdout. */
+  private static boolean sharesOutput(long pid) {
+    Path stdout = Path.of("/proc/" + pid + "/fd/1");
+    try {
+      return Files.isSameFile(stdout, stdout.resolveSibling("2"))
+          && !Files.isSameFile(stdout, Path.of("/dev/null"));
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private List<String> effectiveCommand(List<String> command) {

@@ -26,7 +26,7 @@ final class FrontPipes {
 
   /** A pipe that also carries stderr is left to the front end, which keeps the two in order. */
   Optional<OutputStream> openStdout(Pipes pipes) {
-    Path path = pipes.out() == null || pipes.out().equals(pipes.err()) ? null : pipes.pathOut();
+    Path path = pipes.sharesOutput() ? null : pipes.pathOut();
     return open(path, StandardOpenOption.WRITE).map(Channels::newOutputStream);
   }
 

@@ -72,6 +72,10 @@ final class CommandStreams {
     } else {
       builder.terminal(terminal.rows(), terminal.columns(), terminal.stderrApart());
     }
+    if (attached.pipes() != null && attached.pipes().sharesOutput() && !attached.goesHomeToo()) {
+      // Only a single pipe keeps the order of the writes. The keeper sets up stdout first.
+      environment.putIfAbsent(WorkloadSpec.STDERR, "/proc/self/fd/1");
+    }
     builder.outputCreditBytes(attachments.windowBytes());
   }
 

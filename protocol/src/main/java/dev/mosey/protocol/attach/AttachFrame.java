@@ -3,6 +3,7 @@ package dev.mosey.protocol.attach;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 
 /**
  * A frame exchanged between an attached program and its client. It consists of the kind (8 bits), a
@@ -53,13 +54,19 @@ public record AttachFrame(int kind, long number, byte[] bytes) {
   /** To the client: the program blocks once this many bytes of output are unacknowledged. */
   public static final int OUTPUT_WINDOW = 8;
 
+  /**
+   * To the client: the {@link #signalId} of the last signal that the host has accepted, or 0. A
+   * host that supports this sends it before a connection's first {@link #INPUT_TAKEN}.
+   */
+  public static final int SIGNAL_TAKEN = 9;
+
   /** To the program: stdin data starting at the offset. */
   public static final int STDIN = 16;
 
   /** To the program: stdin reaches EOF at the offset. */
   public static final int STDIN_END = 17;
 
-  /** To the program: the signal with this number. */
+  /** To the program: the signal with this number. The optional payload is its {@link #signalId}. */
   public static final int SIGNAL = 18;
 
   /** To the host: acknowledges stdout up to the offset. */
@@ -83,6 +90,9 @@ public record AttachFrame(int kind, long number, byte[] bytes) {
   /** To the program: the reader of stdout (1) or stderr (2) has closed its end. */
   public static final int UNREAD = 24;
 
+  /** In a {@link WindowedTunnel}: the sender has no more data. */
+  public static final int HALF_CLOSED = 25;
+
   /** The maximum payload size. */
   public static final int BYTES_MAX = 64 * 1024;
 
@@ -97,6 +107,24 @@ public record AttachFrame(int kind, long number, byte[] bytes) {
   /** Creates a frame without a payload. */
   public static AttachFrame of(int kind, long number) {
     return new AttachFrame(kind, number, EMPTY_PAYLOAD);
+  }
+
+  /** Creates a {@link #SIGNAL} frame that can be resent without being delivered twice. */
+  public static AttachFrame signal(int number, long id) {
+    return new AttachFrame(SIGNAL, number, ByteBuffer.allocate(Long.BYTES).putLong(id).array());
+  }
+
+  /**
+   * Returns a signal's ID, or 0 if it has none. The upper half identifies the client, and the lower
+   * half counts its signals.
+   */
+  public long signalId() {
+    return bytes.length == Long.BYTES ? ByteBuffer.wrap(bytes).getLong() : 0;
+  }
+
+  /** True if this signal has the given ID, or is an earlier signal of the same client. */
+  public boolean isSignalUpTo(long id) {
+    return id != 0 && signalId() >> Integer.SIZE == id >> Integer.SIZE && signalId() <= id;
   }
 
   /** Sends a slice of an array as one frame, in a single write. */

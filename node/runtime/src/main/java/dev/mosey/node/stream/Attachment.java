@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 /**
  * The host's side of an attached program's streams. Output is retained until the client
  * acknowledges it, so a reconnecting client misses nothing. A program that outpaces its client runs
- * out of credit and blocks. Duplicate input is dropped.
+ * out of credit and blocks. Duplicate input and signals are dropped.
  *
  * <p>If the client stays disconnected beyond the timeout, the program gets SIGHUP. Its output is
  * then discarded, because an exit is reported only after all output has been consumed. A client
@@ -70,7 +70,7 @@ public final class Attachment {
    *
    * @param clientTimeoutMillis how long a program keeps running without a client
    * @param graceMillis how long a program may take to exit after SIGHUP
-   * @param retentionMillis how long an exit status is retained for the client
+   * @param retentionMillis how long an exit status is retained without a client
    * @param keepaliveMillis the interval between keepalive frames
    */
   record Timeouts(
@@ -115,6 +115,7 @@ public final class Attachment {
   private State state = State.OPEN;
   private long nextSequence;
   private long stopCount;
+  private long lastSignalId;
 
   /** Null unless a client is receiving the output. */
   private OutputCursor currentCursor;
@@ -161,6 +162,7 @@ public final class Attachment {
     endOffsets[1] = saved.stderr();
     stdin.restore(saved);
     stopCount = saved.stops();
+    lastSignalId = saved.lastSignalId();
     isDetached = saved.detached();
     isOutputDiscarded = saved.unread();
     exit = saved.exit();
@@ -191,7 +193,8 @@ public final class Attachment {
         stopCount,
         isDetached,
         isOutputDiscarded,
-        exit);
+        exit,
+        lastSignalId);
   }
 
   /** Buffers output that the program wrote to stream 1 (stdout) or 2 (stderr). */
@@ -270,11 +273,24 @@ public final class Attachment {
           sentHangup = true;
         }
       }
-      awaitClient(timeouts.retentionMillis(), () -> isExitSent && outputChunks.isEmpty());
+      awaitExitDelivered();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     close();
+  }
+
+  /** A connected client may take any time to read the last output, for example into a pager. */
+  private void awaitExitDelivered() throws InterruptedException {
+    BooleanSupplier isDelivered = () -> isExitSent && outputChunks.isEmpty();
+    while (isOpen() && !isDelivered.getAsBoolean()) {
+      if (clientCount > 0) {
+        wait();
+      } else if (awaitClient(
+          timeouts.retentionMillis(), () -> clientCount > 0 || isDelivered.getAsBoolean())) {
+        return;
+      }
+    }
   }
 
   /** Discards all buffered and future output, because the client will not return. */
@@ -376,7 +392,7 @@ public final class Attachment {
     if (!cursor.equals(currentCursor) || !isOpen()) {
       return false;
     }
-    cursor.collect(outputChunks, stdin.deliveredBytes(), stopCount, exit);
+    cursor.collect(outputChunks, stdin.deliveredBytes(), lastSignalId, stopCount, exit);
     return true;
   }
 
@@ -423,11 +439,7 @@ public final class Attachment {
     switch (frame.kind()) {
       case AttachFrame.STDIN -> stdin.receive(frame.number(), frame.bytes());
       case AttachFrame.STDIN_END -> stdin.receiveEof(frame.number());
-      case AttachFrame.SIGNAL -> {
-        if (frame.number() >= 1 && frame.number() <= 64 && exit == null) {
-          program.signal((int) frame.number());
-        }
-      }
+      case AttachFrame.SIGNAL -> onSignal(frame);
       case AttachFrame.WINDOW -> {
         int rows = (int) (frame.number() >> 16) & 0xffff;
         program.resize(rows, (int) frame.number() & 0xffff);
@@ -446,6 +458,19 @@ public final class Attachment {
       default -> {
         // A keepalive, or a frame type of a newer version.
       }
+    }
+  }
+
+  private void onSignal(AttachFrame frame) {
+    if (frame.isSignalUpTo(lastSignalId)) {
+      return;
+    }
+    if (frame.number() >= 1 && frame.number() <= 64 && exit == null) {
+      program.signal((int) frame.number());
+    }
+    if (frame.signalId() != 0) {
+      lastSignalId = frame.signalId();
+      onStateChanged();
     }
   }
 

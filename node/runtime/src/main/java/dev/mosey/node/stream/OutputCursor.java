@@ -36,6 +36,7 @@ final class OutputCursor {
   private long nextSequence;
   private long sentInputOffset = -1;
   private long sentStopCount;
+  private long sentSignalId = -1;
   private boolean hasExit;
   private long unsentOutputBytes;
   private long unreportedInputBytes;
@@ -90,6 +91,7 @@ final class OutputCursor {
   void collect(
       SortedMap<Long, StreamHandoverState.Chunk> chunks,
       long inputOffset,
+      long signalId,
       long stopCount,
       Exit exit) {
     if (due == Due.AT_KEEPALIVE) {
@@ -99,6 +101,10 @@ final class OutputCursor {
     isBulk = false;
     unsentOutputBytes = 0;
     unreportedInputBytes = 0;
+    if (signalId != sentSignalId) {
+      add(AttachFrame.SIGNAL_TAKEN, signalId);
+      sentSignalId = signalId;
+    }
     if (inputOffset != sentInputOffset) {
       add(AttachFrame.INPUT_TAKEN, inputOffset);
       sentInputOffset = inputOffset;

@@ -21,6 +21,7 @@ import java.util.List;
  * @param detached true if the program may keep running without a client
  * @param unread true if output is discarded because the client is gone
  * @param exit the exit status, or null
+ * @param lastSignalId the ID of the last signal accepted from a client, or 0
  */
 public record StreamHandoverState(
     ProcessId id,
@@ -36,7 +37,8 @@ public record StreamHandoverState(
     long stops,
     boolean detached,
     boolean unread,
-    Exit exit) {
+    Exit exit,
+    long lastSignalId) {
   /** Returns a copy for a restored program, whose new stdin pipe has not received EOF yet. */
   public StreamHandoverState withEofUndelivered() {
     return new StreamHandoverState(
@@ -53,7 +55,8 @@ public record StreamHandoverState(
         stops,
         detached,
         unread,
-        exit);
+        exit,
+        lastSignalId);
   }
 
   /**

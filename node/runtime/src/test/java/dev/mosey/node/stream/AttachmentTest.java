@@ -394,4 +394,41 @@ class AttachmentTest {
     assertThat(frames).contains(AttachFrame.of(AttachFrame.OUTPUT_WINDOW, 1 << 20));
     assertThat(frames.getLast().kind()).isEqualTo(AttachFrame.EXIT);
   }
+
+  @Test
+  void deliversResentSignalOnceAcrossHandover() throws Exception {
+    long firstClient = 9L << Integer.SIZE;
+    long secondClient = 5L << Integer.SIZE;
+    Attachment before = newAttachment(60_000);
+    before.handleFrame(AttachFrame.signal(10, firstClient + 1));
+    Attachment after =
+        restoreAfterHandover(List.of(before.handOver(ID))).adopt(ID, _ -> new RecordingProgram());
+    after.handleFrame(AttachFrame.signal(10, firstClient + 1));
+    after.handleFrame(AttachFrame.signal(12, firstClient + 2));
+    after.handleFrame(AttachFrame.signal(15, secondClient + 1));
+    after.onExited(Exit.code(0));
+
+    assertThat(calls).containsExactly("signal 10", "signal 12", "signal 15");
+    assertThat(follow(after, 0, 0))
+        .filteredOn(frame -> frame.kind() == AttachFrame.SIGNAL_TAKEN)
+        .map(AttachFrame::number)
+        .containsExactly(secondClient + 1);
+  }
+
+  @Test
+  void keepsLastOutputWhileClientIsConnected() throws Exception {
+    Attachment.Timeouts noRetention = new Attachment.Timeouts(60_000, 50, 0, 60_000);
+    Attachment attachment =
+        new Attachment(
+            new RecordingProgram(), noRetention, 1 << 20, () -> calls.add("closed"), () -> false);
+    attachment.onClientConnected();
+    attachment.onOutput(1, "last".getBytes(UTF_8));
+    attachment.onExited(Exit.code(0));
+    attachment.start();
+
+    assertThat(calls.poll(300, TimeUnit.MILLISECONDS)).isNull();
+    assertThat(text(follow(attachment, 0, 0), AttachFrame.STDOUT)).isEqualTo("last");
+    attachment.onClientDisconnected();
+    assertThat(nextCall()).isEqualTo("closed");
+  }
 }

@@ -18,6 +18,7 @@ import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.node.testcluster.Await;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.Problem;
+import dev.mosey.protocol.attach.AttachFrame;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
@@ -63,10 +64,14 @@ class AttachedApiTest {
                 return Behaviors.same();
               }));
 
+  private static final BlobFetcher UNREACHABLE =
+      new BlobFetcher(_ -> Optional.empty(), () -> null, null, StreamSettings.defaults());
+
   private final AtomicLong lastLookupNanos = new AtomicLong(System.nanoTime());
 
   @AfterAll
   static void stop() {
+    UNREACHABLE.close();
     KIT.shutdownTestKit();
   }
 
@@ -75,7 +80,7 @@ class AttachedApiTest {
   }
 
   private CompletableFuture<HttpResponse> requestOutput(
-      String jobId, int offset, Map<String, String> job) {
+      String jobId, int offset, Map<String, ?> job) {
     JobView jobView = Json.parse(Json.bytes(job), JobView.class);
     Attachments noAttachments = new Attachments(StreamSettings.defaults().attached());
     AttachedApi attachedApi =
@@ -86,7 +91,7 @@ class AttachedApiTest {
               lastLookupNanos.set(System.nanoTime());
               return CompletableFuture.completedFuture(Optional.of(jobView));
             },
-            new AttachedStreams(node -> true, noAttachments, null),
+            new AttachedStreams(NodeName.of("alpha")::equals, noAttachments, UNREACHABLE),
             List::of);
     attachedApi.register();
     String target = "/jobs/" + jobId + "/attached?stdout=" + offset + "&stderr=" + offset;
@@ -159,7 +164,8 @@ class AttachedApiTest {
             0,
             false,
             false,
-            new Exit(9, null, null));
+            new Exit(9, null, null),
+            0);
     Attachments localAttachments =
         new Attachments(StreamSettings.defaults().attached(), List.of(exitedState));
     List<String> contactedNodes = new CopyOnWriteArrayList<>();
@@ -189,5 +195,27 @@ class AttachedApiTest {
           .as("contacting a powered-off home would block the search")
           .containsExactly("beta");
     }
+  }
+
+  private ByteString readOutput(Map<String, ?> job) throws Exception {
+    return requestOutput("alpha.1", 0, job)
+        .thenCompose(response -> response.entity().toStrict(60_000, KIT.system()))
+        .get()
+        .getData();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lost", "cancelled"})
+  void reportsEndOfJobWhoseHostIsGone(String state) throws Exception {
+    Map<String, String> job =
+        Map.of("id", "alpha.1", "state", state, "host", "gamma", "reason", "forgotten");
+    assertThat(readOutput(job).toArray()).startsWith(AttachFrame.EXIT);
+  }
+
+  @Test
+  void withholdsSuccessWhileUnreachableHostHasLastOutput() throws Exception {
+    Map<String, ?> job =
+        Map.of("id", "alpha.1", "state", "done", "host", "gamma", "exit", Map.of("code", 0));
+    assertThat(readOutput(job).toArray()).isEmpty();
   }
 }

@@ -50,7 +50,7 @@ public interface Tunnel extends Closeable {
     }
   }
 
-  /** The end at a TCP socket. */
+  /** The end at a TCP socket, without the flow control of {@link WindowedTunnel}. */
   record OfSocket(Socket socket) implements Tunnel {
     private static final int HEARTBEAT_MILLIS = 5_000;
 

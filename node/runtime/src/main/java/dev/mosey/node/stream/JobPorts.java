@@ -3,15 +3,19 @@ package dev.mosey.node.stream;
 import dev.mosey.node.stream.BlobConnectionPool.Duplex;
 import dev.mosey.protocol.attach.TcpSocket;
 import dev.mosey.protocol.attach.Tunnel;
+import dev.mosey.protocol.attach.WindowedTunnel;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.ConnectException;
+import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.Socket;
 import java.util.List;
 import java.util.function.Predicate;
@@ -24,6 +28,8 @@ import java.util.function.Predicate;
 public final class JobPorts {
   static final String COMMAND = AttachedStreams.COMMAND + "PORT";
   private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
+  private static final InetAddress IPV4_LOOPBACK = InetAddress.ofLiteral("127.0.0.1");
+  private static final InetAddress IPV6_LOOPBACK = InetAddress.ofLiteral("::1");
 
   /** A listening socket. By its inode, a client recognizes a socket of its own machine. */
   public record Listener(int port, long inode) {}
@@ -97,15 +103,39 @@ public final class JobPorts {
       throws IOException, InterruptedException {
     for (TcpSocket listener : sockets(attachments, id)) {
       if (listener.local().getPort() == port) {
-        InetAddress address = listener.local().getAddress();
-        if (address.isAnyLocalAddress()) {
-          address = InetAddress.ofLiteral(address instanceof Inet6Address ? "::1" : "127.0.0.1");
-        }
-        Socket socket = new Socket();
-        socket.connect(new InetSocketAddress(address, port), CONNECT_TIMEOUT_MILLIS);
-        return new Tunnel.OfSocket(socket);
+        return new WindowedTunnel(connect(listener.local()));
       }
     }
     return null;
+  }
+
+  /**
+   * A socket on {@code ::} normally accepts IPv4 too, which helps on a host without {@code ::1}.
+   */
+  static Socket connect(InetSocketAddress listener) throws IOException {
+    if (!listener.getAddress().isAnyLocalAddress()) {
+      return connect(listener.getAddress(), listener.getPort());
+    }
+    if (listener.getAddress() instanceof Inet6Address
+        && NetworkInterface.getByInetAddress(IPV6_LOOPBACK) != null) {
+      return connect(IPV6_LOOPBACK, listener.getPort());
+    }
+    if (listener.getAddress() instanceof Inet6Address && hasIpv4Listener(listener.getPort())) {
+      throw new ConnectException("it accepts only IPv6, and the host lacks the address ::1");
+    }
+    return connect(IPV4_LOOPBACK, listener.getPort());
+  }
+
+  /** Another program can have the IPv4 port of a socket that accepts only IPv6. */
+  private static boolean hasIpv4Listener(int port) throws IOException {
+    return TcpSocket.read(TcpSocket.TABLES).stream()
+        .filter(socket -> socket.listens() && socket.local().getPort() == port)
+        .anyMatch(socket -> socket.local().getAddress() instanceof Inet4Address);
+  }
+
+  private static Socket connect(InetAddress address, int port) throws IOException {
+    Socket socket = new Socket();
+    socket.connect(new InetSocketAddress(address, port), CONNECT_TIMEOUT_MILLIS);
+    return socket;
   }
 }

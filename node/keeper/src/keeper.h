@@ -141,6 +141,7 @@ struct process {
   char state;
   bool selected;
   bool is_step;
+  bool is_tool_server; /* started by a mosrun within the job */
   bool is_live;   /* mosd-live or its supervisor */
   bool holds_job; /* a supervisor that keeps its job stopped for a checkpoint or restore */
   bool exiting; /* the process has called exit or was killed, and the kernel is tearing it down */

@@ -51,6 +51,7 @@ static bool parse_stat(char *text, struct process *process) {
   process->rss_pages = rss > 0 ? (uint64_t)rss : 0;
   process->selected = false;
   process->is_step = strstr(text, " (" STEP_NAME_PREFIX);
+  process->is_tool_server = strstr(text, " (mosey-tools) ");
   process->holds_job = strstr(text, " (mosd-live:hold)");
   process->is_live = process->holds_job || strstr(text, " (mosd-live)");
   return true;
@@ -236,7 +237,7 @@ uint32_t tree_count_children(pid_t root, pid_t excluded, bool *busy) {
   *busy = false;
   for (size_t i = 0; i < count; i++) {
     struct process *process = &processes[i];
-    if (process->parent != root || process->pid == excluded || is_dead(process)) continue;
+    if (process->parent != root || process->pid == excluded || process->is_tool_server || is_dead(process)) continue;
     *busy |= process->exiting || process->state == 'R' || process->state == 'D';
     children += !process->exiting;
   }

@@ -1,7 +1,9 @@
 /*
  * The native front end of the command-line tools. It forwards a command to the user's tool server, a resident JVM, and
  * prints the response. It falls back to the Java launcher in any unusual case, for example if no server is running, the
- * server belongs to another user, or the server declines the command.
+ * server belongs to another user, or the server declines the command. A tool that is attached to a remote program first
+ * tries its job's server and then a private one, because a JVM can neither forward all signals nor end the program when
+ * it is itself killed.
  *
  * Installed as bin/TOOL. The launchers are libexec/TOOL and libexec/tool-server of the same installation.
  *
@@ -10,8 +12,8 @@
  *   - the tool's name
  *   - this process's namespaces and the inode of its root directory
  *   - the working directory
- *   - the terminal state, such as "101 80 24 1 99": which of stdin, stdout and stderr are terminals, the width, the
- *     height, whether this process is in the foreground, and its PID
+ *   - the terminal state, such as "101 80 24 1 99 0": which of stdin, stdout and stderr are terminals, the width, the
+ *     height, whether this process is in the foreground, its PID, and whether the tool is attached
  *   - the number of arguments, and the arguments
  *   - the number of variables, and the variables. The last two are MOSEY_UMASK and the text of /proc/self/limits.
  *
@@ -26,8 +28,9 @@
  *   g     restore the terminal
  *   z     restore the terminal and stop the process group, as Ctrl-Z does
  *   s     stop this process
- *   x     exit with this status
- *   f     fall back to the launcher
+ *   q     reply with the pseudo signal OUTPUT_WRITTEN or OUTPUT_LOST
+ *   x     exit with this status; a second byte of 1 means dying by its signal, and 2 signalling the process group too
+ *   f     the server declines the command
  *
  * A tool that is attached to a remote program forwards each signal as 32 bits: a 1 bit, the terminal's height and width
  * (12 bits each), and the signal number (7 bits).
@@ -45,10 +48,12 @@
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <termios.h>
 #include <time.h>
 #include <unistd.h>
@@ -64,14 +69,16 @@ static const char *const forwarded_tools[] = {"mosq",        "mosps",       "mos
                                               "sshare",      "sacctmgr",    "seff",   NULL};
 /* These tools run a remote program that is attached to this process's streams and signals. */
 static const char *const attached_tools[] = {"mosrun", "mosenv", "mosqueue", "srun", "salloc", NULL};
-static const int forwarded_signals[] = {SIGHUP, SIGINT, SIGTERM, SIGTSTP, SIGCONT, SIGWINCH};
-enum { STATUS_TOOL_FAILED = 125, STDERR_CLOSED = 113 /* a pseudo signal: SIGPIPE for stderr */ };
+static const int forwarded_signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGABRT, SIGUSR1, SIGUSR2, SIGALRM, SIGTERM, SIGTSTP, SIGCONT, SIGWINCH};
+enum { STATUS_TOOL_FAILED = 125, STDERR_CLOSED = 113 /* a pseudo signal: SIGPIPE for stderr */, OUTPUT_WRITTEN, OUTPUT_LOST };
+enum exit_mode { EXIT_NORMALLY, EXIT_BY_SIGNAL, EXIT_BY_GROUP_SIGNAL };
 
 static char install_dir[PATH_MAX];
 static const char *tool;
 static char **arguments;
 static int is_attached;
 static int server = -1;
+static pid_t private_server;
 
 /* State that jobs inherit besides the environment: the caller's umask and the text of /proc/self/limits. */
 static char umask_variable[32], limits[1 << 12];
@@ -123,9 +130,16 @@ static _Noreturn void fall_back(void) {
   exit(126);
 }
 
-static int is_one_of(const char *const *names) {
-  while (*names && strcmp(tool, *names) != 0) names++;
+static int is_one_of(const char *word, const char *const *names) {
+  while (*names && strcmp(word, *names) != 0) names++;
   return *names != NULL;
+}
+
+static int is_mosq_exec(int argc, char **argv) {
+  static const char *const options_with_value[] = {"--node", "--key-dir", "-o", "--output", NULL};
+  int i = 1;
+  while (i < argc && argv[i][0] == '-') i += is_one_of(argv[i], options_with_value) ? 2 : 1;
+  return strcmp(tool, "mosq") == 0 && i < argc && strcmp(argv[i], "exec") == 0;
 }
 
 /*
@@ -145,12 +159,12 @@ static int is_process_local_path(const char *argument) {
 }
 
 static int is_forwarded(int argc, char **argv) {
-  is_attached = is_one_of(attached_tools);
-  if (!(is_attached || is_one_of(forwarded_tools)) || getenv("MOSEY_NO_SERVER")) return 0;
-  /* Output files must be created with the caller's umask, which the server does not have. */
-  const char *output_option = is_attached ? "-S" : "--to";
-  for (int i = 1; i < argc; i++)
-    if (strncmp(argv[i], output_option, strlen(output_option)) == 0 || (!is_attached && is_process_local_path(argv[i]))) return 0;
+  if (!(is_attached || is_one_of(tool, forwarded_tools)) || getenv("MOSEY_NO_SERVER")) return 0;
+  for (int i = 1, is_own_argument = 1; i < argc && !is_attached; i++) {
+    if (strcmp(argv[i], "--") == 0) is_own_argument = 0;
+    /* Output files must be created with the caller's umask, which the server does not have. */
+    if ((is_own_argument && strncmp(argv[i], "--to", 4) == 0) || is_process_local_path(argv[i])) return 0;
+  }
   return 1;
 }
 
@@ -159,7 +173,7 @@ static void exit_if_cwd_deleted(void) {
   char directory[PATH_MAX];
   if (getcwd(directory, sizeof directory) || errno != ENOENT) return;
   fprintf(stderr, "%s: the current directory no longer exists\nhint: change to an existing directory\n", tool);
-  exit(is_one_of(attached_tools) ? STATUS_TOOL_FAILED : 1);
+  exit(is_attached ? STATUS_TOOL_FAILED : 1);
 }
 
 /* Finds the socket's directory. Returns 0 unless the user owns it and nobody else can write to it. */
@@ -202,17 +216,14 @@ static int socket_path(char *path, size_t size) {
   return length > 0 && (size_t)length < size;
 }
 
-/*
- * Whether this process may start a server. The server would inherit its restrictions and apply them to all later
- * callers. Soft limits can be raised again, but hard limits and a lowered priority cannot.
- */
-static int is_unrestricted(void) {
+/* A server would apply the limits that it inherits to all later callers. Only soft limits can be raised again. */
+static int has_no_hard_limits(void) {
   static const int resources[] = {RLIMIT_CPU, RLIMIT_FSIZE, RLIMIT_DATA, RLIMIT_AS};
   for (size_t i = 0; i < sizeof resources / sizeof *resources; i++) {
     struct rlimit limit;
     if (getrlimit(resources[i], &limit) != 0 || limit.rlim_max != RLIM_INFINITY) return 0;
   }
-  return getpriority(PRIO_PROCESS, 0) <= 0;
+  return 1;
 }
 
 static void raise_soft_limits(void) {
@@ -225,12 +236,35 @@ static void raise_soft_limits(void) {
   }
 }
 
+/* A server must not keep the caller's other descriptors, such as locks or pipes, open. */
+static void close_descriptors(int kept_fd) {
+  int null_fd = open("/dev/null", O_RDWR);
+  for (int fd = 0, fd_limit = (int)sysconf(_SC_OPEN_MAX); fd < fd_limit && fd < 4096; fd++) {
+    if (fd == kept_fd) continue;
+    if (fd < 3)
+      dup2(null_fd, fd);
+    else
+      close(fd);
+  }
+}
+
+/* The server listens on the path, or else uses the socket that is its stdin. */
+static _Noreturn void exec_server(const char *path, int kept_fd) {
+  char program[PATH_MAX + 32];
+  close_descriptors(kept_fd);
+  raise_soft_limits();
+  snprintf(program, sizeof program, "%s/libexec/tool-server", install_dir);
+  if (chdir("/") == 0) execl(program, program, path, (char *)NULL);
+  _exit(1);
+}
+
 /* Starts a server for later commands, but only if another command ran within the last WARM_SECONDS. */
 static void start_server(const char *path) {
-  char lock[PATH_MAX], program[PATH_MAX + 32];
+  char lock[PATH_MAX];
   struct stat info;
   snprintf(lock, sizeof lock, "%s.lock", path);
-  if (!is_unrestricted()) return;
+  /* A lowered priority would be permanent too, and a job's end would kill the server under its other callers. */
+  if (!has_no_hard_limits() || getpriority(PRIO_PROCESS, 0) > 0 || getenv("MOSEY_ID")) return;
   int warm = stat(lock, &info) == 0 && time(NULL) - info.st_mtime < WARM_SECONDS;
   /* The server inherits this descriptor, and so holds the lock until it exits. */
   int lock_fd = open(lock, O_RDWR | O_CREAT | O_NOFOLLOW, 0600);
@@ -244,19 +278,97 @@ static void start_server(const char *path) {
   if (child == 0) {
     setsid();
     if (fork() != 0) _exit(0);
-    int null_fd = open("/dev/null", O_RDWR);
-    for (int i = 0; i < 3; i++) dup2(null_fd, i);
-    /* The server must not keep the caller's other descriptors, such as locks or pipes, open. */
-    for (int fd = 3, fd_limit = (int)sysconf(_SC_OPEN_MAX); fd < fd_limit && fd < 4096; fd++) {
-      if (fd != lock_fd) close(fd);
-    }
     umask(077);
-    raise_soft_limits();
-    snprintf(program, sizeof program, "%s/libexec/tool-server", install_dir);
-    if (chdir("/") == 0) execl(program, program, path, (char *)NULL);
-    _exit(1);
+    exec_server(path, lock_fd);
   }
+  if (child > 0) waitpid(child, NULL, 0);
   close(lock_fd);
+}
+
+/* Returns 0 unless this user listens at the address. */
+static int connect_to(const struct sockaddr_un *address) {
+  struct ucred peer;
+  socklen_t size = sizeof peer;
+  server = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (server < 0) return 0;
+  /* Another user could take an abstract address and never accept, so only a path may block. */
+  if (address->sun_path[0]) fcntl(server, F_SETFL, 0);
+  return connect(server, (const struct sockaddr *)address, sizeof *address) == 0 && fcntl(server, F_SETFL, 0) == 0 &&
+         getsockopt(server, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.uid == geteuid();
+}
+
+static int connect_to_shared_server(void) {
+  struct sockaddr_un address = {.sun_family = AF_UNIX};
+  if (!socket_path(address.sun_path, sizeof address.sun_path)) return 0;
+  if (connect_to(&address)) return 1;
+  start_server(address.sun_path);
+  return 0;
+}
+
+/* Signals for the caller's process group or whole job must reach the program, and so must not kill its server. */
+static void leave_caller_session(void) {
+  static const int ignored[] = {SIGHUP, SIGINT, SIGTERM, SIGUSR1};
+  setsid();
+  for (size_t i = 0; i < sizeof ignored / sizeof *ignored; i++) signal(ignored[i], SIG_IGN);
+}
+
+/* The server's parent has a name by which the keeper knows not to report it as left behind by the job. */
+static void start_job_server(int listener) {
+  pid_t child = fork();
+  if (child > 0) waitpid(child, NULL, 0);
+  if (child != 0) return;
+  leave_caller_session();
+  prctl(PR_SET_NAME, "mosey-tools");
+  if (chdir("/") != 0 || fork() != 0) _exit(0);
+  umask(077);
+  dup2(listener, 0);
+  if (fork() == 0) exec_server(NULL, 0);
+  close_descriptors(-1);
+  wait(NULL);
+  _exit(0);
+}
+
+/*
+ * A job usually has its own namespaces, so its commands share a server within the job, or within its step. The address
+ * is abstract, because a file could keep the job from migrating.
+ */
+static int connect_to_job_server(const char *namespaces) {
+  const char *key[] = {install_dir, namespaces, getenv("MOSEY_ID"), getenv("MOSEY_HOST"), getenv("SLURM_STEP_ID")};
+  struct sockaddr_un address = {.sun_family = AF_UNIX};
+  if (!getenv("MOSEY_ID") || !has_no_hard_limits()) return 0;
+  uint64_t hash = geteuid();
+  for (size_t i = 0; i < sizeof key / sizeof *key; i++)
+    if (key[i]) hash = hash_bytes(hash, key[i], strlen(key[i]) + 1);
+  snprintf(address.sun_path + 1, sizeof address.sun_path - 1, "mosey-tools-%016llx", (unsigned long long)hash);
+  int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (listener < 0) return 0;
+  if (bind(listener, (struct sockaddr *)&address, sizeof address) == 0 && listen(listener, SOMAXCONN) == 0) start_job_server(listener);
+  close(listener);
+  return connect_to(&address);
+}
+
+static int connect_to_private_server(void) {
+  int sockets[2];
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets) != 0) return 0;
+  private_server = fork();
+  if (private_server == 0) {
+    leave_caller_session();
+    dup2(sockets[1], 0);
+    exec_server(NULL, 0);
+  }
+  close(sockets[1]);
+  server = sockets[0];
+  return private_server > 0;
+}
+
+static void disconnect(void) {
+  if (private_server > 0 && waitpid(private_server, NULL, WNOHANG) == 0) {
+    kill(private_server, SIGKILL);
+    while (waitpid(private_server, NULL, 0) < 0 && errno == EINTR) continue;
+  }
+  private_server = 0;
+  if (server >= 0) close(server);
+  server = -1;
 }
 
 static int write_all(int fd, const void *bytes, size_t count) {
@@ -323,14 +435,13 @@ static void describe_namespaces(char *text, size_t size) {
   snprintf(text + length, size - length, "%llu", (unsigned long long)root.st_ino);
 }
 
-static void build_request(int argc, char **argv) {
-  char directory[PATH_MAX], namespaces[256], terminal[64];
+static void build_request(int argc, char **argv, const char *namespaces) {
+  char directory[PATH_MAX], terminal[64];
   struct winsize window = {0};
   if (!getcwd(directory, sizeof directory) || directory[0] != '/') fall_back();
-  describe_namespaces(namespaces, sizeof namespaces);
   if (isatty(1)) ioctl(1, TIOCGWINSZ, &window);
-  snprintf(terminal, sizeof terminal, "%d%d%d %d %d %d %d", isatty(0), isatty(1), isatty(2), window.ws_col,
-           window.ws_row, tcgetpgrp(0) == getpgrp(), getpid());
+  snprintf(terminal, sizeof terminal, "%d%d%d %d %d %d %d %d", isatty(0), isatty(1), isatty(2), window.ws_col,
+           window.ws_row, tcgetpgrp(0) == getpgrp(), getpid(), is_attached);
   append_string("MOSEY2");
   append_string(tool);
   append_string(namespaces);
@@ -364,8 +475,14 @@ static void forward_signal(int number) {
   errno = saved_errno;
 }
 
+/* Signals that the caller has set to be ignored, as nohup does, stay ignored. */
+static void handle_unless_ignored(int number, const struct sigaction *action) {
+  struct sigaction previous;
+  if (sigaction(number, NULL, &previous) == 0 && previous.sa_handler != SIG_IGN) sigaction(number, action, NULL);
+}
+
 static void install_signal_handlers(void) {
-  struct sigaction action = {.sa_handler = forward_signal}, previous;
+  struct sigaction action = {.sa_handler = forward_signal};
   sigfillset(&action.sa_mask);
   signal(SIGPIPE, SIG_IGN);
   /* Larger buffers reduce context switches. Failing to enlarge them is harmless. */
@@ -373,9 +490,8 @@ static void install_signal_handlers(void) {
   if (fcntl(1, F_GETPIPE_SZ) < OUTPUT_PIPE_BYTES) fcntl(1, F_SETPIPE_SZ, OUTPUT_PIPE_BYTES);
   setsockopt(server, SOL_SOCKET, SO_SNDBUF, &(int){INPUT_CHUNK_BYTES}, sizeof(int));
   for (size_t i = 0; i < sizeof forwarded_signals / sizeof *forwarded_signals; i++)
-    /* Signals that the caller has set to be ignored, as nohup does, stay ignored. */
-    if (sigaction(forwarded_signals[i], NULL, &previous) == 0 && previous.sa_handler != SIG_IGN)
-      sigaction(forwarded_signals[i], &action, NULL);
+    handle_unless_ignored(forwarded_signals[i], &action);
+  for (int number = SIGRTMIN; number <= SIGRTMAX; number++) handle_unless_ignored(number, &action);
   if (strcmp(tool, "srun") == 0) {
     sigaction(SIGUSR1, &action, NULL);
     sigaction(SIGUSR2, &action, NULL);
@@ -477,14 +593,29 @@ static void write_output(int fd, const void *bytes, size_t count) {
   forward_signal(fd == 1 ? SIGPIPE : STDERR_CLOSED);
 }
 
-static _Noreturn void finish(int status) {
-  if (has_lost_data && (status == 0 || status == 128 + SIGPIPE)) status = is_attached ? STATUS_TOOL_FAILED : 1;
+/* Writes no core dump, which could replace the program's. */
+static void die_by(int number, pid_t target) {
+  sigset_t none;
+  restore_terminal();
+  prctl(PR_SET_DUMPABLE, 0);
+  signal(number, SIG_DFL);
+  sigemptyset(&none);
+  sigprocmask(SIG_SETMASK, &none, NULL);
+  kill(target, number);
+}
+
+static _Noreturn void finish(int status, enum exit_mode mode) {
+  disconnect();
+  if (has_lost_data && (status == 0 || status == 128 + SIGPIPE)) exit(is_attached ? STATUS_TOOL_FAILED : 1);
+  if (mode != EXIT_NORMALLY) die_by(status - 128, mode == EXIT_BY_GROUP_SIGNAL ? 0 : getpid());
   exit(status);
 }
 
-static _Noreturn void handle_frames(void) {
+/* Sends the request and handles the response. Returns only if the server has not accepted the command. */
+static void run_on_server(void) {
   static char bytes[FRAME_BYTES_MAX];
   int accepted = 0, input_requested = 0, has_terminal = isatty(0), was_in_background = 0;
+  if (!write_all(server, request, request_size)) return;
   for (;;) {
     /* A background process must not read the terminal. No event signals its return to the foreground, so it polls. */
     int input_paused = input_requested && has_terminal && is_in_background();
@@ -523,16 +654,14 @@ static _Noreturn void handle_frames(void) {
         break;
       case 'z': suspend(); break;
       case 's': raise(SIGSTOP); break;
-      case 'x': finish(length == 1 ? (unsigned char)bytes[0] : 1);
+      case 'q': forward_signal(has_lost_data ? OUTPUT_LOST : OUTPUT_WRITTEN); break;
+      case 'x': finish(length > 0 ? (unsigned char)bytes[0] : 1, length > 1 ? (enum exit_mode)bytes[1] : EXIT_NORMALLY);
       default: goto broken;
     }
   }
 broken:
   restore_terminal();
-  if (!accepted) {
-    close(server);
-    fall_back();
-  }
+  if (!accepted) return;
   fprintf(stderr, "%s: lost the connection to the background tool server; the command may or may not have taken effect\n", tool);
   fprintf(stderr, "hint: check the result before you repeat the command; set MOSEY_NO_SERVER=1 to run without the server\n");
   exit(is_attached ? STATUS_TOOL_FAILED : 1);
@@ -553,10 +682,10 @@ static _Noreturn void run_step(void) {
 }
 
 int main(int argc, char **argv) {
-  char path[PATH_MAX];
   const char *slash = strrchr(argv[0], '/');
   tool = slash ? slash + 1 : argv[0];
   arguments = argv;
+  is_attached = is_one_of(tool, attached_tools) || is_mosq_exec(argc, argv);
   exit_if_cwd_deleted();
   /* The socket must not get the descriptor of a standard stream that the caller has closed. */
   for (int fd = 0; fd < 3; fd++)
@@ -579,24 +708,15 @@ int main(int argc, char **argv) {
   /* A job that requeues itself gets SIGTERM before scontrol has received the reply. */
   if (is_in_slurm_job() && strcmp(tool, "scontrol") == 0 && argc > 1 && strncmp(argv[1], "requeue", 7) == 0) signal(SIGTERM, SIG_IGN);
   read_umask_and_limits();
-  struct sockaddr_un address = {.sun_family = AF_UNIX};
-  if (!is_forwarded(argc, argv) || !socket_path(path, sizeof path) ||
-      strlen(path) >= sizeof address.sun_path)
-    fall_back();
-  strcpy(address.sun_path, path);
-  struct ucred peer;
-  socklen_t size = sizeof peer;
-  server = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (server < 0) fall_back();
-  if (connect(server, (struct sockaddr *)&address, sizeof address) != 0) {
-    close(server);
-    start_server(path);
-    fall_back();
-  }
-  if (getsockopt(server, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 || peer.uid != geteuid())
-    fall_back();
-  build_request(argc, argv);
-  /* MSG_NOSIGNAL: if the server closes early, this process must survive to fall back. */
-  if (send(server, request, request_size, MSG_NOSIGNAL) != (ssize_t)request_size) fall_back();
-  handle_frames();
+  if (!is_forwarded(argc, argv)) fall_back();
+  char namespaces[256];
+  describe_namespaces(namespaces, sizeof namespaces);
+  build_request(argc, argv, namespaces);
+  if (connect_to_shared_server()) run_on_server();
+  disconnect();
+  if (is_attached && connect_to_job_server(namespaces)) run_on_server();
+  disconnect();
+  if (is_attached && connect_to_private_server()) run_on_server();
+  disconnect();
+  fall_back();
 }

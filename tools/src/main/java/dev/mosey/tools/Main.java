@@ -69,8 +69,7 @@ public final class Main {
       out.flush();
       err.flush();
     }
-    // There is nothing to shut down, and halt is milliseconds faster than exit.
-    Runtime.getRuntime().halt(reportLostData(arguments[0], status, in, out, err));
+    caller.signals().exit(reportLostData(arguments[0], status, in, out, err));
   }
 
   /** Reports stream errors and returns the final exit status, as the native front end does. */

@@ -78,10 +78,22 @@ class MosrunTerminalIT {
     String program =
         "trap \"echo now \\$(stty size)\" WINCH; echo at $(stty size) on $MOSEY_HOST;"
             + " while :; do sleep 0.1; done";
-    sendKeys("mosrun -r beta sh -c '" + program + "'; echo was $?", "Enter");
+    // Without the trap, the shell skips the rest of the line after Ctrl-C.
+    sendKeys("trap : INT; mosrun -r beta sh -c '" + program + "'; echo was $?", "Enter");
     awaitScreen("at 24 80 on beta");
     tmux("resize-window", "-x", "100", "-y", "30").ok();
     awaitScreen("now 30 100");
+    sendKeys("C-c");
+    awaitScreen("was 130");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "MOSEY_NO_SERVER=1 "})
+  void ctrlCEndsCallingScript(String environmentPrefix) {
+    String script = "mosrun -r beta sh -c 'stty size; exec sleep 600'; exit 7";
+    sendKeys(
+        "trap : INT; " + environmentPrefix + "bash -c \"" + script + "\"; echo was $?", "Enter");
+    awaitScreen("24 80");
     sendKeys("C-c");
     awaitScreen("was 130");
   }

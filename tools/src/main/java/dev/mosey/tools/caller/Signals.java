@@ -13,6 +13,12 @@ public interface Signals {
   /** Ctrl-C. */
   int INT = 2;
 
+  /** Ctrl-Backslash. */
+  int QUIT = 3;
+
+  /** The native front end has died. The listener has a few seconds to clean up. */
+  int KILL = 9;
+
   /** The reader of standard output closed the pipe. */
   int PIPE = 13;
 
@@ -79,6 +85,21 @@ public interface Signals {
 
   /** Makes the calling process exit immediately. Returns only if that process is not this JVM. */
   void exit(int status);
+
+  /** Makes the calling process die by the signal if it later exits with that signal's status. */
+  default void setFatalSignal(FatalSignal signal) {}
+
+  /** Like {@link #exit}, but the calling process dies by a signal. */
+  default void dieBy(int signal) {
+    FatalSignal fatalSignal = FatalSignal.of(signal);
+    setFatalSignal(fatalSignal);
+    exit(fatalSignal.status());
+  }
+
+  /** Waits until a native front end has written the flushed output. True if it has lost any. */
+  default boolean hasFrontLostOutput() {
+    return false;
+  }
 
   /** Returns the terminal of the calling process. */
   Tty terminal();

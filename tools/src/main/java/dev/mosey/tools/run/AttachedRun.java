@@ -76,13 +76,14 @@ public final class AttachedRun {
         new AttachedSession(context.client(), id, streams, options, System::nanoTime);
     session.setStartListener(onStarted);
     sessionFuture.complete(session);
-    return Mosrun.exitStatus(
-        context,
-        id,
+    AttachedSession.ProgramExit exit =
         session.runUntilExit(
             () -> {
               onPending.run();
               Mosrun.printPendingReason(context, id, session, /* queued= */ true);
-            }));
+            });
+    // A step reports its tasks' signals as 128+N, so only the caller's own signal is raised again.
+    context.caller().signals().setFatalSignal(session.callerSignal());
+    return Mosrun.exitStatus(context, id, exit);
   }
 }

@@ -5,6 +5,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.StandardOutput;
 import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.FatalSignal;
 import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.caller.Tty;
 import dev.mosey.tools.client.Client;
@@ -20,10 +21,13 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -55,10 +59,20 @@ final class AttachedSession {
   private static final long SAME_NODE_RETRY_NANOS = Duration.ofSeconds(3).toNanos();
 
   private static final long RECONNECT_DELAY_MILLIS = 200;
-  private static final int SIGNAL_STATUS_BASE = 128;
+
+  /**
+   * The caller of a killed mosrun assumes that the program is gone, so the grace period is short.
+   */
+  private static final Executor AFTER_HANGUP_GRACE = after(2);
+
+  private static final Executor AFTER_LINE_TIMEOUT = after(1);
 
   /** Longer than the interval between a host's heartbeats. */
-  private static final long SIGNAL_TIMEOUT_SECONDS = 8;
+  static final Executor AFTER_SIGNAL_TIMEOUT = after(8);
+
+  /** These signals end the session even if the host cannot be reached. */
+  private static final Set<Integer> EXIT_REQUESTS =
+      Set.of(Signals.HUP, Signals.INT, Signals.QUIT, Signals.KILL, Signals.TERM);
 
   private static final Set<String> TRANSIENT_ERRORS = Set.of("away", "busy", "unreached");
 
@@ -66,6 +80,8 @@ final class AttachedSession {
   private final String id;
   private final Caller caller;
   private final InputSender inputSender;
+  private final LineWriter stdoutLines;
+  private final LineWriter stderrLines;
   private final boolean isReattach;
   private final Tty terminal;
   private final boolean detached;
@@ -74,6 +90,15 @@ final class AttachedSession {
   private InputStream in;
   private long stdoutOffset;
   private long stderrOffset;
+
+  /** The initial value is for older hosts, which do not announce their window. */
+  private long windowBytes = 1 << 20;
+
+  /** Null unless input is read from a terminal. */
+  private TypedSignals typedSignals;
+
+  /** True if the host of the current connection has shown that it acknowledges signals. */
+  private boolean hasSignalAcks;
 
   /** How many of the program's suspensions this process has mirrored, or -1 if unknown. */
   private long stopCount;
@@ -104,6 +129,9 @@ final class AttachedSession {
 
   /** The signal that cancelled the job while it was pending, or 0. */
   private volatile int cancelSignal;
+
+  /** The last terminating signal that the caller received, or 0. */
+  private volatile int receivedSignal;
 
   /** True once the local terminal is connected to the program's. */
   private volatile boolean usesTerminal;
@@ -148,6 +176,21 @@ final class AttachedSession {
         new InputSender(
             () -> client.openRequestStream(Request.post("/jobs/" + id + "/input").streamed()),
             detached);
+    this.stdoutLines = lineWriter(caller.out(), 1);
+    this.stderrLines = lineWriter(caller.err(), 2);
+  }
+
+  private LineWriter lineWriter(PrintStream out, int descriptor) {
+    boolean isFile =
+        Files.isRegularFile(Path.of("/proc/" + caller.signals().pid() + "/fd/" + descriptor));
+    return new LineWriter(
+        out, isFile ? AttachFrame.BYTES_MAX : LineWriter.PIPE_BUF, AFTER_LINE_TIMEOUT);
+  }
+
+  /** Each task gets its own thread, because it may block on a pipe or a node. */
+  private static Executor after(long seconds) {
+    return CompletableFuture.delayedExecutor(
+        seconds, TimeUnit.SECONDS, task -> Thread.ofPlatform().daemon().start(task));
   }
 
   /** The program's exit code or signal, with a reason if Mosey was involved. */
@@ -200,6 +243,7 @@ final class AttachedSession {
       }
     } finally {
       isReaderBusy = true;
+      flushLines();
       scheduler.shutdownNow();
       inputSender.close();
       if (terminal != null) {
@@ -258,13 +302,12 @@ final class AttachedSession {
   /** Exits if the program's host stays silent after a terminating signal. */
   private void exitUnlessHostAnswers(int signalNumber) {
     long frameCount = hostFrameCount.get();
-    CompletableFuture.delayedExecutor(SIGNAL_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .execute(
-            () -> {
-              if (hostFrameCount.get() == frameCount && !isReaderBusy) {
-                abandon(signalNumber);
-              }
-            });
+    AFTER_SIGNAL_TIMEOUT.execute(
+        () -> {
+          if (hostFrameCount.get() == frameCount && !isReaderBusy) {
+            abandon(signalNumber);
+          }
+        });
   }
 
   private void abandon(int signalNumber) {
@@ -275,7 +318,7 @@ final class AttachedSession {
       outcome = "run 'mosq cancel " + id + "' to cancel the job";
     }
     printNote("cannot reach the host of " + id + " to deliver the signal; " + outcome);
-    caller.signals().exit(SIGNAL_STATUS_BASE + signalNumber);
+    caller.signals().dieBy(signalNumber);
   }
 
   private static void pause() {
@@ -343,6 +386,7 @@ final class AttachedSession {
         }
         lastFrameNanos = nanoTime.getAsLong();
         if (frame.kind() == AttachFrame.EXIT) {
+          flushLines();
           inputSender.acknowledgeOutput();
           return parseExit(new String(frame.bytes(), StandardCharsets.UTF_8));
         }
@@ -359,7 +403,16 @@ final class AttachedSession {
     }
   }
 
+  private void flushLines() {
+    stdoutLines.flush();
+    stderrLines.flush();
+  }
+
   private void startInputPump() {
+    if (in != null && terminal != null) {
+      typedSignals = new TypedSignals(in);
+      in = typedSignals;
+    }
     InputStream source = in;
     in = null;
     if (source != null) {
@@ -372,15 +425,17 @@ final class AttachedSession {
 
   /**
    * End of file on a raw terminal means a hangup, which must not close a detached program's input.
+   * Nor may the program of a killed caller take its partial input for the whole.
    */
   private boolean shouldKeepInputOpen() {
-    return usesTerminal && detached;
+    return (usesTerminal && detached) || receivedSignal == Signals.KILL;
   }
 
   private void onFrame(AttachFrame frame) throws IOException {
     switch (frame.kind()) {
       case AttachFrame.INPUT_AT -> {
         isWaitReported = false;
+        hasSignalAcks = false;
         markStarted();
         if (isReattach && in != null) {
           inputSender.startAt(frame.number());
@@ -400,9 +455,19 @@ final class AttachedSession {
         stopCount = stopCount < 0 ? frame.number() : stopCount;
         onStopCount(frame.number());
       }
-      case AttachFrame.OUTPUT_WINDOW -> inputSender.setOutputWindow(frame.number());
+      case AttachFrame.OUTPUT_WINDOW -> {
+        windowBytes = frame.number();
+        inputSender.setOutputWindow(windowBytes);
+      }
       case AttachFrame.STOPPED -> onStopCount(frame.number());
-      case AttachFrame.INPUT_TAKEN -> inputSender.onInputAck(frame.number());
+      case AttachFrame.INPUT_TAKEN -> {
+        inputSender.pendingSignals().setHostOlder(!hasSignalAcks);
+        inputSender.onInputAck(frame.number());
+      }
+      case AttachFrame.SIGNAL_TAKEN -> {
+        hasSignalAcks = true;
+        inputSender.pendingSignals().acknowledge(frame.number());
+      }
       case AttachFrame.STDOUT ->
           stdoutOffset = write(frame, stdoutOffset, caller.out(), Signals.PIPE);
       case AttachFrame.STDERR ->
@@ -438,9 +503,7 @@ final class AttachedSession {
     }
   }
 
-  /**
-   * Reconnects, because the host may have dropped the connection while this process was stopped.
-   */
+  /** Reconnects, because the host may have dropped the connection while this JVM was stopped. */
   private void reconnectInput() {
     lastFrameNanos = nanoTime.getAsLong();
     inputSender.reset();
@@ -464,8 +527,11 @@ final class AttachedSession {
     }
     int duplicateBytes = (int) Math.min(offset - frame.number(), length);
     if (!closedOutputs.contains(pipeSignal)) {
-      out.write(frame.bytes(), duplicateBytes, length - duplicateBytes);
-      out.flush();
+      LineWriter lines = pipeSignal == Signals.PIPE ? stdoutLines : stderrLines;
+      lines.write(frame.bytes(), duplicateBytes, windowBytes);
+      if (usesTerminal) {
+        lines.flush();
+      }
       // Most local programs survive a full disk under their stderr.
       if (out.checkError() && (pipeSignal == Signals.PIPE || !hasWriteError(out))) {
         onOutputClosed(pipeSignal);
@@ -479,7 +545,7 @@ final class AttachedSession {
   }
 
   private void onOutputClosed(int pipeSignal) {
-    if (closedOutputs.add(pipeSignal)) {
+    if (closedOutputs.add(pipeSignal) && receivedSignal != Signals.KILL) {
       inputSender.reportOutputClosed(pipeSignal == Signals.PIPE ? 1 : 2);
     }
   }
@@ -522,33 +588,20 @@ final class AttachedSession {
       onOutputClosed(signalNumber);
       return;
     }
-    if (signalNumber == Signals.INT
-        || signalNumber == Signals.TERM
-        || (signalNumber == Signals.HUP && !detached)) {
-      exitUnlessHostAnswers(signalNumber);
-    }
-    if (!hasStarted
-        && Signals.isTerminating(signalNumber)
-        && controlClient.execute(Request.get("/jobs/" + id)).json().text(JobKey.HOST) == null) {
-      cancelSignal = signalNumber;
-      controlClient.execute(Request.post("/jobs/" + id + "/cancel"));
+    if (Signals.isTerminating(signalNumber) && !onTerminatingSignal(signalNumber, controlClient)) {
       return;
     }
     switch (signalNumber) {
-      case Signals.HUP -> {
-        if (detached) {
-          // The user hung up, and a detached program must keep running.
-          caller.signals().exit(SIGNAL_STATUS_BASE + signalNumber);
-          return;
-        }
+      case Signals.KILL -> {
+        inputSender.sendSignal(Signals.HUP);
+        inputSender.sendSignal(Signals.CONT);
+        AFTER_HANGUP_GRACE.execute(() -> inputSender.sendSignal(Signals.KILL));
+        return;
       }
       case Signals.TSTP -> {
         // A program with a terminal may handle the signal. Its host reports if it stops.
         if (!usesTerminal) {
-          detachBeforeStop();
-          if (hasStarted) {
-            inputSender.sendSignal(signalNumber);
-          }
+          stopProgram();
           caller.signals().stop();
           return;
         }
@@ -558,7 +611,9 @@ final class AttachedSession {
         if (usesTerminal) {
           terminal.enterRawMode();
         }
-        reconnectInput();
+        if (caller.signals().isCurrentProcess()) {
+          reconnectInput();
+        }
         if (usesTerminal) {
           attachTerminal();
         }
@@ -574,6 +629,61 @@ final class AttachedSession {
       }
     }
     inputSender.sendSignal(signalNumber);
+  }
+
+  /** Returns true if the signal is to be forwarded. */
+  private boolean onTerminatingSignal(int signalNumber, Client controlClient) {
+    receivedSignal = signalNumber;
+    boolean isKill = signalNumber == Signals.KILL;
+    boolean isDetaching = detached && (isKill || signalNumber == Signals.HUP);
+    if (isKill && (detached || (isReattach && !hasStarted))) {
+      caller.signals().dieBy(signalNumber);
+      return false;
+    }
+    if (EXIT_REQUESTS.contains(signalNumber) && !isDetaching) {
+      exitUnlessHostAnswers(signalNumber);
+    }
+    if (!hasStarted && cancelIfPending(signalNumber, controlClient)) {
+      return false;
+    }
+    if (isDetaching) {
+      caller.signals().dieBy(signalNumber);
+    }
+    return !isDetaching;
+  }
+
+  private boolean cancelIfPending(int signalNumber, Client controlClient) {
+    if (cancelSignal != 0) {
+      return true;
+    }
+    try {
+      if (controlClient.execute(Request.get("/jobs/" + id)).json().text(JobKey.HOST) != null) {
+        return false;
+      }
+      cancelSignal = signalNumber;
+      controlClient.execute(Request.post("/jobs/" + id + "/cancel"));
+      return true;
+    } catch (Failure failure) {
+      cancelSignal = 0;
+      printNote(failure.getMessage());
+      return false;
+    }
+  }
+
+  /** Stops a program without a terminal, before the caller stops too. */
+  void stopProgram() {
+    detachBeforeStop();
+    if (hasStarted) {
+      inputSender.sendSignal(Signals.TSTP);
+    }
+  }
+
+  /** Returns the signal that the user last typed or sent to the caller, or null. */
+  FatalSignal callerSignal() {
+    if (usesTerminal && typedSignals != null && typedSignals.lastSignal() != 0) {
+      return new FatalSignal(typedSignals.lastSignal(), /* isForGroup= */ true);
+    }
+    return receivedSignal == 0 ? null : FatalSignal.of(receivedSignal);
   }
 
   static boolean isTransient(Failure failure) {

@@ -5,6 +5,7 @@ import static dev.mosey.tools.run.RunOptions.*;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
+import dev.mosey.tools.caller.FatalSignal;
 import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
@@ -164,6 +165,7 @@ final class CheckpointedRun {
         () -> {
           int signal = context.out().checkError() ? Signals.PIPE : pendingSignal.get();
           if (signal != 0) {
+            context.caller().signals().setFatalSignal(FatalSignal.of(signal));
             throw file == null ? cancel(id, signal) : checkpointAndStop(file, signal);
           }
         });
@@ -192,7 +194,7 @@ final class CheckpointedRun {
             + "' to cancel it");
   }
 
-  /** The first terminating signal is handled between requests; a second one exits immediately. */
+  /** A terminating signal is handled between requests; a second Ctrl-C exits immediately. */
   private void installSignalHandler() {
     context
         .caller()
@@ -203,8 +205,13 @@ final class CheckpointedRun {
                 context.caller().signals().stop();
               } else if (signal == Signals.PIPE) {
                 pendingSignal.compareAndSet(0, signal);
-              } else if (Signals.isTerminating(signal) && pendingSignal.getAndSet(signal) != 0) {
-                context.caller().signals().exit(SIGNAL_STATUS_BASE + signal);
+              } else if (signal == Signals.KILL) {
+                // The job is meant to survive failures, and 'mosrun -R' can follow it again.
+                context.caller().signals().dieBy(signal);
+              } else if (Signals.isTerminating(signal)
+                  && pendingSignal.getAndSet(signal) != 0
+                  && signal == Signals.INT) {
+                context.caller().signals().dieBy(signal);
               }
             });
   }

@@ -2,6 +2,7 @@ package dev.mosey.tools.run;
 
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.tools.caller.FatalSignal;
 import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.client.Client;
@@ -35,6 +36,9 @@ final class CommandFile {
   private final Set<AttachedSession> sessions = ConcurrentHashMap.newKeySet();
   private volatile boolean stopped;
 
+  /** The last terminating signal, or 0. Changes only under this object's lock. */
+  private volatile int stopSignal;
+
   /**
    * Resolves the file names without reading anything.
    *
@@ -48,7 +52,7 @@ final class CommandFile {
     this.failuresFile = comma < 0 ? null : context.caller().resolveFile(names.substring(comma + 1));
   }
 
-  /** Runs all lines and returns the number of failures, capped at 255. */
+  /** Runs all lines and returns the number of failures, capped at 255, unless Ctrl-C ends them. */
   int runAll(int parallelism) {
     List<String> lines = readCommands();
     context.caller().signals().listen(this::onSignal);
@@ -71,6 +75,11 @@ final class CommandFile {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new Failure(Failure.OWN, "interrupted", "interrupted", /* hint= */ null);
+    }
+    if (stopSignal == Signals.INT && failedCount.get() > 0) {
+      FatalSignal interrupt = FatalSignal.of(Signals.INT);
+      context.caller().signals().setFatalSignal(interrupt);
+      return interrupt.status();
     }
     return Math.min(failedCount.get(), EXIT_STATUS_MAX);
   }
@@ -113,12 +122,15 @@ final class CommandFile {
               context.caller(),
               AttachedSession.Options.piped(InputStream.nullInputStream()),
               System::nanoTime);
-      sessions.add(session);
+      register(session, client);
       try {
-        return Mosrun.exitStatus(context, id, session.runUntilExit()) == 0;
+        return Mosrun.exitStatus(context, id, session.runUntilExit()) == 0
+            && !context.caller().signals().hasFrontLostOutput();
       } finally {
         sessions.remove(session);
-        stopped |= session.hasClosedOutput();
+        if (session.hasClosedOutput()) {
+          stopped = true;
+        }
       }
     } catch (Failure failure) {
       synchronized (this) {
@@ -129,11 +141,29 @@ final class CommandFile {
     }
   }
 
+  /** Delivers a signal that arrived while the line was being submitted. */
+  private synchronized void register(AttachedSession session, Client client) {
+    sessions.add(session);
+    if (stopSignal != 0) {
+      session.onSignal(stopSignal, client);
+    }
+  }
+
   /**
    * Forwards a signal to the running commands. A terminating signal also skips the remaining lines.
    */
-  private void onSignal(int signal) {
-    stopped |= Signals.isTerminating(signal);
+  private synchronized void onSignal(int signal) {
+    if (signal == Signals.TSTP) {
+      sessions.forEach(AttachedSession::stopProgram);
+      context.caller().signals().stop();
+      return;
+    }
+    if (signal == Signals.PIPE || signal == Signals.STDERR_CLOSED) {
+      stopped = true;
+    } else if (Signals.isTerminating(signal)) {
+      stopped = true;
+      stopSignal = signal;
+    }
     try (Client controlClient =
         Client.of(context.caller(), context.arguments().text(Common.NODE), context.keys())) {
       sessions.forEach(session -> session.onSignal(signal, controlClient));

@@ -8,10 +8,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -40,7 +38,7 @@ final class InputSender {
   private final Connector connector;
   private final boolean detached;
   private final Deque<Chunk> unackedChunks = new ArrayDeque<>();
-  private final List<Integer> pendingSignals = new ArrayList<>();
+  private final PendingSignals pendingSignals = new PendingSignals();
   private final Set<Integer> closedOutputs = new TreeSet<>();
   private final FrameBatch batch = new FrameBatch();
   private volatile ChunkedOutput out;
@@ -77,10 +75,10 @@ final class InputSender {
     latestConnection = connection;
     try {
       AttachFrame.of(detached ? AttachFrame.DETACH : AttachFrame.STAY, 0).writeTo(connection);
-      for (int number : pendingSignals) {
-        AttachFrame.of(AttachFrame.SIGNAL, number).writeTo(connection);
+      for (AttachFrame signal : pendingSignals.toResend()) {
+        signal.writeTo(connection);
       }
-      pendingSignals.clear();
+      pendingSignals.markSent();
       for (int stream : closedOutputs) {
         AttachFrame.of(AttachFrame.UNREAD, stream).writeTo(connection);
       }
@@ -163,13 +161,16 @@ final class InputSender {
     }
   }
 
-  /** Sends a signal, or queues it for the next connection. */
+  PendingSignals pendingSignals() {
+    return pendingSignals;
+  }
+
+  /** Sends a signal, and repeats it on each new connection until it is acknowledged. */
   synchronized void sendSignal(int number) {
+    batch.add(pendingSignals.add(number));
+    sendBatch();
     if (out != null) {
-      send(AttachFrame.SIGNAL, number);
-    }
-    if (out == null) {
-      pendingSignals.add(number);
+      pendingSignals.markSent();
     }
   }
 

@@ -12,6 +12,7 @@ import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Parser;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.FatalSignal;
 import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.caller.Tty;
 import dev.mosey.tools.client.Client;
@@ -32,6 +33,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Implements {@code mosrun}, {@code mosenv} and {@code mosqueue}, which run a program on the best
@@ -43,7 +45,6 @@ public final class Mosrun {
       Set.of("mosrun", "mosenv", "mosqueue", "native", "mosnative");
 
   private static final int KEY_BYTES = 16;
-  private static final int SIGNAL_STATUS_BASE = 128;
   private static final int PARALLELISM_MAX = 1000;
 
   private Mosrun() {}
@@ -52,16 +53,18 @@ public final class Mosrun {
     return baseCommand("mosrun", "Run a program on the best node as if it were local")
         .details(
             "The program inherits your stdin, environment, umask, soft limits and working"
-                + " directory. Its stdout and stderr are streamed to yours separately, and mosrun"
-                + " exits with its exit status. The signals INT, TERM, HUP, TSTP, CONT and WINCH"
-                + " are forwarded. The program starts immediately regardless of load, unless -q"
-                + " queues it. If no node can accept it, mosrun waits and prints the reason.",
-            "If mosrun is killed, the program receives SIGHUP about 10 seconds later, unless you"
-                + " gave --detach. Output is not stored, so 'mosq logs' shows it only with --keep."
-                + " If its output is not being read, the program blocks after 4 MiB. If the node"
-                + " that mosrun is connected to fails, mosrun reconnects through another. If the"
-                + " node running the program fails, the job fails and is never restarted; use 'mosq"
-                + " submit' for jobs that should restart or migrate.",
+                + " directory. Its stdout and stderr are streamed to yours. mosrun exits with its"
+                + " exit status, or dies by a forwarded signal that killed it. The signals HUP,"
+                + " INT, QUIT, ABRT, USR1, USR2, ALRM, TERM, TSTP, CONT and WINCH and the real-time"
+                + " signals are forwarded. The program starts immediately regardless of load,"
+                + " unless -q queues it. If no node can accept it, mosrun waits and prints the"
+                + " reason.",
+            "If mosrun is killed, the program receives SIGHUP, and SIGKILL 2 seconds later, unless"
+                + " you gave --detach. Output is not stored, so 'mosq logs' shows it only with"
+                + " --keep. If its output is not being read, the program blocks after 4 MiB. If the"
+                + " node that mosrun is connected to fails, mosrun reconnects through another. If"
+                + " the node running the program fails, the job fails and is never restarted; use"
+                + " 'mosq submit' for jobs that should restart or migrate.",
             "If stdin and stdout are both a terminal, the program gets a terminal too: 'mosrun vi'"
                 + " and 'mosrun top' work, and keys such as Ctrl-C go to the program. Ctrl-Z"
                 + " suspends the program and returns you to your shell; fg and bg resume it. If"
@@ -187,8 +190,22 @@ public final class Mosrun {
     }
   }
 
+  /** Returns the file argument of {@code mosrun -S}, or null for any other command. */
+  public static String commandFileArgument(String tool, List<String> arguments) {
+    if (!NAMES.contains(tool)) {
+      return null;
+    }
+    try {
+      Parsed<CommandContext> parsed = Parser.parse(command(), arguments);
+      return parsed.has(COMMAND_FILE) ? String.join(" ", parsed.operands()) : null;
+    } catch (Failure failure) {
+      return null; // Running the command reports the error.
+    }
+  }
+
   private static int run(CommandContext context, boolean queued) {
     printIgnoredOptions(context);
+    RunOptions.requireSingleAttachedProgram(context, DIE_BY_SIGNAL);
     List<PortForward> forwards = PortForward.requested(context);
     for (Option option : List.of(RESUME, INSPECT)) {
       if (context.arguments().has(option)) {
@@ -258,40 +275,64 @@ public final class Mosrun {
     sessionFuture.complete(session);
     boolean waitsInQueue =
         queued || context.arguments().has(QUEUE) || context.arguments().has(QUEUE_ALIAS);
-    return exitStatus(
-        context,
-        id,
-        session.runUntilExit(() -> printPendingReason(context, id, session, waitsInQueue)));
+    AttachedSession.ProgramExit exit =
+        session.runUntilExit(() -> printPendingReason(context, id, session, waitsInQueue));
+    context.caller().signals().setFatalSignal(fatalSignal(context, exit, session.callerSignal()));
+    return exitStatus(context, id, exit);
+  }
+
+  /** Returns the signal by which the caller mirrors the program's death, or null. */
+  private static FatalSignal fatalSignal(
+      CommandContext context, AttachedSession.ProgramExit exit, FatalSignal callerSignal) {
+    if (exit.signal() == null) {
+      return null;
+    }
+    if (callerSignal != null && callerSignal.number() == exit.signal()) {
+      return callerSignal;
+    }
+    return context.arguments().has(DIE_BY_SIGNAL) ? FatalSignal.of(exit.signal()) : null;
   }
 
   /**
-   * Forwards signals to the session once it exists. Until then, a second terminating signal exits
-   * immediately.
+   * Forwards signals to the session once it exists. Until then, a second Ctrl-C exits immediately.
+   * Other signals wait some seconds for the submission, because {@code timeout} sends each one
+   * twice.
    */
   static CompletableFuture<AttachedSession> forwardSignals(CommandContext context) {
     CompletableFuture<AttachedSession> sessionFuture = new CompletableFuture<>();
+    AtomicReference<CompletableFuture<AttachedSession>> delivered =
+        new AtomicReference<>(sessionFuture);
     AtomicInteger earlySignalCount = new AtomicInteger();
     context
         .caller()
         .signals()
         .listen(
             signal -> {
-              if (!sessionFuture.isDone()
-                  && Signals.isTerminating(signal)
-                  && earlySignalCount.incrementAndGet() > 1) {
-                context.caller().signals().exit(SIGNAL_STATUS_BASE + signal);
+              if (!sessionFuture.isDone() && Signals.isTerminating(signal)) {
+                Runnable giveUp =
+                    () -> {
+                      if (!sessionFuture.isDone()) {
+                        context.caller().signals().dieBy(signal);
+                      }
+                    };
+                if (earlySignalCount.incrementAndGet() > 1 && signal == Signals.INT) {
+                  giveUp.run();
+                }
+                AttachedSession.AFTER_SIGNAL_TIMEOUT.execute(giveUp);
               }
-              sessionFuture.thenAccept(
-                  session -> {
-                    try (Client client = session.copyClient()) {
-                      session.onSignal(signal, client);
-                    } catch (Failure failure) {
-                      context.printNote(failure.getMessage());
-                      context.caller().err().flush();
-                    }
-                  });
+              // Dependents of one future would run in reverse order.
+              synchronized (delivered) {
+                delivered.set(delivered.get().thenApply(session -> forward(signal, session)));
+              }
             });
     return sessionFuture;
+  }
+
+  private static AttachedSession forward(int signal, AttachedSession session) {
+    try (Client client = session.copyClient()) {
+      session.onSignal(signal, client);
+    }
+    return session;
   }
 
   /**
@@ -394,6 +435,6 @@ public final class Mosrun {
     if (exit.code() != null) {
       return exit.code();
     }
-    return exit.signal() == null ? Failure.OWN : SIGNAL_STATUS_BASE + exit.signal();
+    return exit.signal() == null ? Failure.OWN : FatalSignal.of(exit.signal()).status();
   }
 }

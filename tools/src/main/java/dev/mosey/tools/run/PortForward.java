@@ -1,18 +1,13 @@
 package dev.mosey.tools.run;
 
 import static dev.mosey.tools.run.RunOptions.ATTACH;
-import static dev.mosey.tools.run.RunOptions.CHECKPOINT_FILE;
-import static dev.mosey.tools.run.RunOptions.CHECKPOINT_INTERVAL;
-import static dev.mosey.tools.run.RunOptions.COMMAND_FILE;
 import static dev.mosey.tools.run.RunOptions.FORWARD;
-import static dev.mosey.tools.run.RunOptions.INSPECT;
 import static dev.mosey.tools.run.RunOptions.MOVE;
-import static dev.mosey.tools.run.RunOptions.RESUME;
 
 import dev.mosey.protocol.attach.TcpSocket;
 import dev.mosey.protocol.attach.Tunnel;
+import dev.mosey.protocol.attach.WindowedTunnel;
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.client.ChunkedOutput;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;
@@ -86,12 +81,7 @@ final class PortForward implements AutoCloseable {
     if (forwards.isEmpty()) {
       return forwards;
     }
-    for (Option option :
-        List.of(COMMAND_FILE, CHECKPOINT_FILE, CHECKPOINT_INTERVAL, RESUME, INSPECT)) {
-      if (context.arguments().has(option)) {
-        throw Failure.usage("--forward cannot be combined with " + option.name(), /* hint= */ null);
-      }
-    }
+    RunOptions.requireSingleAttachedProgram(context, FORWARD);
     if ("live".equals(context.arguments().text(MOVE))) {
       throw Failure.usage(
           "--forward cannot be combined with --move live", "open connections cannot migrate");
@@ -199,7 +189,7 @@ final class PortForward implements AutoCloseable {
   }
 
   private void relay(Socket socket, String path) {
-    try (Tunnel tunnel = new Tunnel.OfSocket(socket);
+    try (Tunnel tunnel = new WindowedTunnel(socket);
         Client client = context.client().copy()) {
       if (!isFromCaller(socket)) {
         return;

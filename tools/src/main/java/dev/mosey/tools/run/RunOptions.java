@@ -1,7 +1,9 @@
 package dev.mosey.tools.run;
 
+import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
+import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.submit.SubmitOptions;
 import dev.mosey.tools.submit.SystemOption;
 import dev.mosey.tools.submit.WorkingDirectory;
@@ -72,6 +74,10 @@ final class RunOptions {
           .many();
   static final Option DETACH =
       Option.flag("--detach", "Keep the program running if mosrun is killed or disconnected.");
+  static final Option DIE_BY_SIGNAL =
+      Option.flag(
+          "--die-by-signal",
+          "Die by any signal that kills the program, instead of exiting with 128+N.");
   static final Option ATTACH =
       Option.value("--attach", "ID", "Reattach to a program started with 'mosrun --detach'.")
           .of(Values.ID);
@@ -200,6 +206,7 @@ final class RunOptions {
                 ATTACH,
                 BESIDE,
                 KEEP,
+                DIE_BY_SIGNAL,
                 CHECKPOINT_INTERVAL,
                 CHECKPOINT_FILE,
                 RESUME,
@@ -207,5 +214,16 @@ final class RunOptions {
     options.addAll(IGNORED_OPTIONS);
     options.addAll(COMPATIBILITY_OPTIONS);
     return options.toArray(Option[]::new);
+  }
+
+  /** Rejects the option, if given, in the modes that do not attach to exactly one program. */
+  static void requireSingleAttachedProgram(CommandContext context, Option option) {
+    for (Option mode :
+        List.of(COMMAND_FILE, CHECKPOINT_FILE, CHECKPOINT_INTERVAL, RESUME, INSPECT)) {
+      if (context.arguments().has(option) && context.arguments().has(mode)) {
+        throw Failure.usage(
+            option.name() + " cannot be combined with " + mode.name(), /* hint= */ null);
+      }
+    }
   }
 }

@@ -3,11 +3,12 @@ package dev.mosey.tools.server;
 import dev.mosey.protocol.job.Pipes;
 import dev.mosey.tools.Main;
 import dev.mosey.tools.RawArguments;
-import dev.mosey.tools.Tools;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.caller.CallerEnvironment;
+import dev.mosey.tools.caller.FatalSignal;
 import dev.mosey.tools.caller.Signals;
 import dev.mosey.tools.caller.Tty;
+import dev.mosey.tools.run.Mosrun;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -24,20 +25,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 
 /**
  * Serves one connection from the native front end: reads the command, runs it and sends back its
- * output. The command is interrupted if the front end disconnects. The wire format is described in
- * {@code front.c}.
+ * output. If the front end dies, the command gets {@link Signals#KILL} or is interrupted. The wire
+ * format is described in {@code front.c}.
  */
 final class FrontConnection {
   private static final int REQUEST_BYTES_MAX = 1 << 20;
   private static final int PAYLOAD_BYTES_MAX = 1 << 16;
   private static final int FRAME_HEADER_BYTES = 5;
-  private static final int SIGNAL_STATUS_BASE = 128;
   private static final int DIMENSION_MAX = 0xfff;
   private static final int SIGNAL_MASK = 0x7f;
 
@@ -52,6 +54,19 @@ final class FrontConnection {
   private static final char FRAME_RESTORE_TERMINAL = 'g';
   private static final char FRAME_SUSPEND = 'z';
   private static final char FRAME_STOP = 's';
+  private static final char FRAME_QUERY_OUTPUT = 'q';
+
+  // The pseudo signals that answer FRAME_QUERY_OUTPUT.
+  private static final int OUTPUT_WRITTEN = 114;
+  private static final int OUTPUT_LOST = 115;
+
+  // The second byte of an exit frame.
+  private static final byte EXIT_NORMALLY = 0;
+  private static final byte EXIT_BY_SIGNAL = 1;
+  private static final byte EXIT_BY_GROUP_SIGNAL = 2;
+
+  /** Long enough for a command to cancel a job whose host does not answer. */
+  private static final long CLEANUP_SECONDS = 20;
 
   /** Bounds the memory used for stream buffers. Further attached commands start their own JVM. */
   private static final int ATTACHED_MAX = 64;
@@ -59,6 +74,7 @@ final class FrontConnection {
   private static final AtomicInteger ATTACHED_COUNT = new AtomicInteger();
 
   private final String namespaceId;
+  private final boolean isShared;
   private final DataInputStream in;
   private final DataOutputStream out;
   private final LinkedBlockingQueue<byte[]> stdinChunks = new LinkedBlockingQueue<>();
@@ -75,8 +91,10 @@ final class FrontConnection {
    *
    * @param namespaceId the namespaces and root directory of this process; a front end with
    *     different ones must fall back to the launcher
+   * @param isShared false if the front end has started this JVM for itself
    */
-  FrontConnection(SocketChannel channel, String namespaceId) {
+  FrontConnection(SocketChannel channel, String namespaceId, boolean isShared) {
+    this.isShared = isShared;
     this.namespaceId = namespaceId;
     this.in = new DataInputStream(Channels.newInputStream(channel));
     this.out =
@@ -107,12 +125,11 @@ final class FrontConnection {
     signals.pid = Long.parseLong(terminalFields[4]);
     List<String> arguments = request.readStrings();
     Map<String, String> environment = CallerEnvironment.of(request.readByteStrings());
-    if (RawArguments.mayBeGarbled(arguments)) {
-      // The launcher's JVM can read the raw arguments and reject invalid UTF-8.
+    if (!canRun(tool, arguments)) {
       send(FRAME_FALL_BACK);
       return;
     }
-    boolean isAttached = Tools.isAttached(tool);
+    boolean isAttached = terminalFields[5].equals("1");
     if (isAttached && ATTACHED_COUNT.incrementAndGet() > ATTACHED_MAX) {
       ATTACHED_COUNT.decrementAndGet();
       send(FRAME_FALL_BACK);
@@ -143,6 +160,16 @@ final class FrontConnection {
     }
   }
 
+  private boolean canRun(String tool, List<String> arguments) {
+    // The launcher's JVM can read the raw arguments and reject invalid UTF-8.
+    if (RawArguments.mayBeGarbled(arguments)) {
+      return false;
+    }
+    // mosrun -S creates a file with the caller's umask, and may name the caller's descriptors.
+    String files = Mosrun.commandFileArgument(tool, arguments);
+    return files == null || !(isShared || files.contains("/dev/") || files.contains("/proc/"));
+  }
+
   /** An attached tool gets a platform thread, on which it can use {@link FrontPipes}. */
   private void runTool(Runnable tool, boolean isAttached) {
     worker = isAttached ? Thread.ofPlatform().daemon().start(tool) : Thread.currentThread();
@@ -162,7 +189,7 @@ final class FrontConnection {
     isFinished = true;
     pipes.close();
     try {
-      send(FRAME_EXIT, new byte[] {(byte) status}, 0, 1);
+      send(FRAME_EXIT, new byte[] {(byte) status, signals.exitMode(status)}, 0, 2);
     } catch (IOException e) {
       // The front end has already exited.
     }
@@ -194,10 +221,12 @@ final class FrontConnection {
         stdinChunks.add(chunk);
       }
     } catch (IOException e) {
-      stdinChunks.add(new byte[0]);
+      // The command must learn of the death before it sees the end of its input.
       if (!isFinished) {
-        worker.interrupt();
+        signals.onFrontDied();
       }
+      pipes.close();
+      stdinChunks.add(new byte[0]);
     }
   }
 
@@ -249,7 +278,7 @@ final class FrontConnection {
     @Override
     public int read(byte[] bytes, int offset, int count) throws IOException {
       if (position == chunk.length && !isAtEof) {
-        send(FRAME_READ_STDIN);
+        sendControl(FRAME_READ_STDIN);
         try {
           chunk = stdinChunks.take();
         } catch (InterruptedException e) {
@@ -311,8 +340,10 @@ final class FrontConnection {
 
   /** The signals that the front end forwards. */
   private final class FrontSignals implements Signals {
+    private final LinkedBlockingQueue<Integer> outputReplies = new LinkedBlockingQueue<>();
     private volatile IntConsumer listener;
     private volatile long pid;
+    private volatile FatalSignal fatalSignal;
 
     @Override
     public void listen(IntConsumer newListener) {
@@ -320,13 +351,48 @@ final class FrontConnection {
     }
 
     void onSignal(int signal) {
-      if (listener != null) {
+      if (signal == OUTPUT_WRITTEN || signal == OUTPUT_LOST) {
+        outputReplies.add(signal);
+      } else if (listener != null) {
         listener.accept(signal);
       } else if (Signals.isTerminating(signal)) {
-        exit(SIGNAL_STATUS_BASE + signal);
+        dieBy(signal);
       } else if (signal == TSTP) {
         stop();
       }
+    }
+
+    @Override
+    public synchronized boolean hasFrontLostOutput() {
+      try {
+        send(FRAME_QUERY_OUTPUT);
+        return outputReplies.take() == OUTPUT_LOST;
+      } catch (IOException e) {
+        return true;
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return true;
+      }
+    }
+
+    void onFrontDied() {
+      outputReplies.add(OUTPUT_LOST);
+      CompletableFuture.delayedExecutor(CLEANUP_SECONDS, TimeUnit.SECONDS)
+          .execute(worker::interrupt);
+      onSignal(KILL);
+    }
+
+    @Override
+    public void setFatalSignal(FatalSignal signal) {
+      fatalSignal = signal;
+    }
+
+    byte exitMode(int status) {
+      FatalSignal signal = fatalSignal;
+      if (signal == null || signal.status() != status) {
+        return EXIT_NORMALLY;
+      }
+      return signal.isForGroup() ? EXIT_BY_GROUP_SIGNAL : EXIT_BY_SIGNAL;
     }
 
     @Override

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
@@ -23,7 +24,12 @@ public final class ToolServer implements AutoCloseable {
   private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
   private static final long IDLE_CHECK_MILLIS = 10_000;
 
+  /** A job's server uses that job's memory, so it stays only for commands in quick succession. */
+  private static final Duration JOB_IDLE_TIMEOUT = Duration.ofSeconds(2);
+
+  /** Null for a job's server, whose address is abstract. */
   private final Path path;
+
   private final ServerSocketChannel server;
   private final String owner;
   private final String namespaceId;
@@ -46,9 +52,28 @@ public final class ToolServer implements AutoCloseable {
     owner = Files.getOwner(path).getName();
   }
 
-  /** Serves until idle; the argument is the socket's path. */
+  private ToolServer(ServerSocketChannel listener) throws IOException {
+    this.path = null;
+    this.namespaceId = namespaceId();
+    this.server = listener;
+    this.owner = Files.getOwner(Path.of("/proc/self")).getName();
+  }
+
+  /**
+   * Serves until idle; the argument is the socket's path. Without it, stdin is either the listening
+   * socket of a job's server, or the connection to a single front end.
+   */
   public static void main(String[] arguments) throws IOException {
-    ToolServer server = new ToolServer(Path.of(arguments[0]));
+    Channel stdin = arguments.length == 0 ? System.inheritedChannel() : null;
+    if (stdin instanceof SocketChannel channel) {
+      channel.setOption(StandardSocketOptions.SO_SNDBUF, FrameBatch.FULL_BYTES);
+      new FrontConnection(channel, namespaceId(), /* isShared= */ false).run();
+      return;
+    }
+    ToolServer server =
+        stdin instanceof ServerSocketChannel listener
+            ? new ToolServer(listener)
+            : new ToolServer(Path.of(arguments[0]));
     Thread.ofPlatform().daemon().start(server::exitWhenIdle);
     server.serve();
   }
@@ -77,7 +102,9 @@ public final class ToolServer implements AutoCloseable {
     while (true) {
       try {
         SocketChannel channel = server.accept();
-        activeCount.incrementAndGet();
+        synchronized (this) {
+          activeCount.incrementAndGet();
+        }
         Thread.ofVirtual().start(() -> handleConnection(channel));
       } catch (IOException e) {
         return;
@@ -89,7 +116,7 @@ public final class ToolServer implements AutoCloseable {
     try (channel) {
       if (channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName().equals(owner)) {
         channel.setOption(StandardSocketOptions.SO_SNDBUF, FrameBatch.FULL_BYTES);
-        new FrontConnection(channel, namespaceId).run();
+        new FrontConnection(channel, namespaceId, /* isShared= */ true).run();
       }
     } catch (IOException | RuntimeException e) {
       // The front end has disconnected or will fall back, so the error cannot be reported.
@@ -100,22 +127,32 @@ public final class ToolServer implements AutoCloseable {
   }
 
   private void exitWhenIdle() {
+    Duration timeout = path == null ? JOB_IDLE_TIMEOUT : IDLE_TIMEOUT;
     while (true) {
       try {
         // sleeps because no event signals that the server is idle
-        Thread.sleep(IDLE_CHECK_MILLIS);
+        Thread.sleep(Math.min(IDLE_CHECK_MILLIS, timeout.toMillis() / 2));
       } catch (InterruptedException e) {
         return;
       }
-      boolean isIdle = System.nanoTime() - lastActivityNanos.get() > IDLE_TIMEOUT.toNanos();
-      if (activeCount.get() == 0 && (isIdle || !Files.exists(path))) {
-        try {
-          close();
-        } catch (IOException e) {
-          // The process exits regardless.
-        }
-        Runtime.getRuntime().halt(0);
+      if (System.nanoTime() - lastActivityNanos.get() > timeout.toNanos()
+          || (path != null && !Files.exists(path))) {
+        exitUnlessActive();
       }
+    }
+  }
+
+  /** The lock keeps a new command from being accepted; its front end then uses another server. */
+  private synchronized void exitUnlessActive() {
+    if (activeCount.get() == 0) {
+      try {
+        if (path != null) {
+          close();
+        }
+      } catch (IOException e) {
+        // The process exits regardless.
+      }
+      Runtime.getRuntime().halt(0);
     }
   }
 

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AttachedSessionTest {
   private static final String ATTACH_REQUEST = "GET /jobs/alpha.1/attached?stdout=";
@@ -323,6 +324,35 @@ class AttachedSessionTest {
                   .runUntilExit()
                   .code())
           .isEqualTo(code);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void resendsUnacknowledgedSignalUnlessHostIsOlder(boolean hostAcknowledges) throws Exception {
+    Caller caller = caller(OutputStream.nullOutputStream(), Signals.NONE);
+    String request = ATTACH_REQUEST + "0&stderr=0";
+    CountDownLatch inputCompleted = new CountDownLatch(1);
+    try (FakeNode alpha = new FakeNode();
+        Client client = Client.of(caller, alpha.url(), CallerKeys.of(caller, null))) {
+      alpha.streamOn(
+          request,
+          frames(
+              AttachFrame.of(AttachFrame.INPUT_AT, -1),
+              AttachFrame.of(hostAcknowledges ? AttachFrame.SIGNAL_TAKEN : AttachFrame.ALIVE, 0),
+              AttachFrame.of(AttachFrame.INPUT_TAKEN, 0)));
+      alpha.streamOn(request, frames(frame(AttachFrame.EXIT, 0, "{\"code\":0}")));
+      alpha.beforeResponse("POST /jobs/alpha.1/input", inputCompleted::countDown);
+      AttachedSession session =
+          new AttachedSession(
+              client, "alpha.1", caller, AttachedSession.Options.piped(caller.in()), () -> 0);
+      session.setStartListener(() -> session.onSignal(Signals.WINCH, client));
+      session.runUntilExit();
+      inputCompleted.await();
+      // The node records only the second connection, because the first one was aborted.
+      String signal = (char) AttachFrame.SIGNAL + "\0".repeat(7) + (char) Signals.WINCH;
+      assertThat(alpha.requests().stream().anyMatch(recorded -> recorded.body().contains(signal)))
+          .isEqualTo(hostAcknowledges);
     }
   }
 }

@@ -552,4 +552,18 @@ class FrontTest {
             .formatted(home));
     assertThat(run("", "../libexec/pipeline")).isEqualTo(new CliResult(0, "one\ntwo\n", ""));
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"mosrun sort -S 1M", "mosrun -J x gcc -S", "mosq submit -- prog --token"})
+  void programsOptionsDoNotStartJvm(String line) throws Exception {
+    startServer();
+    run("", line.split(" "));
+    assertThat(node.requestLines()).contains("POST /jobs");
+  }
+
+  @Test
+  void sharedServerDeclinesCommandFile() throws Exception {
+    startServer();
+    assertThat(run("", "mosrun", "-J", "x", "-S2", "a,b").out()).startsWith("java mosrun");
+  }
 }

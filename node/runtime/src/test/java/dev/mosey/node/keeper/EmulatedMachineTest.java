@@ -109,6 +109,21 @@ class EmulatedMachineTest {
     }
   }
 
+  @Test
+  void plainJobResumesOnItsOwnNodeOrAnotherThatAllowsItsPids() throws IOException {
+    try (VirtualMachine machine = new VirtualMachine("Nehalem")) {
+      machine.run("cd /proc/sys/kernel; echo 4194304 >pid_max; echo 3000000 >ns_last_pid");
+      assertThat(machine.run(AS_USER + "live save-plain")).endsWith("saved");
+
+      assertThat(machine.run(AS_USER + "live resume alpha")).isEqualTo("own\ninput\nup");
+      assertThat(machine.run(AS_USER + "live resume beta"))
+          .startsWith("own\ninput\nup\n")
+          .contains("/tmp/mosey-migrated-");
+      machine.run("echo 32768 >/proc/sys/kernel/pid_max");
+      assertThat(machine.run(AS_USER + "live resume beta")).contains("kernel.pid_max is 32768");
+    }
+  }
+
   /** Boots with a CPU model and saves an image there, without privileges. */
   private final class Host implements AutoCloseable {
     private final VirtualMachine machine;

@@ -9,13 +9,14 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { DISTINCTIVE_SIZE_MIN = 6, STEM_SIZE_MIN = 3, VARIABLE_SIZE_MAX = 64 };
 
 /* Where a word must occur. A name such as "data" is in the memory of most programs. */
 enum context {
   ANYWHERE,
-  AFTER_SLASH, /* "/data" or "$DIR/data", but not "other/data" */
+  AFTER_SLASH, /* "/data" or "$DIR/data", but not "other/data" or "$HOME/data" */
   IN_TEMPLATE, /* "$DIR/part$i" or "%s/part%d", for the file "part7" */
 };
 
@@ -52,18 +53,21 @@ void names_clear(void) {
 
 bool is_name_byte(char byte) { return isalnum((unsigned char)byte) || byte == '.' || byte == '_' || byte == '-'; }
 
-static bool follows_other_directory(const char *text, const char *slash) {
+/* Whether the text before the slash may stand for the file's directory. */
+static bool may_follow_directory(const struct name *name, const char *text, const char *slash) {
   const char *start = slash;
   while (start > text && slash - start < VARIABLE_SIZE_MAX && is_name_byte(start[-1])) start--;
-  return start < slash && !(start > text && (start[-1] == '$' || start[-1] == '%'));
+  char before = start > text ? start[-1] : 0;
+  if (start == slash) return before == '}' || (before != '~' && access(format("/%s", name->word), F_OK) < 0);
+  if (starts_with(start, "./")) return name->context == ANYWHERE;
+  return before == '%' || (before == '$' && !starts_with(start, "HOME/"));
 }
 
-static bool has_context(enum context context, const char *text, const char *word, const char *rest, const char *end) {
-  bool follows_slash = word > text && word[-1] == '/';
-  if (context == ANYWHERE && !follows_slash) return true;
-  if (!follows_slash || (follows_other_directory(text, word - 1) && word[-2] != '.')) return false;
+static bool has_context(const struct name *name, const char *text, const char *word, const char *rest, const char *end) {
+  if (word == text || word[-1] != '/') return name->context == ANYWHERE;
+  if (!may_follow_directory(name, text, word - 1)) return false;
   /* "$$" is left out, because scratch.c knows which PIDs are the job's. */
-  return context != IN_TEMPLATE || (end - rest >= 2 && (*rest == '%' || *rest == '{' || (*rest == '$' && rest[1] != '$')));
+  return name->context != IN_TEMPLATE || (end - rest >= 2 && (*rest == '%' || *rest == '{' || (*rest == '$' && rest[1] != '$')));
 }
 
 static int compare_names(const void *one, const void *other) { return strcmp(((const struct name *)one)->word, ((const struct name *)other)->word); }
@@ -89,7 +93,7 @@ void names_scan(const char *text, size_t size, void (*on_found)(const char *path
     for (size_t i = lower_bound(word, length); length && i < names.count; i++) {
       struct name *name = &names.items[i];
       if (strncmp(name->word, word, length) != 0 || name->word[length]) break;
-      if (name->is_found || !has_context(name->context, text, word, word + length, end)) continue;
+      if (name->is_found || !has_context(name, text, word, word + length, end)) continue;
       name->is_found = true;
       on_found(name->path);
     }

@@ -216,11 +216,12 @@ class PlainJobIT {
             """
             cp $XDG_RUNTIME_DIR/bus $XDG_RUNTIME_DIR/own; (py 'ready()')
             cat $XDG_RUNTIME_DIR/own; mkdir $XDG_RUNTIME_DIR/dconf; dirname $(mktemp)
+            : ./data $HOME/data $TMPDIR/scratch.$$
             """);
     on(
         "alpha",
         "for d in /tmp/session /tmp/user/1000 /var/tmp/shared /dev/shm /tmp; do"
-            + " mktemp -p $d; touch $d/data $d/scratch.$$; done");
+            + " mktemp -p $d; touch $d/data $d/usr $d/scratch.$$; done");
 
     assertThat(job.migrate("beta").finish()).isEqualTo("bus\n/tmp/user/1000\n");
   }

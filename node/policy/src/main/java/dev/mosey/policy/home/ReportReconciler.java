@@ -163,6 +163,8 @@ final class ReportReconciler {
       case GuestState.AsksToMove moveRequest -> {
         if (taskState.isPlaced() && isAssignedTo(taskState, host)) {
           onMoveRequested(task, taskState, moveRequest);
+          // A repeated request yields no event, but proves that the guest survived a handover.
+          return true;
         }
       }
       case GuestState.Left left -> onLeft(task, taskState, left, host);

@@ -115,11 +115,15 @@ class KillMatrixTest {
 
   @Test
   void workloadsSurviveBriefDaemonStop() throws IOException {
-    Process daemon = startDaemon(LONG_TIMEOUT_MILLIS);
+    Process daemon = startDaemon(4000);
     stop(daemon.pid());
+    // sleeps because the daemon must miss many heartbeats, but not its timeout
+    LockSupport.parkNanos(Duration.ofMillis(1500).toNanos());
     SystemCalls.kill(daemon.pid(), KeeperTestSupport.SIGCONT);
+    // sleeps because the deadline from before the stop must pass
+    LockSupport.parkNanos(Duration.ofSeconds(3).toNanos());
     for (WorkloadKind kind : WorkloadKind.values()) {
-      kind.awaitAllProcesses(marker);
+      assertThat(KeeperTestSupport.livePids(kind.marker(marker))).isNotEmpty();
     }
   }
 

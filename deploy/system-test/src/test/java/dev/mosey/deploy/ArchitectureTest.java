@@ -76,7 +76,7 @@ class ArchitectureTest {
               "(Scheduler|LoadMonitor|Membership)\\.(<init>|initialize|release)",
               "OutputReceiver.start|NativeKeeper.resumeAfterHandover|CriuCheckpointer.onAdopted",
               // These use only /proc and /sys.
-              "(LinuxMachine|RunQueue|OomKillDetector|SigtermHandling|JobProcesses)\\..*",
+              "(LinuxMachine|RunQueue|OomKillDetector|SignalHandling|JobProcesses)\\..*",
               "(WorkloadCgroups|Pipes)\\..*|SlurmVariables.hostname",
               // These return a result that was cached at startup or while the task was prepared.
               "LiveProbe.of|SystemUsers.account"));

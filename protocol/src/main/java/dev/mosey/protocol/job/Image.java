@@ -1,5 +1,6 @@
 package dev.mosey.protocol.job;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mosey.protocol.id.NodeName;
 
 /**
@@ -12,10 +13,30 @@ import dev.mosey.protocol.id.NodeName;
  *     the checkpoint
  * @param stderr the same count for stderr
  * @param takenAtMillis the time of the checkpoint, in epoch milliseconds
+ * @param runMillis how much of its time limit the task had used; 0 from older versions
+ * @param warned true if the task had received the signal that precedes its time limit
  */
 public record Image(
-    Blob blob, String format, NodeName at, long stdout, long stderr, long takenAtMillis) {
+    Blob blob,
+    String format,
+    NodeName at,
+    long stdout,
+    long stderr,
+    long takenAtMillis,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) long runMillis,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean warned) {
   private static final String INCREMENTAL_MARKER = " +";
+
+  /** Creates an image whose task resumes with its full time limit. */
+  public Image(
+      Blob blob, String format, NodeName at, long stdout, long stderr, long takenAtMillis) {
+    this(blob, format, at, stdout, stderr, takenAtMillis, /* runMillis= */ 0, /* warned= */ false);
+  }
+
+  /** Returns the description of this image's copy on another node. */
+  public Image copiedTo(NodeName node) {
+    return new Image(blob, format, node, stdout, stderr, takenAtMillis, runMillis, warned);
+  }
 
   /**
    * Returns the format string of an incremental image.

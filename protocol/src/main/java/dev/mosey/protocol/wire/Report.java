@@ -88,6 +88,10 @@ public record Report(
    * @param checkpointFailure the attempt's last failed checkpoint, or null
    * @param shortLease the ID of the {@link ShortLease} that the keeper enforces, or 0
    * @param gpus the indices of the assigned GPUs, separated by commas, or null
+   * @param lastSignal the request ID of the last signal that this attempt has received, or an empty
+   *     string. Null from older versions, which do not acknowledge signals
+   * @param restoreFailure why the target of this attempt's last migration could not restore it, or
+   *     null
    */
   public record Guest(
       ProcessId id,
@@ -99,7 +103,36 @@ public record Report(
       long wroteAtMillis,
       @JsonInclude(JsonInclude.Include.NON_NULL) CheckpointFailure checkpointFailure,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) long shortLease,
-      @JsonInclude(JsonInclude.Include.NON_NULL) String gpus) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) String gpus,
+      @JsonInclude(JsonInclude.Include.NON_NULL) String lastSignal,
+      @JsonInclude(JsonInclude.Include.NON_NULL) String restoreFailure) {
+    /** Creates a guest whose host does not acknowledge signals. */
+    public Guest(
+        ProcessId id,
+        int incarnation,
+        GuestState state,
+        long cpuMillis,
+        long rssBytes,
+        String progress,
+        long wroteAtMillis,
+        CheckpointFailure checkpointFailure,
+        long shortLease,
+        String gpus) {
+      this(
+          id,
+          incarnation,
+          state,
+          cpuMillis,
+          rssBytes,
+          progress,
+          wroteAtMillis,
+          checkpointFailure,
+          shortLease,
+          gpus,
+          /* lastSignal= */ null,
+          /* restoreFailure= */ null);
+    }
+
     /** Creates a guest with its job's full lease. */
     public Guest(
         ProcessId id,
@@ -155,7 +188,9 @@ public record Report(
           wroteAtMillis,
           checkpointFailure,
           shortLease,
-          gpus);
+          gpus,
+          lastSignal,
+          restoreFailure);
     }
 
     /** Creates a guest that has written no output. */

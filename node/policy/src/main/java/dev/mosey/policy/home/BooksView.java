@@ -563,6 +563,15 @@ public final class BooksView {
         : links.runMillis(new TaskKey(job.number(), position), task, now);
   }
 
+  /** Returns how much of its time limit a placed task has used, including before a freeze. */
+  public long usedLimitMillis(Job job, int position, ClockReading now) {
+    TaskState task = job.taskState(position);
+    if (task == null || !task.isPlaced() || task.image() == null || task.image().runMillis() == 0) {
+      return runMillis(job, position, now);
+    }
+    return task.image().runMillis() + Math.max(0, now.epochMillis() - task.hostSinceMillis());
+  }
+
   /**
    * Returns the progress of a job for dependents at other homes; empty unless the job is
    * unfinished.

@@ -1,5 +1,6 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.home.PendingOrders.Delivery;
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.PoisonTaskDetector;
@@ -159,9 +160,10 @@ final class CommandBatch {
           enqueueOrders(
               checkpoint.job(),
               checkpoint.tasks(),
+              checkpoint.requestId(),
+              Delivery.UNTIL_DEADLINE,
               /* defersStop= */ false,
-              (id, taskState) ->
-                  new Order.Save(id, taskState.incarnation(), checkpoint.requestId()));
+              (id, incarnation) -> new Order.Save(id, incarnation, checkpoint.requestId()));
       case BooksCommand.DependencyEnded ended -> {
         if (links.dependencyQueries().record(ended)) {
           books.recheckDependents(ended.job());
@@ -193,7 +195,7 @@ final class CommandBatch {
   }
 
   private interface OrderFactory {
-    Order create(ProcessId id, TaskState taskState);
+    Order create(ProcessId id, int incarnation);
   }
 
   private void enqueueSignals(BooksCommand.Signal signal) {
@@ -206,14 +208,16 @@ final class CommandBatch {
     enqueueOrders(
         job.number(),
         new BooksView(books, links).select(job, signal.tasks(), signal.filter()).ranges(),
+        signal.requestId(),
+        Delivery.UNTIL_ACKNOWLEDGED,
         /* defersStop= */ signal.cancelledBy() != null,
-        (id, task) ->
+        (id, incarnation) ->
             targetsSteps
                 ? new Order.SignalSteps(
-                    id, task.incarnation(), signal.signal(), signal.requestId(), signal.step())
+                    id, incarnation, signal.signal(), signal.requestId(), signal.step())
                 : new Order.Signal(
                     id,
-                    task.incarnation(),
+                    incarnation,
                     signal.signal(),
                     signal.requestId(),
                     target,
@@ -221,7 +225,12 @@ final class CommandBatch {
   }
 
   private void enqueueOrders(
-      long jobNumber, List<Run> tasks, boolean defersStop, OrderFactory orderFactory) {
+      long jobNumber,
+      List<Run> tasks,
+      String requestId,
+      Delivery delivery,
+      boolean defersStop,
+      OrderFactory orderFactory) {
     Job job = books.job(jobNumber);
     if (job == null) {
       return;
@@ -230,9 +239,16 @@ final class CommandBatch {
     for (TaskState taskState : HomeCommands.placedTasks(job, tasks)) {
       TaskKey task = new TaskKey(jobNumber, taskState.position());
       ProcessId id = books.processOf(task);
-      links.addPendingOrder(
-          new HomeLinks.PendingOrder(
-              task, orderFactory.create(id, taskState), untilMillis, defersStop));
+      links
+          .pendingOrders()
+          .add(
+              task,
+              new PendingOrders.Request(
+                  requestId,
+                  incarnation -> orderFactory.create(id, incarnation),
+                  taskState.group() == null ? delivery : Delivery.UNTIL_DEADLINE,
+                  untilMillis,
+                  defersStop));
       markTaskChanged(jobNumber, taskState.position());
     }
   }
@@ -345,6 +361,9 @@ final class CommandBatch {
       for (int position = range.from(); position <= range.to(); position++) {
         TaskKey task = new TaskKey(e.job(), position);
         links.onTaskLeftHost(task);
+        if (books.taskState(task).image() == null) {
+          links.pendingOrders().remove(task); // The signalled program no longer exists.
+        }
         links.recordDequeued(task, now);
         List<HostId> hosts = books.taskState(task).hosts();
         for (int index = 0; index < hosts.size(); index++) {

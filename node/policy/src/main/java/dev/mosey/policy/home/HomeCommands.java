@@ -304,6 +304,12 @@ final class HomeCommands {
       return Decision.refused(
           "not-running", books.home() + "." + job.number() + " has no running tasks");
     }
+    if (signal.cancelledBy() == null && hasSignalBacklog(job, tasks)) {
+      return Decision.refused(
+          "not-running",
+          books.home() + "." + job.number() + " has too many signals waiting for its host",
+          "try again when the task is running, or cancel it");
+    }
     if (tasks.isEmpty() || signal.cancelledBy() == null) {
       return Decision.done(tasks.size(), List.of());
     }
@@ -312,6 +318,13 @@ final class HomeCommands {
         List.of(
             new BooksEvent.CancelAsked(
                 job.number(), tasks.ranges(), signal.cancelledBy(), now.epochMillis())));
+  }
+
+  private boolean hasSignalBacklog(Job job, TaskRangeSet tasks) {
+    return placedTasks(job, tasks.ranges()).stream()
+        .map(task -> new TaskKey(job.number(), task.position()))
+        .anyMatch(
+            task -> links.pendingOrders().unacknowledgedCount(task) >= PendingOrders.SIGNALS_MAX);
   }
 
   private FreezeOrders freezeOrders() {

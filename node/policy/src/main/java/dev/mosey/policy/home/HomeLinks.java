@@ -11,20 +11,19 @@ import dev.mosey.policy.lease.GrantedLeases;
 import dev.mosey.policy.lease.HomeConnectivity;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.PeerTable;
+import dev.mosey.policy.lease.ProtocolRule;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.policy.lease.ShortLeases;
 import dev.mosey.policy.lease.WitnessEvidence;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
-import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.ExpiryAction;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Witnesses;
-import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import dev.mosey.protocol.wire.UserLoad;
@@ -81,7 +80,7 @@ public final class HomeLinks {
   /** When each task left the queue, in boot-time milliseconds. Migrations do not change this. */
   private final Map<TaskKey, Long> dequeuedMillis = new HashMap<>();
 
-  private final List<PendingOrder> pendingOrders = new ArrayList<>();
+  private final PendingOrders pendingOrders = new PendingOrders();
   private final PendingDeliveries deliveries;
   private final LostInputs lostInputs;
   private final HostCircuitBreaker circuitBreaker;
@@ -110,14 +109,6 @@ public final class HomeLinks {
    * {@link #hostsMissingImage}.
    */
   private record ImageRefusals(Blob image, List<NodeName> hosts) {}
-
-  /**
-   * An order that is resent until {@code untilMillis}.
-   *
-   * @param defersStop true for a signal that cancels its task, which gets that time to exit before
-   *     it receives SIGTERM
-   */
-  record PendingOrder(TaskKey task, Order order, long untilMillis, boolean defersStop) {}
 
   /** Creates the initial state, with no reports and no leases. */
   public HomeLinks(
@@ -173,7 +164,7 @@ public final class HomeLinks {
     refusalsByUser.forEach((user, byNode) -> copy.refusalsByUser.put(user, new TreeMap<>(byNode)));
     copy.dependencyQueries.copyFrom(dependencyQueries);
     copy.dequeuedMillis.putAll(dequeuedMillis);
-    copy.pendingOrders.addAll(pendingOrders);
+    copy.pendingOrders.copyFrom(pendingOrders);
     copy.remoteUserLoads = remoteUserLoads;
     copy.joinedMillis = joinedMillis;
     copy.peers = peers;
@@ -620,33 +611,26 @@ public final class HomeLinks {
         : now.bootMillis() - startMillis;
   }
 
-  void addPendingOrder(PendingOrder pendingOrder) {
-    pendingOrders.add(pendingOrder);
+  /** Returns the signals and checkpoint requests in transit. */
+  public PendingOrders pendingOrders() {
+    return pendingOrders;
   }
 
-  /** Returns the pending orders for a task, and drops all expired ones. */
-  List<PendingOrder> pendingOrders(ProcessId id, ClockReading now) {
-    if (pendingOrders.isEmpty()) {
-      return List.of();
-    }
-    pendingOrders.removeIf(pendingOrder -> pendingOrder.untilMillis() <= now.bootMillis());
-    return pendingOrders.stream()
-        .filter(pendingOrder -> pendingOrder.order().id().equals(id))
-        .toList();
-  }
-
-  /** Drops the leases and pending orders of a task that has left its host. */
+  /** Drops the leases and orders of an attempt that has left its host. */
   void onTaskLeftHost(TaskKey task) {
     leases.remove(task);
     shortLeases.withdraw(task);
-    if (!pendingOrders.isEmpty()) {
-      pendingOrders.removeIf(pendingOrder -> pendingOrder.task().equals(task));
+    if (rules.enforces(ProtocolRule.SIGNALS_FOLLOW_TASK)) {
+      pendingOrders.carryOver(task);
+    } else {
+      pendingOrders.remove(task);
     }
   }
 
   /** Drops all state of a finished task. */
   void onTaskFinished(TaskKey task) {
     onTaskLeftHost(task);
+    pendingOrders.remove(task);
     fetches.remove(task);
     startedIncarnations.remove(task);
     dequeuedMillis.remove(task);

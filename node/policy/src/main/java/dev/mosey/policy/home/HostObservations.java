@@ -49,6 +49,9 @@ final class HostObservations {
       if (taskState == null || taskState.incarnation() != guest.incarnation()) {
         continue;
       }
+      links
+          .pendingOrders()
+          .onReport(task, taskState, guest, now.bootMillis(), books.limits().orderResendMillis());
       switch (guest.state()) {
         case GuestState.Running running -> {
           links.recordStarted(task, guest.incarnation());

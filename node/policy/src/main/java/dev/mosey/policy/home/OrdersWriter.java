@@ -99,7 +99,17 @@ final class OrdersWriter {
    */
   private boolean mayRun(TaskKey task, TaskState taskState, Report.Guest guest) {
     return !(guest.state() instanceof GuestState.Preparing)
-        || (!taskState.mustStop() && !MultiNodeAttempts.awaitsOtherNodes(books, links, task));
+        || (mayStart(task, taskState) && !MultiNodeAttempts.awaitsOtherNodes(books, links, task));
+  }
+
+  /** A live command that is cancelled just after its migration must resume to handle SIGTERM. */
+  private boolean mayStart(TaskKey task, TaskState taskState) {
+    JobSpec spec = books.job(task.job()).spec();
+    return !taskState.mustStop()
+        || (taskState.arrivedByMigration()
+            && spec.movesAsItIs()
+            && spec.graceMillis() > 0
+            && links.rules().enforces(ProtocolRule.TARGET_STARTS_BEFORE_STOP));
   }
 
   private boolean isPlacedOnReporter(TaskState taskState, Report.Guest guest, Report report) {
@@ -218,17 +228,17 @@ final class OrdersWriter {
             && taskState.host().equals(link.host())
             && !books.backupRecovery().contains(task.job(), taskState.incarnation());
     if (isAssignedToSession && !isReported) {
-      if (taskState.mustStop()) {
+      if (!mayStart(task, taskState)) {
         orders.add(stopOrder(task, taskState, id));
       } else if (!links.isUnacknowledged(books, task, now)) {
         orders.add(startOrder(task, taskState, id, link));
       }
     }
     if (isAssigned) {
-      for (HomeLinks.PendingOrder pendingOrder : links.pendingOrders(id, now)) {
-        if (pendingOrder.order().incarnation() == taskState.incarnation()
-            && (task.share() == 0 || concernsSteps(pendingOrder.order()))) {
-          orders.add(pendingOrder.order());
+      for (Order order :
+          links.pendingOrders().dueOrders(task, taskState.incarnation(), now.bootMillis())) {
+        if (task.share() == 0 || concernsSteps(order)) {
+          orders.add(order);
         }
       }
     }
@@ -269,7 +279,7 @@ final class OrdersWriter {
           case GuestState.Refused refused -> true;
           case GuestState.Ended ended -> true;
         };
-    if (taskState.mustStop() && !isStopDeferred(guest)) {
+    if (taskState.mustStop() && !isStopDeferred(task, taskState, guest)) {
       orders.add(stopOrder(task, taskState, guest.id()));
     }
     if (!mayRun(task, taskState, guest)) {
@@ -353,10 +363,12 @@ final class OrdersWriter {
     return !shortLeases.isConfirmed(task);
   }
 
-  private boolean isStopDeferred(Report.Guest guest) {
-    return isRunning(guest)
-        && links.pendingOrders(guest.id(), now).stream()
-            .anyMatch(HomeLinks.PendingOrder::defersStop);
+  private boolean isStopDeferred(TaskKey task, TaskState taskState, Report.Guest guest) {
+    if (guest.state() instanceof GuestState.Preparing) {
+      return mayStart(task, taskState);
+    }
+    return (isRunning(guest) || guest.state() instanceof GuestState.AsksToMove)
+        && links.pendingOrders().defersStop(task, now.bootMillis());
   }
 
   private static void addFreezeOrder(TaskState taskState, Report.Guest guest, List<Order> orders) {

@@ -136,7 +136,7 @@ final class UpdateAdmission {
         job.spec().array() == null
             && limitMillis > 0
             && (job.spec().timeLimitMillis() == 0 || limitMillis < job.spec().timeLimitMillis())
-            && limitMillis <= new BooksView(books, links).runMillis(job, 0, now);
+            && limitMillis <= new BooksView(books, links).usedLimitMillis(job, 0, now);
     return hasPassed
         ? Decision.refused(
             "not-pending",

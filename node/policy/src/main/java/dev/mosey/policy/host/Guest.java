@@ -59,6 +59,8 @@ import java.util.Map;
  * @param checkpointFailure the last checkpoint failure, or null
  * @param forced true if the task was started regardless of free slots
  * @param cpuUsage the recent use of the CPU, which the next daemon measures again
+ * @param lastSignal the request ID of the last signal that the workload has received, or null
+ * @param restoreFailure why a migration's target could not restore the task, or null
  */
 @RecordBuilder
 @RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
@@ -94,7 +96,9 @@ public record Guest(
     long wroteAtMillis,
     Report.CheckpointFailure checkpointFailure,
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean forced,
-    @JsonIgnore CpuUsage cpuUsage) {
+    @JsonIgnore CpuUsage cpuUsage,
+    @JsonInclude(JsonInclude.Include.NON_NULL) String lastSignal,
+    @JsonInclude(JsonInclude.Include.NON_NULL) String restoreFailure) {
   /** Supplies defaults for absent values. */
   public Guest {
     devices = devices == null ? Map.of() : devices;
@@ -186,6 +190,11 @@ public record Guest(
     /** True if the workload has yet to be started. */
     boolean awaitsStart() {
       return this == QUEUED || this == PREPARING;
+    }
+
+    /** True if the workload is paused or pausing, and another attempt may continue from there. */
+    boolean mayLeave() {
+      return this == PAUSING || this == PACKED || this == ASKING || this == PARKED;
     }
 
     /** True if a guest in this phase occupies a slot and resources. */

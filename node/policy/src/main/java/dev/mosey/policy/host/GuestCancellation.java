@@ -25,13 +25,16 @@ final class GuestCancellation {
     Reason reason = InterruptionReasons.cancelledOnHost(request.user(), guest.id().home());
     transition.abandonMigration(guest, reason.text());
     GuestBuilder builder = guest.toBuilder().leaving(reason).image(null).move(null);
+    // After the commit request, a live command may already run on the target.
     if (!guest.bodyThere()
+        || (guest.isRequestingCommit() && guest.spec().movesAsItIs())
         || guest.phase().isTerminal()
         || !guest.lease().isValidAt(transition.now.bootMillis())) {
       builder.endedAtMillis(transition.now.epochMillis());
       transition.evict(builder.build(), reason);
       return;
     }
+    transition.resumeForTermination(guest);
     new ShutdownDrain(transition).stop(builder.build(), reason);
     // The cancellation must survive a crash during the grace period.
     builder.phase(Guest.Phase.LEFT);

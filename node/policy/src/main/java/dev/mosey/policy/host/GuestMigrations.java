@@ -212,9 +212,9 @@ final class GuestMigrations {
       return;
     }
     if (reply.restoreFailed()) {
-      transition.abortOnRestoreFailure(
-          guest, reply.target().node() + " cannot restore the task: " + reply.failed());
-      transition.resume(guest);
+      String failure = reply.target().node() + " cannot restore the task: " + reply.failed();
+      transition.abortOnRestoreFailure(guest, failure);
+      transition.resume(guest.toBuilder().restoreFailure(failure).build());
       return;
     }
     boolean sameSession = reply.target().equals(guest.move().target());

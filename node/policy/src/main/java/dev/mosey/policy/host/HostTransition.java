@@ -3,6 +3,7 @@ package dev.mosey.policy.host;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.Lease;
+import dev.mosey.policy.lease.ProtocolRule;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.id.HostId;
@@ -21,6 +22,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * The context for handling one host input. Holds the state, the time and the collected effects, and
@@ -251,6 +253,18 @@ final class HostTransition {
     markRunning(guest);
   }
 
+  /**
+   * Resumes a paused live command so that it can handle SIGTERM. Valid only if no migration can be
+   * committed any more.
+   */
+  void resumeForTermination(Guest guest) {
+    if (guest.phase().mayLeave()
+        && guest.spec().movesAsItIs()
+        && table.rules.enforces(ProtocolRule.SOURCE_RESUMES_BEFORE_STOP)) {
+      effects.add(new HostEffect.ResumeWorkload(guest.id(), guest.incarnation()));
+    }
+  }
+
   void markRunning(Guest guest) {
     put(guest.toBuilder().phase(Guest.Phase.RUNNING).move(null).frozen(null));
   }
@@ -295,7 +309,9 @@ final class HostTransition {
         guest.wroteAtMillis(),
         guest.checkpointFailure(),
         guest.lease().confirmed() ? guest.lease().shortened().id() : 0,
-        table.gpus.indicesOf(guest, table.capacity));
+        table.gpus.indicesOf(guest, table.capacity),
+        Objects.requireNonNullElse(guest.lastSignal(), ""),
+        guest.restoreFailure());
   }
 
   private static GuestState toReportedState(GuestTable table, Guest guest) {

@@ -2,6 +2,7 @@ package dev.mosey.policy.host;
 
 import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.lease.Lease;
+import dev.mosey.policy.lease.ProtocolRule;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
@@ -101,18 +102,8 @@ final class OrdersHandler {
       case Order.MoveAborted aborted -> onMoveAborted(guest, aborted);
       case Order.Drop drop -> drop(guest);
       case Order.PleaseMove ignored -> {}
-      case Order.Signal signal -> {
-        // A workload cannot receive signals before it starts. The home repeats the order.
-        boolean canReceive =
-            guest != null && guest.bodyThere() && canReceiveSignal(guest.phase(), signal.signal());
-        if (canReceive && table.markRequestSeen(signal.request(), guest.id())) {
-          SignalTarget target = signal.target() == null ? SignalTarget.ALL : signal.target();
-          transition.addEffect(
-              new HostEffect.SignalWorkload(
-                  guest.id(), guest.incarnation(), signal.signal(), target, signal.step()));
-        }
-      }
-      case Order.SignalSteps steps -> applyOrder(steps.asSignal(), sentAt, specs);
+      case Order.Signal signal -> onSignal(signal, guest);
+      case Order.SignalSteps steps -> onSignal(steps.asSignal(), guest);
       case Order.Freeze freeze ->
           new GuestFreezing(transition).onFreezeOrder(guest, freeze.frozen());
       case Order.Save save -> onCheckpoint(save, guest);
@@ -135,10 +126,32 @@ final class OrdersHandler {
     }
   }
 
-  private static boolean canReceiveSignal(Guest.Phase phase, int signal) {
+  /** The home repeats the order, here or on the next host, until a report acknowledges it. */
+  private void onSignal(Order.Signal signal, Guest guest) {
+    if (guest == null
+        || !guest.bodyThere()
+        || !canReceiveSignal(guest.phase())
+        || signal.request().equals(guest.lastSignal())) {
+      return;
+    }
+    table.put(guest.toBuilder().lastSignal(signal.request()).build());
+    if (!table.markRequestSeen(signal.request(), guest.id())) {
+      return;
+    }
+    transition.scheduleReport(guest.id().home());
+    if (guest.phase() != Guest.Phase.FROZEN || signal.signal() != SIGCONT) {
+      SignalTarget target = signal.target() == null ? SignalTarget.ALL : signal.target();
+      transition.addEffect(
+          new HostEffect.SignalWorkload(
+              guest.id(), guest.incarnation(), signal.signal(), target, signal.step()));
+    }
+  }
+
+  private boolean canReceiveSignal(Guest.Phase phase) {
     return switch (phase) {
-      case RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, STOPPING, DRAINING -> true;
-      case FROZEN -> signal != SIGCONT;
+      case RUNNING, OFFERING, FROZEN, STOPPING, DRAINING -> true;
+      case PAUSING, PACKED, ASKING, PARKED ->
+          !table.rules.enforces(ProtocolRule.PAUSED_GUESTS_DEFER_SIGNALS);
       case QUEUED, PREPARING, STARTING, ENDED, LEFT, REFUSED -> false;
     };
   }
@@ -322,6 +335,10 @@ final class OrdersHandler {
       case STARTING, RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, FROZEN -> {
         transition.abortMigration(guest, stop.why());
         if (guest.bodyThere() && !transition.isSuspendedForHome(guest)) {
+          // An attempt that has been superseded gets no grace period.
+          if (stop.graceMillis() > 0) {
+            transition.resumeForTermination(guest);
+          }
           transition.put(guest.toBuilder().phase(Guest.Phase.STOPPING).move(null));
           transition.addEffect(stopEffect(guest, stop));
         } else {

@@ -1,6 +1,8 @@
 package dev.mosey.policy.lease;
 
-/** The {@link SafetyRules} that let a task survive faults without running twice. */
+/**
+ * The {@link SafetyRules} that let a task survive faults without running twice or missing a signal.
+ */
 public enum ProtocolRule {
   /** A migration's target restores a live command before the source requests the commit. */
   TARGET_RESTORES_FIRST,
@@ -23,5 +25,13 @@ public enum ProtocolRule {
   COMMAND_AWAITS_ALL_NODES,
 
   /** A multi-node attempt ends only once it is known to have stopped on all its nodes. */
-  END_AWAITS_ALL_NODES
+  END_AWAITS_ALL_NODES,
+  /** A host delivers no signal to a paused copy, whose image would not contain it. */
+  PAUSED_GUESTS_DEFER_SIGNALS,
+  /** The home sends an unacknowledged signal to the attempt that continues the task. */
+  SIGNALS_FOLLOW_TASK,
+  /** A live command that is cancelled before its migration is committed resumes for SIGTERM. */
+  SOURCE_RESUMES_BEFORE_STOP,
+  /** A live command that is cancelled just after the commit starts on the target for SIGTERM. */
+  TARGET_STARTS_BEFORE_STOP
 }

@@ -25,6 +25,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.Orders.Order;
+import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -82,6 +83,46 @@ class JobControlTest {
     assertThat(job(job).waiting().ranges()).containsExactly(new Run(1, 2));
     assertThat(home.run(new BooksCommand.Release(job))).isEqualTo(new BooksReply.Done(2));
     assertThat(home.run(new BooksCommand.Release(job))).isEqualTo(new BooksReply.Done(0));
+  }
+
+  private static Report.Guest acknowledging(
+      long job, int attempt, GuestState state, String signal) {
+    return new Report.Guest(
+        HomeMachineFixture.id(job), attempt, state, 0, 0, null, 0, null, 0, null, signal, null);
+  }
+
+  @Test
+  void unacknowledgedSignalsFollowMigrationInOrder() {
+    long job = start(JobFixtures.job().spec());
+    List.of("a", "b", "c").forEach(id -> home.run(new BooksCommand.Signal(job, null, 10, id)));
+    home.advance(BooksLimits.DEFAULTS.orderResendMillis());
+    home.report(BETA, acknowledging(job, 1, HomeMachineFixture.moveRequested(1, GAMMA, null), "a"));
+    assertThat(home.orders(GAMMA))
+        .filteredOn(Order.Signal.class::isInstance)
+        .containsExactly(new Order.Signal(HomeMachineFixture.id(job), 2, 10, "b"));
+    home.report(GAMMA, acknowledging(job, 2, running(), "b"));
+    assertThat(home.orders(GAMMA))
+        .filteredOn(Order.Signal.class::isInstance)
+        .containsExactly(new Order.Signal(HomeMachineFixture.id(job), 2, 10, "c"));
+  }
+
+  @Test
+  void signalForOlderHostIsNotRepeatedOnTarget() {
+    long job = start(JobFixtures.job().spec());
+    home.run(new BooksCommand.Signal(job, null, 10, "a"));
+    home.report(BETA, guest(job, 1, HomeMachineFixture.moveRequested(1, GAMMA, null)));
+    assertThat(home.orders(GAMMA)).singleElement().isInstanceOf(Order.Start.class);
+  }
+
+  @Test
+  void refusesSignalsBeyondBacklogLimit() {
+    long job = start(JobFixtures.job().spec());
+    for (int i = 0; i < PendingOrders.SIGNALS_MAX; i++) {
+      assertThat(home.run(new BooksCommand.Signal(job, null, 10, "r" + i)))
+          .isEqualTo(new BooksReply.Done(1));
+    }
+    assertThat(home.run(new BooksCommand.Signal(job, null, 10, "last")))
+        .isInstanceOf(BooksReply.Refused.class);
   }
 
   @Test

@@ -238,13 +238,7 @@ final class EffectRunner {
   }
 
   private Image localImage(Image image) {
-    return new Image(
-        image.blob(),
-        image.format(),
-        dependencies.name(),
-        image.stdout(),
-        image.stderr(),
-        image.takenAtMillis());
+    return image.copiedTo(dependencies.name());
   }
 
   private void sendOrders(HomeEffect.SendOrders send) {

@@ -304,6 +304,7 @@ public final class HomeView {
    *     for the node to return
    * @param waitsForHost true if no other node can confirm the loss, so that recovery is not
    *     automatic
+   * @param restoreFailure why another node has refused a checkpoint of this attempt, or null
    */
   public record HostLossImpact(
       String host,
@@ -311,7 +312,8 @@ public final class HomeView {
       boolean restarts,
       boolean resumes,
       double recoverySeconds,
-      boolean waitsForHost) {}
+      boolean waitsForHost,
+      String restoreFailure) {}
 
   /**
    * Returns the effect of losing the task's host, or empty if the task is cancelled or not placed.
@@ -324,6 +326,7 @@ public final class HomeView {
       return Optional.empty();
     }
     NodeName host = books.taskState(view.leasedShare(job, position, now)).host().node();
+    Report.Guest guest = view.guest(job, position);
     return Optional.of(
         new HostLossImpact(
             host.value(),
@@ -331,7 +334,8 @@ public final class HomeView {
             job.spec().restartsWhenLost(),
             task.resumeFrom() != null,
             view.recoveryMillis(job, position, now) / MILLIS_PER_SECOND,
-            view.waitsForLostHost(job, position, now)));
+            view.waitsForLostHost(job, position, now),
+            guest == null ? null : guest.restoreFailure()));
   }
 
   /**
@@ -613,7 +617,7 @@ public final class HomeView {
                 task -> {
                   long limitMillis = job.specOf(task.position()).timeLimitMillis();
                   return limitMillis > 0
-                      && view.runMillis(job, task.position(), now) >= limitMillis;
+                      && view.usedLimitMillis(job, task.position(), now) >= limitMillis;
                 });
   }
 }

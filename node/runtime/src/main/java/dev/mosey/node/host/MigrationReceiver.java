@@ -191,13 +191,7 @@ final class MigrationReceiver {
               return new HostInput.ImageFetched(
                   request.id(),
                   request.incarnation(),
-                  new Image(
-                      image.blob(),
-                      image.format(),
-                      dependencies.transport().self().node(),
-                      image.stdout(),
-                      image.stderr(),
-                      image.takenAtMillis()));
+                  image.copiedTo(dependencies.transport().self().node()));
             });
   }
 

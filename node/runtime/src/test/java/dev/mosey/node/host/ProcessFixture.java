@@ -218,7 +218,9 @@ public final class ProcessFixture implements AutoCloseable {
             0,
             null,
             /* forced= */ false,
-            CpuUsage.NONE);
+            CpuUsage.NONE,
+            /* lastSignal= */ null,
+            /* restoreFailure= */ null);
     HostHandoverState.GuestState guestState =
         new HostHandoverState.GuestState(guest, workloadState, OutputEnds.NONE, List.of(), null);
     process =

@@ -43,6 +43,13 @@ final class HostNode {
 
   final TreeMap<ProcessId, TreeMap<Integer, Guest>> spool = new TreeMap<>();
   final TreeSet<String> images = new TreeSet<>();
+
+  /** The number of users' signals that a program has handled here. */
+  int handledSignals;
+
+  /** True once a program has received SIGTERM while it could run its handler. */
+  boolean hasHandledSigterm;
+
   final List<HostInput> keeperEvents = new ArrayList<>();
   final TreeMap<NodeName, BooksId> booksByHome = new TreeMap<>();
 
@@ -57,6 +64,8 @@ final class HostNode {
     copy.partitionedWorkloads.addAll(partitionedWorkloads);
     copy.machineNumber = machineNumber;
     copy.failsRestores = failsRestores;
+    copy.handledSignals = handledSignals;
+    copy.hasHandledSigterm = hasHandledSigterm;
     spool.forEach((id, byIncarnation) -> copy.spool.put(id, new TreeMap<>(byIncarnation)));
     copy.images.addAll(images);
     copy.keeperEvents.addAll(keeperEvents);
@@ -239,11 +248,7 @@ final class HostNode {
         }
       }
       case HostEffect.StopWorkload e -> {
-        if (hostMachine.guest(e.id(), e.incarnation()).spec().options().isSecondary()
-            && environment.killMillis() == 0) {
-          return stopAgent(e, now);
-        }
-        return kill(findWorkload(e.id(), e.incarnation()), 15, environment, now);
+        return stop(e, environment, now);
       }
       case HostEffect.KillWorkload e -> {
         return kill(findWorkload(e.id(), e.incarnation()), 9, environment, now);
@@ -265,7 +270,8 @@ final class HostNode {
       case HostEffect.SpoolDrop e -> dropFromSpool(e, environment);
       case HostEffect.RememberBooks e -> booksByHome.put(e.books().home(), e.books());
       case HostEffect.ReportSoon e -> {}
-      case HostEffect.SignalWorkload e -> {}
+      case HostEffect.SignalWorkload e ->
+          handledSignals += canHandleSignal(e.id(), e.incarnation()) ? 1 : 0;
       case HostEffect.SuspendWorkload e -> {}
       // Pre-copy is not modelled, because it affects only the duration of a migration.
       case HostEffect.CheckpointWorkload e -> {}
@@ -273,6 +279,22 @@ final class HostNode {
       case HostEffect.GuestsChanged() -> {}
     }
     return null;
+  }
+
+  /** A signal to a paused copy is not in its image. */
+  private boolean canHandleSignal(ProcessId id, int incarnation) {
+    ModelWorkload workload = findWorkload(id, incarnation);
+    return workload != null && !workload.isPaused();
+  }
+
+  private HostInput stop(
+      HostEffect.StopWorkload stop, ModelEnvironment environment, ClockReading now) {
+    hasHandledSigterm |= canHandleSignal(stop.id(), stop.incarnation());
+    if (hostMachine.guest(stop.id(), stop.incarnation()).spec().options().isSecondary()
+        && environment.killMillis() == 0) {
+      return stopAgent(stop, now);
+    }
+    return kill(findWorkload(stop.id(), stop.incarnation()), 15, environment, now);
   }
 
   /** The home tells an ordered stop from a failure by the reason, which the daemon adds. */

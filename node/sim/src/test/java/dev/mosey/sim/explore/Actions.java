@@ -35,6 +35,7 @@ final class Actions {
     if (state.home.pendingWrite() == null) {
       actions.addHomeActions();
       actions.addCancellations();
+      actions.addSignal();
     }
     actions.addFreezeActions();
     actions.addFaults();
@@ -269,6 +270,19 @@ final class Actions {
             List.of(
                 new BooksCommand.Place(
                     List.of(new Assignment(job, List.of(Run.of(0)), host, shares)))));
+  }
+
+  private void addSignal() {
+    TaskState task = state.home.books().job(1).taskState(0);
+    if (state.signalsSent < state.profile.signals && task != null && task.isPlaced()) {
+      add(
+          "user  ",
+          "signals " + state.processId(1),
+          next -> {
+            String request = "s" + ++next.signalsSent;
+            next.mutableHome().handle(next, List.of(new BooksCommand.Signal(1, null, 10, request)));
+          });
+    }
   }
 
   private void addCancellations() {

@@ -95,6 +95,7 @@ final class ExploredState implements ModelEnvironment {
   int handOversLeft;
   int duplicatesLeft;
   int cancelsLeft;
+  int signalsSent;
   int exitsLeft;
   int failuresLeft;
   int corruptionsLeft;
@@ -280,6 +281,7 @@ final class ExploredState implements ModelEnvironment {
     copy.handOversLeft = handOversLeft;
     copy.duplicatesLeft = duplicatesLeft;
     copy.cancelsLeft = cancelsLeft;
+    copy.signalsSent = signalsSent;
     copy.exitsLeft = exitsLeft;
     copy.failuresLeft = failuresLeft;
     copy.corruptionsLeft = corruptionsLeft;
@@ -302,6 +304,10 @@ final class ExploredState implements ModelEnvironment {
     }
     hostB = hostB.copy();
     return hostB;
+  }
+
+  int handledSignals() {
+    return hostA.handledSignals + hostB.handledSignals;
   }
 
   List<HostNode> hosts() {

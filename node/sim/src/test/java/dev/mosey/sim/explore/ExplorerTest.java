@@ -102,6 +102,14 @@ class ExplorerTest {
   }
 
   @Test
+  void everySignalIsHandledOnce() {
+    assertThat(assertInvariantsHold(Profiles.SIGNALS).isComplete()).isTrue();
+    assertThat(assertInvariantsHold(Profiles.SIGTERM).isComplete()).isTrue();
+    Explorer.Result result = walk(Profiles.ALL_SIGNALS);
+    assertThat(result.violation()).as(result.describe("all-signals")).isNull();
+  }
+
+  @Test
   void absentHomeLosesNoWork() {
     assertThat(assertInvariantsHold(Profiles.ABSENT_HOME).isComplete()).isTrue();
   }
@@ -117,6 +125,10 @@ class ExplorerTest {
           assertNeeds(Profiles.ABSENT_HOME, rule, "work was lost");
       case HOST_CONFIRMS_SHORT_LEASE -> assertNeeds(Profiles.SHORT_LEASE, rule, runsTwice);
       case TARGET_RESTORES_FIRST -> assertNeeds(Profiles.FAILED_RESTORE, rule, "lost its host");
+      case PAUSED_GUESTS_DEFER_SIGNALS, SIGNALS_FOLLOW_TASK ->
+          assertNeeds(Profiles.SIGNALS, rule, "a signal");
+      case SOURCE_RESUMES_BEFORE_STOP, TARGET_STARTS_BEFORE_STOP ->
+          assertNeeds(Profiles.SIGTERM, rule, "without handling SIGTERM");
       case COMMAND_AWAITS_ALL_NODES ->
           assertNeeds(Profiles.MULTI_NODE, rule, "runs without its node");
       case END_AWAITS_ALL_NODES ->

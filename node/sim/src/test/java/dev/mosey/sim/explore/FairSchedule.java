@@ -42,6 +42,8 @@ final class FairSchedule {
       return;
     }
     schedule.runUntil(schedule::areAllRunning, "did not start, or a migration did not complete");
+    schedule.runUntil(
+        () -> schedule.state.handledSignals() == schedule.state.signalsSent, "missed a signal");
     schedule.exitAllWorkloads();
     schedule.runUntil(schedule::isFinished, "did not finish, or was not cleaned up");
   }

@@ -2,6 +2,7 @@ package dev.mosey.sim.explore;
 
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.protocol.id.ProcessId;
@@ -13,6 +14,7 @@ final class Invariants {
   private Invariants() {}
 
   static void check(ExploredState state) {
+    checkSignals(state);
     for (Job job : state.home.books().jobs()) {
       int runningCount = 0;
       checkJointStart(state, job);
@@ -49,6 +51,23 @@ final class Invariants {
     }
     if (state.home.books().jobs().size() != state.profile.tasks) {
       throw new InvariantViolation("an acknowledged job was lost");
+    }
+  }
+
+  private static void checkSignals(ExploredState state) {
+    if (state.handledSignals() > state.signalsSent) {
+      throw new InvariantViolation("a signal was handled twice");
+    }
+    long pending =
+        state.home.machine.links().pendingOrders().unacknowledgedCount(new TaskKey(1, 0));
+    if (state.handledSignals() + pending < state.signalsSent) {
+      throw new InvariantViolation("a signal was lost");
+    }
+    if (state.profile.expectsSigterm
+        && state.cancelsLeft == 0
+        && state.home.books().job(1).isEnded()
+        && state.hosts().stream().noneMatch(host -> host.hasHandledSigterm)) {
+      throw new InvariantViolation("the task was cancelled without handling SIGTERM");
     }
   }
 

@@ -46,6 +46,12 @@ public final class Profile implements Cloneable {
   /** The maximum number of cancelled tasks. */
   int cancels;
 
+  /** The maximum number of signals to the first task. Each must be handled exactly once. */
+  int signals;
+
+  /** If true, a cancelled task must be able to handle its SIGTERM. */
+  boolean expectsSigterm;
+
   /** The maximum number of workloads that exit on their own. */
   int exits;
 

@@ -401,6 +401,43 @@ public final class Profiles {
             profile.statesMax = 100_000;
           });
 
+  /** Signals arrive at any point of a migration. No lease expires. */
+  public static final Profile SIGNALS =
+      Profile.of(
+          "signals",
+          profile -> {
+            profile.startsRunning = true;
+            profile.leaseSteps = 10;
+            profile.migrations = 1;
+            profile.signals = 2;
+            profile.statesMax = 100_000;
+          });
+
+  /** Signals meet freezes, handovers, duplicates and migrations that time out. */
+  public static final Profile ALL_SIGNALS =
+      SIGNALS.with(
+          "all-signals",
+          profile -> {
+            profile.signals = 4;
+            profile.migrations = 3;
+            profile.placements = 3;
+            profile.freezes = 2;
+            profile.handOvers = 1;
+            profile.duplicates = 2;
+            profile.timeSteps = 2;
+            profile.inFlightMax = 2;
+          });
+
+  /** A task is cancelled at any point of a migration. */
+  public static final Profile SIGTERM =
+      SIGNALS.with(
+          "sigterm",
+          profile -> {
+            profile.signals = 0;
+            profile.cancels = 1;
+            profile.expectsSigterm = true;
+          });
+
   /** The home shortens a lease after a checkpoint, and any message about that may be lost. */
   public static final Profile SHORT_LEASE =
       Profile.of(

@@ -59,6 +59,8 @@ final class StateFingerprint {
     add(state.hostCrashesLeft);
     add(state.duplicatesLeft);
     add(state.cancelsLeft);
+    add(state.signalsSent);
+    add(state.handledSignals());
     add(state.exitsLeft);
     add(state.failuresLeft);
     add(state.corruptionsLeft);
@@ -204,6 +206,7 @@ final class StateFingerprint {
     add(task.move());
     add((task.cancelled() ? 1 : 0) + (task.lapsed() ? 2 : 0) + (task.again() ? 4 : 0));
     addEnum(task.frozen());
+    add(links.pendingOrders().unacknowledgedCount(taskKey));
     add(links.hasRun(taskKey, task.incarnation()) ? 1 : 0);
     add(Objects.hashCode(links.shortLeases().requested(taskKey)));
     add(links.shortLeases().isConfirmed(taskKey) ? 1 : 0);
@@ -248,6 +251,7 @@ final class StateFingerprint {
       add(remainingMillis(incomingMigration.expiresAtMillis(), now));
     }
     add(host.machineNumber);
+    add(state.profile.expectsSigterm && host.hasHandledSigterm ? 1 : 0);
     addWorkloads(host.workloads, now);
     addWorkloads(host.partitionedWorkloads, now);
     for (Map.Entry<ProcessId, ? extends Map<Integer, Guest>> entry : host.spool.entrySet()) {
@@ -292,6 +296,7 @@ final class StateFingerprint {
     addImage(guest.startImage());
     addImage(guest.image());
     add(guest.lastMove());
+    add(Objects.hashCode(guest.lastSignal()));
     Guest.Move move = guest.move();
     if (move != null) {
       add(move.number());
@@ -408,7 +413,7 @@ final class StateFingerprint {
       }
       case Orders.Order.Drop drop -> add(6);
       case Orders.Order.PleaseMove moveRequest -> add(7);
-      case Orders.Order.Signal signal -> add(8);
+      case Orders.Order.Signal signal -> add(signal.request().hashCode());
       case Orders.Order.SignalSteps signal -> add(8);
       case Orders.Order.Freeze freeze -> add(freeze.frozen() ? 9 : 10);
       case Orders.Order.Save save -> add(11);
@@ -419,6 +424,7 @@ final class StateFingerprint {
   private void addReportedGuest(Report.Guest guest) {
     addIncarnation(guest.id(), guest.incarnation());
     add(guest.shortLease());
+    add(Objects.hashCode(guest.lastSignal()));
     switch (guest.state()) {
       case Report.GuestState.Preparing() -> add(1);
       case Report.GuestState.Running running -> {

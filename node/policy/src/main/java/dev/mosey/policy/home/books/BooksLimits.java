@@ -17,7 +17,7 @@ package dev.mosey.policy.home.books;
  * @param renewMillis the minimum interval between lease renewals, which keeps frequent reports
  *     cheap
  * @param refusalMillis how long to avoid a host that lacks a job's command or directory
- * @param orderResendMillis how long a signal or checkpoint order is resent to the host
+ * @param orderResendMillis how long an order that its host does not acknowledge is resent
  * @param fetchAttempts the maximum number of tries to fetch an image
  * @param poisonAfter a task is held after this many distinct nodes were lost while running it; 0
  *     disables the check

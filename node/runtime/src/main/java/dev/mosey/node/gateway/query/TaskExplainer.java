@@ -374,7 +374,17 @@ public final class TaskExplainer {
   }
 
   private static String describeRecovery(JobView job, HomeView.HostLossImpact loss) {
-    String restartText = loss.resumes() ? "resumes from its checkpoint" : "restarts";
+    // A task on its home resumes on the same machine.
+    if (loss.resumes() && loss.restarts() && !loss.atHome() && loss.restoreFailure() != null) {
+      return describeRecovery(job, loss, "is requeued")
+          + ", and may restart from the beginning because "
+          + loss.restoreFailure();
+    }
+    return describeRecovery(job, loss, loss.resumes() ? "resumes from its checkpoint" : "restarts");
+  }
+
+  private static String describeRecovery(
+      JobView job, HomeView.HostLossImpact loss, String restartText) {
     String outcome = loss.restarts() ? restartText : "is marked as lost";
     if (loss.atHome()) {
       return String.format(

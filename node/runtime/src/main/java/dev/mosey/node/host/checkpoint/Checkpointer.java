@@ -1,6 +1,7 @@
 package dev.mosey.node.host.checkpoint;
 
 import dev.mosey.node.host.workload.ErrorMessages;
+import dev.mosey.node.host.workload.TaskSignal;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadEvent.StoredImage;
 import dev.mosey.node.host.workload.WorkloadRequest;
@@ -37,6 +38,7 @@ public class Checkpointer {
   static final String COMMIT_DIRECTORY = "commit";
 
   private static final String STREAMS_FILE = "streams";
+  private static final String SIGNALS_FILE = "mosey-signals";
 
   private static final Logger LOG = LoggerFactory.getLogger(Checkpointer.class);
   private static final int SIGTERM = 15;
@@ -109,6 +111,12 @@ public class Checkpointer {
     return streams == null || !streams.id().equals(request.id()) ? null : streams;
   }
 
+  /** Returns the undelivered signals from the image. Call after {@link #prepareDirectory}. */
+  public final List<TaskSignal> takeSignals() throws IOException {
+    byte[] json = checkpoints.takeFile(SIGNALS_FILE);
+    return json == null ? List.of() : List.of(Json.parse(json, TaskSignal[].class));
+  }
+
   /**
    * Asks the program to checkpoint and exit. SIGTERM is sent only when it would not kill the
    * program: a new process may not have installed its handler yet, and a migration must not kill a
@@ -122,9 +130,9 @@ public class Checkpointer {
     if (pid == 0) {
       return false;
     }
-    SigtermHandling handling = SigtermHandling.of(pid);
-    if (handling == SigtermHandling.DEFAULT
-        || handling == SigtermHandling.BLOCKED && !blocksSigterm) {
+    SignalHandling handling = SignalHandling.of(pid, SIGTERM);
+    if (handling == SignalHandling.DEFAULT
+        || handling == SignalHandling.BLOCKED && !blocksSigterm) {
       return false;
     }
     workload.signal(SIGTERM, Scope.GROUP);
@@ -222,19 +230,25 @@ public class Checkpointer {
    * be called on any thread.
    *
    * @param streams the attached client's stream state to include in the image, or null
+   * @param signals the signals that the restored program must receive
    * @param restart restarts the program if archiving fails
    */
-  public final void archiveSaved(int pauseId, StreamHandoverState streams, Runnable restart) {
+  public final void archiveSaved(
+      int pauseId, StreamHandoverState streams, List<TaskSignal> signals, Runnable restart) {
     synchronized (checkpoints) {
-      archiveOrRestart(pauseId, streams, restart);
+      archiveOrRestart(pauseId, streams, signals, restart);
     }
   }
 
-  private void archiveOrRestart(int pauseId, StreamHandoverState streams, Runnable restart) {
+  private void archiveOrRestart(
+      int pauseId, StreamHandoverState streams, List<TaskSignal> signals, Runnable restart) {
     boolean hasCommit = false;
     try {
       if (streams != null) {
         checkpoints.addToCommit(STREAMS_FILE, Json.bytes(streams));
+      }
+      if (!signals.isEmpty()) {
+        checkpoints.addToCommit(SIGNALS_FILE, Json.bytes(signals));
       }
       beforeArchive();
       // If the program has committed by renaming, archive only the commit; otherwise the whole

@@ -29,7 +29,7 @@ public record SigtermMaskDetector(int samples, long cpuTicks) {
 
   /** Takes another sample and returns the updated detector. */
   public SigtermMaskDetector sample(long pid) {
-    if (SigtermHandling.of(pid) != SigtermHandling.BLOCKED) {
+    if (SignalHandling.of(pid, SignalHandling.SIGTERM) != SignalHandling.BLOCKED) {
       return NONE;
     }
     try {

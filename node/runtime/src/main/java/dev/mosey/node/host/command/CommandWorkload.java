@@ -8,12 +8,12 @@ import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.ExitDisposition;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.MountedFiles;
+import dev.mosey.node.host.workload.TaskSignal;
 import dev.mosey.node.host.workload.Workload;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadEvent.StoredImage;
 import dev.mosey.node.host.workload.WorkloadRequest;
 import dev.mosey.node.host.workload.WorkloadServices;
-import dev.mosey.node.keeper.JobProcesses;
 import dev.mosey.node.keeper.KeeperException;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.KeeperWorkload.Scope;
@@ -27,8 +27,10 @@ import dev.mosey.node.stream.Attachment;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -43,8 +45,8 @@ import java.util.function.Consumer;
  * live}.
  *
  * <p>This class coordinates the life cycle. {@link CommandLauncher} prepares each spawn, {@link
- * CommandStreams} routes the streams, {@link CommandPause} tracks the pause request, and {@link
- * ResultCollector} stores the files after the exit.
+ * CommandStreams} routes the streams, {@link CommandSignals} delivers signals, {@link CommandPause}
+ * tracks the pause request, and {@link ResultCollector} stores the files after the exit.
  */
 public sealed class CommandWorkload implements Workload permits LiveWorkload {
   private static final int SIGTERM = 15;
@@ -76,6 +78,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   private final MountedFiles mountedFiles;
 
   final CommandStreams streams;
+  final CommandSignals signals;
   private final CommandLauncher launcher;
   private final ResultCollector results;
   private final MemoryLimit memoryLimit;
@@ -112,9 +115,6 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   /** The exit status, held while the task's files are stored; null before the exit. */
   private FinalExit finalExit;
 
-  /** Keeps the signals that are sent in the background in order. */
-  private CompletableFuture<Void> lastSignal = CompletableFuture.completedFuture(null);
-
   CommandWorkload(
       WorkloadRequest request,
       WorkloadServices services,
@@ -128,6 +128,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
         new MemoryLimit(request.spec().resources().memoryMb(), services.blockingExecutor(), events);
     WorkDirectory workDirectory =
         request.spec().staging() == null ? null : new WorkDirectory(request, services);
+    this.signals = new CommandSignals(request.spec(), services.blockingExecutor());
     this.streams = new CommandStreams(request, services, events, this::pid);
     this.mountedFiles =
         request.files() == null ? null : new MountedFiles(request, this::killProcesses);
@@ -205,6 +206,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     pid = state.pid();
     keeperWorkload = services.keeper().adopt(state.body(), new Listener());
     launcher.adoptCgroup();
+    connectSignals(/* isRestart= */ false);
     setLease(leaseBootMillis);
     return streams.adoptClient(keeperWorkload, state.clientAhead())
         ? null
@@ -214,6 +216,9 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
 
   private void prepareAndSpawn(Blob image, boolean isFirstSpawn) {
     WorkloadEvent.Refused refusal = launcher.prepareDirectories(image, isFirstSpawn);
+    if (refusal == null && image != null && isFirstSpawn) {
+      refusal = restoreSignals();
+    }
     if (refusal == null) {
       synchronized (this) {
         previousCpuMillis += isFirstSpawn ? earlierUsage().cpuMillis() : 0;
@@ -222,6 +227,21 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     } else {
       events.accept(refusal);
     }
+  }
+
+  /** Reads the signals of the start image, and returns why that failed, or null. Blocks. */
+  WorkloadEvent.Refused restoreSignals() {
+    return null;
+  }
+
+  /** Returns the signals to store in the image of a pause. */
+  List<TaskSignal> signalsForImage() {
+    return List.of();
+  }
+
+  /** Lets signals reach the running program. Needs the lock. */
+  void connectSignals(boolean isRestart) {
+    signals.connect(keeperWorkload, pid, isRestart);
   }
 
   private void spawnInBackground() {
@@ -302,6 +322,13 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     return keeperWorkload;
   }
 
+  /**
+   * Returns true if the program has run, here or elsewhere, and has not finished. Needs the lock.
+   */
+  final boolean isUnderway() {
+    return (request.image() != null || startup != Startup.STARTING) && finalExit == null;
+  }
+
   /** Returns true if the processes were discarded or have failed to start. Needs the lock. */
   final boolean isAbandoned() {
     return disposition == ExitDisposition.IGNORE;
@@ -319,36 +346,33 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   }
 
   @Override
-  public synchronized void signal(int number) {
-    if (keeperWorkload != null && !((isSuspended || !hasActiveProgram()) && number == SIGCONT)) {
-      keeperWorkload.signal(number, SignalScopes.of(request.spec(), number));
-    }
+  public void signal(int number) {
+    send(TaskSignal.toAll(number));
   }
 
   @Override
   public void signalMainProcess(int number) {
-    signalSome(number, processes -> processes.signalScript(number));
+    send(new TaskSignal(number, SignalTarget.BATCH, /* step= */ null));
   }
 
   @Override
   public void signalSteps(int number, Integer step) {
-    signalSome(number, processes -> processes.signalSteps(number, step));
+    send(new TaskSignal(number, SignalTarget.STEPS, step));
   }
 
-  private synchronized void signalSome(int number, Consumer<JobProcesses> sender) {
-    long mainPid = pid;
-    if (keeperWorkload != null
-        && mainPid > 0
-        && !((isSuspended || !hasActiveProgram() || awaitsRenewal()) && number == SIGCONT)) {
-      lastSignal =
-          lastSignal.whenCompleteAsync(
-              (_, _) -> sender.accept(new JobProcesses(mainPid)), services.blockingExecutor());
+  private synchronized void send(TaskSignal signal) {
+    // Only signals for the whole task pass through the keeper, which enforces the lease.
+    boolean mustStayStopped =
+        isSuspended || (signal.target() != SignalTarget.ALL && awaitsRenewal());
+    if (signal.number() != SIGCONT || !mustStayStopped) {
+      signals.send(signal);
     }
   }
 
   @Override
   public synchronized void terminate() {
     pause.endSave();
+    signals.endSave();
     if (!hasActiveProgram()) {
       kill();
       return;
@@ -434,7 +458,13 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     if (pause.pendingId() != pauseId || keeperWorkload == null) {
       return true;
     }
+    if (!signals.tryBeginSave()) {
+      return false;
+    }
     if (!checkpointer.requestSave(keeperWorkload, pid, blocksSigterm)) {
+      if (!pause.expectsSave()) {
+        signals.endSave();
+      }
       return false;
     }
     pause.onSaveRequested();
@@ -461,10 +491,16 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   public synchronized void cancelPause() {
     boolean wasFreezing = checkpointer == null && pause.isPending();
     pause.cancel();
+    onPauseCancelled();
     if (wasFreezing || isSuspended) {
       pause.endFreeze();
       updateFrozenState();
     }
+  }
+
+  /** The program may ignore its save request forever, so its signals cannot wait for that. */
+  void onPauseCancelled() {
+    signals.endSave();
   }
 
   @Override
@@ -541,6 +577,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   private synchronized void handleExit(WorkloadExit exit) {
     processesGone.complete(null);
     keeperWorkload = null;
+    signals.disconnect();
     previousCpuMillis += (exit.userMicros() + exit.systemMicros()) / 1000;
     if (disposition != ExitDisposition.REPORT_EXIT) {
       streams.ifAttached(Attachment::close);
@@ -570,7 +607,10 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
       runAfterFlush(
           () ->
               checkpointer.archiveSaved(
-                  pauseId, streams.detachedState(), this::prepareProgramAndSpawn));
+                  pauseId,
+                  streams.detachedState(),
+                  signalsForImage(),
+                  this::prepareProgramAndSpawn));
     } else {
       runAfterFlush(this::prepareProgramAndSpawn);
     }
@@ -648,6 +688,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
       }
       boolean isRestore = startup == Startup.RESTORING;
       startup = Startup.STARTED;
+      connectSignals(isRestore || (request.incarnation() > 1 && request.spec().move().moves()));
       streams.connect(workload);
       if (isSuspended && !pause.isPending()) {
         updateFrozenState();

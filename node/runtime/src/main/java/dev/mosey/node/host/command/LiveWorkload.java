@@ -3,6 +3,7 @@ package dev.mosey.node.host.command;
 import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.workload.EarlierUsage;
 import dev.mosey.node.host.workload.HostHandoverState;
+import dev.mosey.node.host.workload.TaskSignal;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadEvent.StoredImage;
 import dev.mosey.node.host.workload.WorkloadRequest;
@@ -11,6 +12,8 @@ import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.SegmentUsers;
 import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.protocol.id.NodeName;
+import java.io.IOException;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -25,6 +28,8 @@ import java.util.function.Consumer;
  * <p>Other pauses terminate the processes and restore them later, as in {@link CommandWorkload}.
  */
 public final class LiveWorkload extends CommandWorkload {
+  private static final int SIGTERM = 15;
+
   /** The role of this node's copy of the program. */
   private enum State {
     /** The copy is being restored before the migration is committed. */
@@ -122,6 +127,42 @@ public final class LiveWorkload extends CommandWorkload {
     }
   }
 
+  /** A program that is being dumped or restored gets SIGTERM once it runs again. */
+  @Override
+  public synchronized void terminate() {
+    if (signals.isHolding() && isUnderway()) {
+      setSuspended(false);
+      signal(SIGTERM);
+    } else {
+      super.terminate();
+    }
+  }
+
+  /** A dump cannot be interrupted, so signals wait for its result. */
+  @Override
+  void onPauseCancelled() {}
+
+  /** A restore preserves the program's handlers. */
+  @Override
+  void connectSignals(boolean isRestart) {
+    super.connectSignals(/* isRestart= */ false);
+  }
+
+  @Override
+  List<TaskSignal> signalsForImage() {
+    return signals.held();
+  }
+
+  @Override
+  WorkloadEvent.Refused restoreSignals() {
+    try {
+      signals.restore(criu.takeSignals());
+      return null;
+    } catch (IOException | RuntimeException e) {
+      return WorkloadEvent.Refused.ofPreparation(e);
+    }
+  }
+
   @Override
   boolean hasActiveProgram() {
     return state == State.ACTIVE && super.hasActiveProgram();
@@ -175,6 +216,7 @@ public final class LiveWorkload extends CommandWorkload {
 
   private void onHeld() {
     state = State.HELD;
+    signals.disconnect();
     streams.detach();
     int pauseId = pause.answer();
     if (pauseId == CommandPause.NO_PAUSE) {
@@ -182,7 +224,10 @@ public final class LiveWorkload extends CommandWorkload {
     } else {
       services
           .blockingExecutor()
-          .execute(() -> criu.archiveSaved(pauseId, streams.detachedState(), this::resumeHeld));
+          .execute(
+              () ->
+                  criu.archiveSaved(
+                      pauseId, streams.detachedState(), signalsForImage(), this::resumeHeld));
     }
   }
 
@@ -191,12 +236,14 @@ public final class LiveWorkload extends CommandWorkload {
       state = State.ACTIVE;
       streams.connect(processes());
       criu.resume(processes());
+      connectSignals(/* isRestart= */ false);
       restoreSuspension();
     }
   }
 
   private void onDumpFailed(String reason) {
     criu.onDumpFailed();
+    signals.endSave();
     streams.ifAttached(client -> client.setInputHeld(false));
     events.accept(new WorkloadEvent.PauseFailed(pause.answer(), reason));
     restoreSuspension();

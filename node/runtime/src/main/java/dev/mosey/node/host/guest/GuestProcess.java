@@ -21,6 +21,7 @@ import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
@@ -59,6 +60,11 @@ public final class GuestProcess {
 
   /** A task that uses less CPU time between two samples, a second apart, is not computing. */
   private static final int BLOCKED_CPU_MILLIS = 50;
+
+  /** How often a timer that is due checks whether a pause has ended. */
+  private static final Duration PAUSE_POLL = Duration.ofMillis(50);
+
+  private static final long TIMER_SLACK_MILLIS = 100;
 
   private record FromWorkload(WorkloadEvent event) implements ProcessCommand.Internal {}
 
@@ -115,6 +121,10 @@ public final class GuestProcess {
   private long deadlineBootMillis;
   private long limitMillis;
   private int stopCount;
+
+  /** A cancellation that waits for the workload to be created, or null. */
+  private ProcessCommand.Stop deferredStop;
+
   private long cpuMillis;
   private long rssBytes;
   private long peakRssBytes;
@@ -160,7 +170,7 @@ public final class GuestProcess {
     dependencies.outboxes().add(id, incarnation, outbox);
     this.outputSender =
         new OutputSender(dependencies, id.home(), start.spec(), outbox, timers, new ResendDue());
-    this.pauseTracker = new PauseTracker(dependencies, start, startOffsets, outbox);
+    this.pauseTracker = new PauseTracker(dependencies, start, startOffsets, outbox, this::usage);
     this.termination = new TerminationTracker(dependencies.oomDetector());
   }
 
@@ -289,8 +299,9 @@ public final class GuestProcess {
                 deadlineBootMillis = lease.deadlineBootMillis();
                 yield Behaviors.same();
               }
-              case ProcessCommand.Stop stop ->
-                  exitBeforeStart(Exit.signal(15).withReason(stop.reason()));
+              case ProcessCommand.Stop stop -> stopBeforeStart(stop);
+              case GraceExpired ignored ->
+                  exitBeforeStart(Exit.signal(9).withReason(deferredStop.reason()));
               case ProcessCommand.Kill kill ->
                   exitBeforeStart(Exit.signal(9).withReason(kill.reason()));
               case ProcessCommand.Pause ignored -> {
@@ -310,6 +321,24 @@ public final class GuestProcess {
               case ProcessCommand.Forget ignored -> Behaviors.unhandled();
               case ProcessCommand.Internal ignored -> Behaviors.unhandled();
             });
+  }
+
+  private Behavior<ProcessCommand> stopBeforeStart(ProcessCommand.Stop stop) {
+    if (!isRestoringLive() || !isCancellation(stop)) {
+      return exitBeforeStart(Exit.signal(15).withReason(stop.reason()));
+    }
+    deferredStop = stop;
+    startGracePeriod(stop);
+    return Behaviors.same();
+  }
+
+  private boolean isRestoringLive() {
+    return start.spec().movesAsItIs() && start.image() != null && startMonotonicMillis == 0;
+  }
+
+  private static boolean isCancellation(ProcessCommand.Stop stop) {
+    Cause cause = Reason.causeOf(stop.reason());
+    return cause == Cause.CANCELLED || cause == Cause.CANCELLED_ON_HOST;
   }
 
   /**
@@ -337,6 +366,9 @@ public final class GuestProcess {
     workload = ready.factory().apply(events);
     workload.setSuspended(suspension.has(Obstacle.OWNER_ACTIVE));
     workload.start(workloadLease());
+    if (deferredStop != null) {
+      stop(deferredStop);
+    }
     return running();
   }
 
@@ -403,8 +435,7 @@ public final class GuestProcess {
                 pauseTracker.onOutputWaitTimeout(timeout.pauseId(), workload);
                 yield Behaviors.same();
               }
-              case TimeLimit ignored ->
-                  stop(new ProcessCommand.Stop(start.spec().graceMillis(), ExitReasons.TIME_LIMIT));
+              case TimeLimit ignored -> onTimeLimit();
               case TimeLimitWarning(SlurmSpec slurm) -> warn(slurm);
               case PollWorkload ignored -> {
                 workload.poll();
@@ -499,9 +530,15 @@ public final class GuestProcess {
     EarlierUsage earlier = workload.earlierUsage();
     cpuMillis = Math.max(cpuMillis, earlier.cpuMillis());
     peakRssBytes = Math.max(peakRssBytes, earlier.peakRssBytes());
-    isWarningSent = earlier.wasWarned();
+    // An older node drops the run time from the description of an image, but not from its files.
+    Image image = start.image();
+    long earlierMillis = Math.max(earlier.runMillis(), image == null ? 0 : image.runMillis());
+    // The limit may have been extended since the warning.
+    isWarningSent =
+        (earlier.wasWarned() || (image != null && image.warned()))
+            && limitMillis - earlierMillis <= warningLeadMillis() + TIMER_SLACK_MILLIS;
     // Earlier run time shortens the limit, just as a suspension lengthens it.
-    suspension.reset(-Math.max(0, earlier.runMillis()), monotonicMillis());
+    suspension.reset(-Math.max(0, earlierMillis), monotonicMillis());
     dependencies
         .hostInputs()
         .accept(new HostInput.WorkloadStarted(id, incarnation, wallClockMillis()));
@@ -586,7 +623,22 @@ public final class GuestProcess {
     return Behaviors.same();
   }
 
+  private Behavior<ProcessCommand> onTimeLimit() {
+    return pauseTracker.isActive() && start.spec().movesAsItIs()
+        ? retryAfterPause(new TimeLimit())
+        : stop(new ProcessCommand.Stop(start.spec().graceMillis(), ExitReasons.TIME_LIMIT));
+  }
+
+  /** If the task leaves instead of resuming, the timer is due at once on its next host. */
+  private Behavior<ProcessCommand> retryAfterPause(ProcessCommand timer) {
+    timers.startSingleTimer(timer, PAUSE_POLL);
+    return Behaviors.same();
+  }
+
   private Behavior<ProcessCommand> warn(SlurmSpec slurm) {
+    if (pauseTracker.isActive() && start.spec().move().saves()) {
+      return retryAfterPause(new TimeLimitWarning(slurm));
+    }
     isWarningSent = true;
     if (Boolean.TRUE.equals(slurm.batch())) {
       workload.signalMainProcess(slurm.signal());
@@ -601,10 +653,22 @@ public final class GuestProcess {
         && slurm.signal() != null
         && !isWarningSent
         && !(start.spec().options().isSecondary() && Boolean.TRUE.equals(slurm.batch()))) {
-      int seconds = slurm.signalSeconds() == null ? DEFAULT_WARNING_SECONDS : slurm.signalSeconds();
-      long delayMillis = Math.max(1, remainingMillis - 1000L * seconds);
+      long delayMillis = Math.max(1, remainingMillis - warningLeadMillis());
       timers.startSingleTimer(new TimeLimitWarning(slurm), Duration.ofMillis(delayMillis));
     }
+  }
+
+  private long warningLeadMillis() {
+    SlurmSpec slurm = start.spec().slurm();
+    return 1000L
+        * (slurm == null || slurm.signalSeconds() == null
+            ? DEFAULT_WARNING_SECONDS
+            : slurm.signalSeconds());
+  }
+
+  private EarlierUsage usage() {
+    return new EarlierUsage(
+        cpuMillis, peakRssBytes, startMonotonicMillis == 0 ? 0 : runMillis(), isWarningSent);
   }
 
   private void reportUsage() {
@@ -623,12 +687,16 @@ public final class GuestProcess {
   }
 
   private Behavior<ProcessCommand> pause(boolean forMigration, NodeName target) {
+    if (termination.stopReason() != null && (forMigration || start.spec().move().saves())) {
+      // The next host would not know that the task has exceeded a limit.
+      pauseTracker.abort("the task is being terminated");
+      return Behaviors.same();
+    }
     int pauseId = pauseTracker.begin(forMigration);
     if (!forMigration) {
       workload.prepareForStorage();
     }
-    workload.setMigrationTarget(
-        target, new EarlierUsage(cpuMillis, peakRssBytes, runMillis(), isWarningSent));
+    workload.setMigrationTarget(target, usage());
     workload.pause(pauseId);
     timers.startSingleTimer(
         new PauseTimeout(pauseId), Duration.ofMillis(Math.max(start.spec().graceMillis(), 1)));
@@ -653,13 +721,18 @@ public final class GuestProcess {
   }
 
   private Behavior<ProcessCommand> stop(ProcessCommand.Stop stop) {
-    if (stop.graceMillis() <= 0) {
+    // An evicted task resumes from the same image elsewhere, so its handler must not run.
+    if (stop.graceMillis() <= 0 || (isRestoringLive() && !isCancellation(stop))) {
       return kill(stop.reason());
     }
     termination.recordStop(stop.reason());
     workload.terminate();
-    timers.startSingleTimer(new GraceExpired(++stopCount), Duration.ofMillis(stop.graceMillis()));
+    startGracePeriod(stop);
     return Behaviors.same();
+  }
+
+  private void startGracePeriod(ProcessCommand.Stop stop) {
+    timers.startSingleTimer(new GraceExpired(++stopCount), Duration.ofMillis(stop.graceMillis()));
   }
 
   private Behavior<ProcessCommand> kill(Reason reason) {

@@ -1,6 +1,7 @@
 package dev.mosey.node.host.guest;
 
 import dev.mosey.node.host.output.Outbox;
+import dev.mosey.node.host.workload.EarlierUsage;
 import dev.mosey.node.host.workload.Workload;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadEvent.StoredImage;
@@ -8,6 +9,7 @@ import dev.mosey.policy.host.HostEffect.StartWorkload;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.wire.Report.OutputEnds;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +34,7 @@ final class PauseTracker {
   private final StartWorkload start;
   private final OutputEnds startOffsets;
   private final Outbox outbox;
+  private final Supplier<EarlierUsage> usage;
 
   private Phase phase = Phase.NONE;
   private int latestPauseId;
@@ -55,16 +58,19 @@ final class PauseTracker {
    *
    * @param startOffsets the output offsets at which this attempt started
    * @param outbox holds this attempt's output
+   * @param usage returns the task's usage so far
    */
   PauseTracker(
       GuestProcess.Dependencies dependencies,
       StartWorkload start,
       OutputEnds startOffsets,
-      Outbox outbox) {
+      Outbox outbox,
+      Supplier<EarlierUsage> usage) {
     this.dependencies = dependencies;
     this.start = start;
     this.startOffsets = startOffsets;
     this.outbox = outbox;
+    this.usage = usage;
   }
 
   /**
@@ -241,13 +247,17 @@ final class PauseTracker {
   Image toImage(StoredImage storedImage) {
     OutputEnds offsets = outputOffsets(storedImage);
     lastImageAtMillis = Math.max(dependencies.clock().millis(), lastImageAtMillis + 1);
+    // A checkpoint of a running program may predate the warning.
+    boolean wasWarned = isActive() && usage.get().wasWarned();
     return new Image(
         storedImage.blob(),
         storedImage.format(),
         dependencies.transport().self().node(),
         offsets.stdout(),
         offsets.stderr(),
-        lastImageAtMillis);
+        lastImageAtMillis,
+        usage.get().runMillis(),
+        wasWarned);
   }
 
   private OutputEnds outputOffsets(StoredImage storedImage) {

@@ -38,30 +38,41 @@ class TaskExplainerTest {
   void taskOnHomeRestartsWhenHomeReturns() {
     assertThat(
             explainRunning(
-                "alpha", new HomeView.HostLossImpact("beta", true, true, false, 0, false)))
+                "alpha", new HomeView.HostLossImpact("beta", true, true, false, 0, false, null)))
         .returns(
             "alpha.1 is running on alpha; if alpha fails, the task restarts when alpha is back"
                 + " (a task on its home node has no lease)",
             WhyView::summary)
         .returns(null, WhyView::recoverySeconds);
     assertThat(
-            explainRunning("alpha", new HomeView.HostLossImpact("beta", true, true, true, 0, false))
+            explainRunning(
+                    "alpha", new HomeView.HostLossImpact("beta", true, true, true, 0, false, null))
                 .summary())
         .contains("the task resumes from its checkpoint when alpha is back");
+  }
+
+  @Test
+  void doesNotPromiseCheckpointThatAnotherNodeRefused() {
+    HomeView.HostLossImpact loss =
+        new HomeView.HostLossImpact("beta", false, true, true, 12, false, "gamma lacks /tmp/x");
+    assertThat(explainRunning("beta", loss).summary())
+        .endsWith(
+            "the task is requeued within 12 s, and may restart from the beginning because gamma"
+                + " lacks /tmp/x");
   }
 
   @Test
   void reportsRecoveryTimeOfGuest() {
     assertThat(
             explainRunning(
-                "beta", new HomeView.HostLossImpact("beta", false, true, false, 10.4, false)))
+                "beta", new HomeView.HostLossImpact("beta", false, true, false, 10.4, false, null)))
         .returns(
             "alpha.1 is running on beta; if its host fails, the task restarts within 10 s",
             WhyView::summary)
         .returns(10.4, WhyView::recoverySeconds);
     assertThat(
             explainRunning(
-                "beta", new HomeView.HostLossImpact("beta", false, false, false, 10, false)))
+                "beta", new HomeView.HostLossImpact("beta", false, false, false, 10, false, null)))
         .returns(
             "alpha.1 is running on beta; if its host fails, the task is marked as lost within 10 s",
             WhyView::summary)
@@ -73,7 +84,7 @@ class TaskExplainerTest {
     String json = "{\"id\":\"alpha.5\",\"host\":\"beta\",\"state\":\"unknown\"}";
     JobView job = Json.parse(json.getBytes(StandardCharsets.UTF_8), JobView.class);
     Optional<HomeView.HostLossImpact> loss =
-        Optional.of(new HomeView.HostLossImpact("beta", false, true, false, 10, false));
+        Optional.of(new HomeView.HostLossImpact("beta", false, true, false, 10, false, null));
     assertThat(
             TaskExplainer.explain(job, Optional.empty(), loss, List.of(), Optional.empty())
                 .summary())
@@ -122,7 +133,8 @@ class TaskExplainerTest {
   @Test
   void reportsPredictedAndActualMigrationGain() {
     WhyView explanation =
-        explainRunning("gamma", new HomeView.HostLossImpact("beta", false, true, true, 10, false));
+        explainRunning(
+            "gamma", new HomeView.HostLossImpact("beta", false, true, true, 10, false, null));
     WhyView withMigrations =
         new WhyView(
             explanation.id(),
@@ -157,7 +169,8 @@ class TaskExplainerTest {
   @Test
   void ignoresLedgerEntryWithDifferentTimestamp() {
     WhyView explanation =
-        explainRunning("gamma", new HomeView.HostLossImpact("beta", false, true, true, 10, false));
+        explainRunning(
+            "gamma", new HomeView.HostLossImpact("beta", false, true, true, 10, false, null));
     WhyView withMigrations =
         new WhyView(
             explanation.id(),
@@ -318,7 +331,8 @@ class TaskExplainerTest {
   @Test
   void promisesNoRecoveryTimeIfNoNodeCanConfirmLoss() {
     WhyView why =
-        explainRunning("beta", new HomeView.HostLossImpact("beta", false, true, false, 10, true));
+        explainRunning(
+            "beta", new HomeView.HostLossImpact("beta", false, true, false, 10, true, null));
     assertThat(why.summary()).contains("mosctl forget beta");
     assertThat(why.recoverySeconds()).isNull();
   }

@@ -7,6 +7,7 @@ import dev.mosey.node.host.ProcessFixture;
 import dev.mosey.node.host.output.Outbox;
 import dev.mosey.node.host.output.Outboxes;
 import dev.mosey.node.host.output.OutputBufferPool;
+import dev.mosey.node.host.workload.EarlierUsage;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.policy.host.HostEffect.StartWorkload;
@@ -42,7 +43,7 @@ class PauseTrackerTest {
             new Outboxes());
     StartWorkload start = new StartWorkload(ProcessFixture.ID, 1, null, null, null, 0, Map.of());
     Outbox outbox = new Outbox(ProcessFixture.ID, 1, OutputEnds.NONE, 1_000, 100);
-    return new PauseTracker(dependencies, start, OutputEnds.NONE, outbox);
+    return new PauseTracker(dependencies, start, OutputEnds.NONE, outbox, () -> EarlierUsage.NONE);
   }
 
   private Image checkpoint(PauseTracker tracker) {

@@ -89,7 +89,9 @@ class HandoverCompatibilityTest {
         0,
         null,
         /* forced= */ false,
-        CpuUsage.NONE);
+        CpuUsage.NONE,
+        /* lastSignal= */ null,
+        /* restoreFailure= */ null);
   }
 
   private static byte[] readGolden(String name, byte[] currentBytes) throws IOException {

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * Measures how the balancer spreads unmodified commands over separate machines, against no
- * migration, Slurm and the optimum. The only setting is the tune {@code move=live}.
+ * migration, Slurm and the optimum. The only setting is {@code tune --recommended}.
  */
 final class BalanceBench {
   private static final List<Machine> EQUAL =

@@ -43,8 +43,9 @@ final class BalanceLab implements AutoCloseable {
   }
 
   void startFirst() {
+    testbed.useSmallSnapshots();
     testbed.startFirst();
-    home.run("tune", "--set", "move=live");
+    testbed.setRecommendedTunes();
   }
 
   void start() throws IOException {

@@ -36,6 +36,7 @@ final class HomeThroughputBench {
         report.add(BenchResult.absent(NAME, "from home (needs user namespaces and FUSE)"));
         return;
       }
+      testbed.useSmallSnapshots();
       testbed.start();
       Shell shell = testbed.shell("alpha");
       measure("from home: first array", array(shell, "-- true"), 1, "> 0.3");
@@ -53,6 +54,8 @@ final class HomeThroughputBench {
       } else {
         report.add(BenchResult.absent(NAME, "from home: --move live (needs CRIU)"));
       }
+      testbed.setRecommendedTunes();
+      measureWarm("from home: recommended tunes", array(shell, "-- true"), /* target= */ null);
     }
     measurePeer("Ray", "ray");
     measurePeer("Dask", "distributed");

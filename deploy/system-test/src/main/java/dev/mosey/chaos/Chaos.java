@@ -13,6 +13,7 @@ import dev.mosey.machines.CleanUp;
 import dev.mosey.machines.Testbed;
 import dev.mosey.machines.TestbedException;
 import dev.mosey.node.keeper.ClassLocation;
+import dev.mosey.protocol.api.RecommendedTunes;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.DirectoryImage.Bounds;
 import dev.mosey.protocol.image.Trees;
@@ -27,6 +28,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -236,7 +238,7 @@ public final class Chaos {
     await("alpha has created the cluster key", STARTUP_TIMEOUT_SECONDS, () -> Files.exists(token));
     nodes.subList(1, nodes.size()).forEach(ChaosNode::start);
     awaitAllNodes();
-    setDefaultLeases();
+    setTunes();
     FutureTask<Void> loadTask = new FutureTask<>(loadGenerator, null);
     Thread.ofPlatform().name("crowd").start(loadTask);
     FutureTask<Void> migrationTask =
@@ -290,13 +292,17 @@ public final class Chaos {
         + liveMigrations.values().stream().mapToInt(Integer::intValue).sum();
   }
 
-  private void setDefaultLeases() {
+  private void setTunes() {
     String seconds = Double.toString(Math.max(DEFAULT_LEASE_SECONDS_MIN, options.leaseSeconds()));
-    Map<String, String> tunes =
-        Map.of("lease.restart", seconds, "lease.never", seconds, "lease.expiry", "extend");
+    Map<String, String> tunes = new HashMap<>(RecommendedTunes.VALUES);
+    tunes.putAll(
+        Map.of("lease.restart", seconds, "lease.never", seconds, "lease.expiry", "extend"));
+    if (testbed.homeDirectories().isEmpty()) {
+      tunes.put("system", "host"); // Snapshots need namespaces.
+    }
     for (ChaosNode node : nodes) {
       await(
-          node.name() + " has the default leases",
+          node.name() + " has the tunes",
           STARTUP_TIMEOUT_SECONDS,
           () ->
               client

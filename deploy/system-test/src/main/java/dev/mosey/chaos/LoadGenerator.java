@@ -304,9 +304,9 @@ final class LoadGenerator implements Runnable {
       command.addAll(0, List.of("sh", "-c", ": >" + file + "; exec \"$@\" >>" + file, "sh"));
       request.put("cwd", SeparateMachines.HOME.toString());
     }
-    if (jobFiles.homeDirectories.containsKey(submission.node.name())
-        && submission.key.hashCode() % 2 == 0) {
-      request.put("options", Map.of("system", "home"));
+    // Half of the jobs override the recommended tune.
+    if (submission.key.hashCode() % 2 != 0) {
+      request.put("options", Map.of("system", "host"));
     }
     request.put("command", command);
     addKindOptions(submission, request, command);
@@ -328,7 +328,10 @@ final class LoadGenerator implements Runnable {
         request.put(
             "not", kind == Kind.LIVE || isDriven ? List.of() : List.of(submission.node.name()));
         command.addAll(0, List.of("env", "LIVE=yes"));
-        request.put("move", "live");
+        // The other jobs are live through the recommended tune.
+        if (submission.key.hashCode() % 3 == 0) {
+          request.put("move", "live");
+        }
         request.put("checkpoint_seconds", isDriven ? 5 : 1);
       }
       case RESTART, MOUNTED -> request.put("move", "restart");
@@ -347,10 +350,12 @@ final class LoadGenerator implements Runnable {
         request.put("node_loss", "fail");
       }
       case FAILING -> {
+        request.put("move", "never");
         command.add(Integer.toString(WitnessLog.FAILURE_STATUS));
         request.put("retries", WitnessLog.RETRIES);
       }
       case FILES -> {
+        request.put("move", "never");
         request.put("in", upload(submission.node, jobFiles.image));
         request.put("out", List.of("*" + WitnessLog.RESULT_SUFFIX));
         request.put("cwd", jobFiles.home.toString());

@@ -104,11 +104,14 @@ public final class Demo {
     List<Path> files = DemoWork.inputFiles(jdk);
     log("starting three nodes on " + describeMachines());
     cluster.reportSingleCores();
+    cluster.useSmallSnapshots();
     cluster.start();
-    shell.run("tune", "--set", "move=live");
+
     JsonNode nodes = shell.runJson("mosctl", "status").path("items");
     log(nodes.size() + " nodes are up: " + names(nodes));
 
+    log("tune --recommended: " + String.join(", ", cluster.setRecommendedTunes()));
+    log("to save time and disk space, the demo's software snapshot contains only /etc");
     boolean isLive = supportsLiveMigration();
     List<String> loops = isLive ? spreadLoops() : List.of();
     String pipelineJob = isLive ? migratePipeline() : null;

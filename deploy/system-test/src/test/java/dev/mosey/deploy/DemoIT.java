@@ -47,6 +47,7 @@ class DemoIT {
       assertThat(result.status()).as("%s%n%s", result.out(), result.err()).isZero();
       List<String> lines = result.out().lines().toList();
       assertThat(result.err()).isEmpty();
+      assertThat(result.out()).contains("move=live", "system=home");
       assertThat(lines.getFirst()).contains("on three simulated machines that share no files");
       assertThat(lines).anyMatch(line -> line.contains("3 nodes are up: alpha, beta, gamma"));
       assertThat(lines).anyMatch(line -> line.contains("killed gamma with SIGKILL"));

@@ -131,6 +131,26 @@ public final class Testbed implements AutoCloseable {
     }
   }
 
+  /**
+   * Restricts the snapshots of nodes that start later to {@code /etc}. Otherwise each node would
+   * copy this machine's software, which takes minutes and many gigabytes.
+   */
+  public void useSmallSnapshots() {
+    environment.put("MOSD_SYSTEM_PATHS", "/etc");
+  }
+
+  /**
+   * Runs {@code tune --recommended}, and returns the tunes as {@code NAME=VALUE}. Where namespaces
+   * do not work, jobs keep the host's software. See {@link #useSmallSnapshots}.
+   */
+  public List<String> setRecommendedTunes() {
+    List<String> command = new ArrayList<>(List.of("tune", "--recommended", "-o", "quiet"));
+    if (unavailableReason != null) {
+      command.addAll(List.of("--set", "system=host"));
+    }
+    return shell(names().getFirst()).run(command.toArray(String[]::new)).lines().toList();
+  }
+
   /** Gives a further node its address and ports. Only {@link Option#ONE_MACHINE} allows this. */
   public void add(Machine spec) {
     if (machines != null) {

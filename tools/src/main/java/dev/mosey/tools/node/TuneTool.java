@@ -1,5 +1,6 @@
 package dev.mosey.tools.node;
 
+import dev.mosey.protocol.api.RecommendedTunes;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
@@ -11,6 +12,8 @@ import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** {@code tune}: shows and sets the tuning parameters of the load balancer. */
 public final class TuneTool {
@@ -19,6 +22,14 @@ public final class TuneTool {
               "--set", "NAME=VALUE", "Set a tuning parameter permanently for the whole cluster.")
           .many();
 
+  private static final Map<String, String> RECOMMENDED_VALUES =
+      new TreeMap<>(RecommendedTunes.VALUES);
+  private static final Option RECOMMENDED =
+      Option.flag(
+          "--recommended",
+          "Set and print the recommended values: "
+              + describeRecommended()
+              + ". --set takes precedence.");
   private static final int UNPROCESSABLE = 422;
 
   private TuneTool() {}
@@ -30,10 +41,18 @@ public final class TuneTool {
             "Changes take effect on all nodes within seconds and persist across restarts. Use -o"
                 + " wide to see the valid range of each parameter.")
         .verbs(subcommands())
-        .options(SET)
+        .options(SET, RECOMMENDED)
         .setsBy(SET)
-        .examples("tune", "tune -o wide", "tune --set differential=0.3 --set residency=5s")
-        .does(context -> context.arguments().has(SET) ? set(context) : show(context));
+        .examples(
+            "tune",
+            "tune -o wide",
+            "tune --recommended",
+            "tune --set differential=0.3 --set residency=5s")
+        .does(
+            context ->
+                context.arguments().has(SET) || context.arguments().has(RECOMMENDED)
+                    ? set(context)
+                    : show(context));
   }
 
   private static List<Command<CommandContext>> subcommands() {
@@ -56,8 +75,19 @@ public final class TuneTool {
     return MeasureSubcommands.tuneMosixCommand();
   }
 
+  private static String describeRecommended() {
+    List<String> pairs = new ArrayList<>();
+    for (Map.Entry<String, String> tune : RECOMMENDED_VALUES.entrySet()) {
+      pairs.add(tune.getKey() + "=" + tune.getValue());
+    }
+    return String.join(", ", pairs);
+  }
+
   private static int set(CommandContext context) {
     JsonValue.Members body = new JsonValue.Members();
+    if (context.arguments().has(RECOMMENDED)) {
+      RECOMMENDED_VALUES.forEach(body::put);
+    }
     for (String pair : context.arguments().all(SET)) {
       int equalsIndex = pair.indexOf('=');
       if (equalsIndex < 1 || equalsIndex == pair.length() - 1) {

@@ -372,6 +372,22 @@ class NodeToolsTest extends ToolTestBase {
   }
 
   @Test
+  void setsAndPrintsRecommendedTunes() {
+    node.on(
+        "PATCH /tunes",
+        """
+        {"items":[{"name":"differential","value":"1"},{"name":"move","value":"live"},
+          {"name":"system","value":"home"}]}
+        """);
+    assertThat(cli.run("tune --recommended -o quiet").out()).isEqualTo("move=live\nsystem=home\n");
+    assertThat(node.requests().getLast().body())
+        .isEqualTo("{\"move\":\"live\",\"system\":\"home\"}");
+    cli.run("tune --set system=host --recommended -o quiet");
+    assertThat(node.requests().getLast().body())
+        .isEqualTo("{\"move\":\"live\",\"system\":\"host\"}");
+  }
+
+  @Test
   void showsAndSetsTunes() {
     String page =
         "{\"items\":[{\"name\":\"differential\",\"value\":\"0.3\",\"unit\":\"load\","

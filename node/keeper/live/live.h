@@ -76,6 +76,8 @@ const char *errno_message(const char *context, int error);
 bool next_command(char command[COMMAND_LINE_BYTES], int timeout_ms);
 /* Returns -1 after end of file. */
 int command_descriptor(void);
+/* Passes on the signals that next_command has read, in order. */
+void take_signals(void (*deliver)(int number));
 
 /* programs.c: runs CRIU and cp with the supervisor's capabilities */
 

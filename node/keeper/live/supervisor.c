@@ -11,6 +11,8 @@
  *   resume     Continue a job that is held or staged.
  *   echo N     Reply with the same line, which proves that the warden has handled all earlier frames.
  *   locks      Let the next save migrate the job's locks on its home's files.
+ *   signal N   Signal the program's process group. Unlike a signal to mosd-live, this precedes a later save, and works
+ *              for SIGSTOP.
  *
  * If stdin is a pipe, the supervisor sends "input" once the job is stopped, and the daemon answers "all" when no more
  * input is in flight. For a plain job with shared memory, it sends "segments SERIAL DEVICE:INODE...", and the daemon
@@ -236,10 +238,16 @@ static void checkpoint_job(struct image_request request, bool may_hold) {
   resume_all(&image.stopped);
 }
 
+static void signal_program(int number) {
+  pid_t pid = program_of(guard_pid);
+  if (pid > 1 && kill(-pid, number) < 0) kill(pid, number);
+}
+
 static void handle_commands(void) {
   static bool includes_libraries, includes_locks, may_hold;
   char command[COMMAND_LINE_BYTES];
   while (next_command(command, 0)) {
+    take_signals(signal_program);
     bool saves = strncmp(command, "save", 4) == 0;
     if (strcmp(command, "carry") == 0) includes_libraries = true;
     if (strcmp(command, "hold") == 0) may_hold = true;
@@ -248,15 +256,14 @@ static void handle_commands(void) {
     checkpoint_job((struct image_request){saves, includes_libraries, saves && includes_locks, saves && command[4] == ' ' ? command + 5 : NULL}, may_hold);
     includes_libraries = includes_locks = may_hold = false;
   }
+  take_signals(signal_program);
 }
 
 static void forward_signal(void) {
   struct message message;
   ssize_t size = recv(outer_fd, &message, sizeof message, MSG_DONTWAIT);
   if (size == 0) _exit(0);
-  if (size != sizeof message || message.type != FORWARD_SIGNAL) return;
-  pid_t pid = program_of(guard_pid);
-  if (pid > 1 && kill(-pid, message.value) < 0) kill(pid, message.value);
+  if (size == sizeof message && message.type == FORWARD_SIGNAL) signal_program(message.value);
 }
 
 /* A process's nice value counts only within its session's autogroup. The group's value counts against the daemon. */

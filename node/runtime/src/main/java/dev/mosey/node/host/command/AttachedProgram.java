@@ -1,5 +1,6 @@
 package dev.mosey.node.host.command;
 
+import dev.mosey.node.host.workload.TaskSignal;
 import dev.mosey.node.keeper.JobProcesses;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.KeeperWorkload.Scope;
@@ -8,7 +9,6 @@ import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.node.stream.Attachment;
 import dev.mosey.protocol.attach.TcpSocket;
 import dev.mosey.protocol.job.Attached;
-import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Pipes;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ final class AttachedProgram implements Attachment.Program {
   private static final byte[] END_OF_INPUT = {4};
 
   private final KeeperWorkload workload;
-  private final JobSpec spec;
+  private final CommandSignals signals;
   private final LongSupplier mainPid;
   private final boolean hasTerminal;
   private final boolean hasDirectStdin;
@@ -40,13 +40,13 @@ final class AttachedProgram implements Attachment.Program {
    */
   AttachedProgram(
       KeeperWorkload workload,
-      JobSpec spec,
+      CommandSignals signals,
       LongSupplier mainPid,
       boolean hasTerminal,
       boolean hasDirectStdin,
       SharedOutputCredit sharedCredit) {
     this.workload = workload;
-    this.spec = spec;
+    this.signals = signals;
     this.mainPid = mainPid;
     this.hasTerminal = hasTerminal;
     this.hasDirectStdin = hasDirectStdin;
@@ -101,8 +101,11 @@ final class AttachedProgram implements Attachment.Program {
    */
   @Override
   public void signal(int number) {
-    int signal = number == SIGTSTP && !hasTerminal ? SIGSTOP : number;
-    workload.signal(signal, hasTerminal ? Scope.GROUP : SignalScopes.of(spec, signal));
+    if (hasTerminal) {
+      workload.signal(number, Scope.GROUP);
+    } else {
+      signals.send(TaskSignal.toAll(number == SIGTSTP ? SIGSTOP : number));
+    }
   }
 
   @Override

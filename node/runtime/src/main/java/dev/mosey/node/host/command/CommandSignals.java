@@ -1,9 +1,11 @@
 package dev.mosey.node.host.command;
 
 import dev.mosey.node.host.checkpoint.SignalHandling;
+import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.workload.TaskSignal;
 import dev.mosey.node.keeper.JobProcesses;
 import dev.mosey.node.keeper.KeeperWorkload;
+import dev.mosey.node.keeper.KeeperWorkload.Scope;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.SignalTarget;
 import java.util.ArrayList;
@@ -19,6 +21,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class CommandSignals {
   private static final int SIGKILL = 9;
+  private static final int SIGTERM = 15;
   private static final int SIGCONT = 18;
   private static final int SIGSTOP = 19;
 
@@ -27,7 +30,16 @@ final class CommandSignals {
 
   private static final long POLL_NANOS = 10_000_000;
 
-  private record Recipient(KeeperWorkload processes, long pid, long readyNanos) {}
+  /** How signals reach a program. */
+  enum Route {
+    DIRECT,
+    /** The program has restarted, and so has lost the handlers that the sender may rely on. */
+    AFTER_HANDLER,
+    /** {@code mosd-live} delivers the signals, in order with its dumps. */
+    LIVE_HELPER
+  }
+
+  private record Recipient(KeeperWorkload processes, long pid, Route route, long sinceNanos) {}
 
   private final JobSpec spec;
   private final Executor blockingExecutor;
@@ -37,6 +49,7 @@ final class CommandSignals {
   private Recipient recipient;
 
   private boolean isSaving;
+  private volatile boolean isTerminating;
 
   /** True from a SIGSTOP until the next SIGCONT. */
   private boolean isStopped;
@@ -48,14 +61,9 @@ final class CommandSignals {
     this.blockingExecutor = blockingExecutor;
   }
 
-  /**
-   * Delivers the held signals, and later ones, to a program that runs.
-   *
-   * @param isRestart true if the program has lost the handlers that the sender may rely on
-   */
-  synchronized void connect(KeeperWorkload processes, long pid, boolean isRestart) {
-    recipient =
-        new Recipient(processes, pid, System.nanoTime() + (isRestart ? HANDLER_TIMEOUT_NANOS : 0));
+  /** Delivers the held signals, and later ones, to a program that runs. */
+  synchronized void connect(KeeperWorkload processes, long pid, Route route) {
+    recipient = new Recipient(processes, pid, route, System.nanoTime());
     endSave();
   }
 
@@ -89,9 +97,17 @@ final class CommandSignals {
     held.addAll(0, signals);
   }
 
+  /** Sends SIGTERM through the keeper, which records whether it has preceded the exit. */
+  void terminate() {
+    isTerminating = true;
+    send(TaskSignal.toAll(SIGTERM));
+  }
+
   synchronized void send(TaskSignal signal) {
-    // A stopped program cannot complete its save.
-    boolean isUrgent = signal.number() == SIGKILL || (signal.number() == SIGCONT && isStopped);
+    // A save cannot complete while the process that performs it is stopped.
+    boolean isUrgent =
+        signal.number() == SIGKILL
+            || (signal.number() == SIGCONT && isStopped && !usesHelper(SIGCONT, recipient));
     if (recipient == null || (isSaving && !isUrgent)) {
       held.add(signal);
       return;
@@ -109,7 +125,8 @@ final class CommandSignals {
   }
 
   private static boolean mayLackHandler(TaskSignal signal, Recipient to) {
-    return System.nanoTime() - to.readyNanos() < 0
+    return to.route() == Route.AFTER_HANDLER
+        && System.nanoTime() - to.sinceNanos() < HANDLER_TIMEOUT_NANOS
         && signal.number() != SIGKILL
         && signal.number() != SIGSTOP
         && signal.number() != SIGCONT;
@@ -130,6 +147,18 @@ final class CommandSignals {
   }
 
   private void signalAll(int number, Recipient to) {
-    to.processes().signal(number, SignalScopes.of(spec, number));
+    if (usesHelper(number, to)) {
+      CriuCheckpointer.sendSignal(to.processes(), number);
+    } else {
+      to.processes().signal(number, SignalScopes.of(spec, number));
+    }
+  }
+
+  private boolean usesHelper(int number, Recipient to) {
+    return to != null
+        && to.route() == Route.LIVE_HELPER
+        && !isTerminating
+        && number != SIGKILL
+        && SignalScopes.of(spec, number) == Scope.GROUP;
   }
 }

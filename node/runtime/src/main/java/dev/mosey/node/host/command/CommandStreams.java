@@ -24,6 +24,7 @@ import java.util.function.LongSupplier;
 final class CommandStreams {
   private final WorkloadRequest request;
   private final LongSupplier mainPid;
+  private final CommandSignals signals;
   private final Attachments attachments;
   private final Consumer<WorkloadEvent> events;
 
@@ -49,7 +50,9 @@ final class CommandStreams {
       WorkloadRequest request,
       WorkloadServices services,
       Consumer<WorkloadEvent> events,
-      LongSupplier mainPid) {
+      LongSupplier mainPid,
+      CommandSignals signals) {
+    this.signals = signals;
     this.mainPid = mainPid;
     this.request = request;
     this.attachments = services.attachments();
@@ -107,8 +110,7 @@ final class CommandStreams {
 
   private AttachedProgram attachedProgram(KeeperWorkload workload, boolean directStdin) {
     boolean hasTerminal = request.spec().attached().terminal() != null;
-    return new AttachedProgram(
-        workload, request.spec(), mainPid, hasTerminal, directStdin, sharedCredit);
+    return new AttachedProgram(workload, signals, mainPid, hasTerminal, directStdin, sharedCredit);
   }
 
   /** Disconnects the client of a checkpointed program, and keeps its state for the next spawn. */

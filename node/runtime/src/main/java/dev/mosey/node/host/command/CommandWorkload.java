@@ -3,6 +3,7 @@ package dev.mosey.node.host.command;
 import dev.mosey.node.files.wire.Outcome;
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.checkpoint.SigtermMaskDetector;
+import dev.mosey.node.host.command.CommandSignals.Route;
 import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.ExitDisposition;
@@ -129,7 +130,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     WorkDirectory workDirectory =
         request.spec().staging() == null ? null : new WorkDirectory(request, services);
     this.signals = new CommandSignals(request.spec(), services.blockingExecutor());
-    this.streams = new CommandStreams(request, services, events, this::pid);
+    this.streams = new CommandStreams(request, services, events, this::pid, signals);
     this.mountedFiles =
         request.files() == null ? null : new MountedFiles(request, this::killProcesses);
     this.launcher =
@@ -240,8 +241,12 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   }
 
   /** Lets signals reach the running program. Needs the lock. */
-  void connectSignals(boolean isRestart) {
-    signals.connect(keeperWorkload, pid, isRestart);
+  final void connectSignals(boolean isRestart) {
+    signals.connect(keeperWorkload, pid, signalRoute(isRestart));
+  }
+
+  Route signalRoute(boolean isRestart) {
+    return isRestart ? Route.AFTER_HANDLER : Route.DIRECT;
   }
 
   private void spawnInBackground() {

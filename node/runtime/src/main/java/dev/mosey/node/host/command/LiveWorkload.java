@@ -1,5 +1,6 @@
 package dev.mosey.node.host.command;
 
+import dev.mosey.node.host.command.CommandSignals.Route;
 import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.workload.EarlierUsage;
 import dev.mosey.node.host.workload.HostHandoverState;
@@ -28,8 +29,6 @@ import java.util.function.Consumer;
  * <p>Other pauses terminate the processes and restore them later, as in {@link CommandWorkload}.
  */
 public final class LiveWorkload extends CommandWorkload {
-  private static final int SIGTERM = 15;
-
   /** The role of this node's copy of the program. */
   private enum State {
     /** The copy is being restored before the migration is committed. */
@@ -132,7 +131,7 @@ public final class LiveWorkload extends CommandWorkload {
   public synchronized void terminate() {
     if (signals.isHolding() && isUnderway()) {
       setSuspended(false);
-      signal(SIGTERM);
+      signals.terminate();
     } else {
       super.terminate();
     }
@@ -144,8 +143,8 @@ public final class LiveWorkload extends CommandWorkload {
 
   /** A restore preserves the program's handlers. */
   @Override
-  void connectSignals(boolean isRestart) {
-    super.connectSignals(/* isRestart= */ false);
+  Route signalRoute(boolean isRestart) {
+    return criu.relaysSignals() ? Route.LIVE_HELPER : Route.DIRECT;
   }
 
   @Override
@@ -179,6 +178,8 @@ public final class LiveWorkload extends CommandWorkload {
       case HelperStatus.Running running -> {
         criu.onRunning();
         onProgramStarted(workload);
+        // Early output may already have reported the start.
+        connectSignals(/* isRestart= */ false);
       }
       case HelperStatus.NotMigratable notMigratable -> {
         criu.markUnsupported(notMigratable.reason());

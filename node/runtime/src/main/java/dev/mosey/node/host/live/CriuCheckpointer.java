@@ -93,8 +93,8 @@ public final class CriuCheckpointer extends Checkpointer {
   /** True if the saved image contains only the changes since the base image. */
   private volatile boolean isIncremental;
 
-  /** True if the running {@code mosd-live} can write incremental images. */
-  private boolean supportsIncremental;
+  /** True if the running {@code mosd-live} is of this version. */
+  private boolean isHelperCurrent;
 
   private Phase phase = Phase.STARTING;
 
@@ -170,7 +170,7 @@ public final class CriuCheckpointer extends Checkpointer {
   public List<String> command(List<String> program) throws IOException {
     phase = Phase.STARTING;
     isIncremental = false;
-    supportsIncremental = true;
+    isHelperCurrent = true;
     List<String> command = new ArrayList<>(tools.command(request::visiblePath));
     DirectoryOrigin origin = request.spec().origin();
     if (origin != null
@@ -373,7 +373,7 @@ public final class CriuCheckpointer extends Checkpointer {
     }
     saveStartNanos = System.nanoTime();
     Blob base = baseImage;
-    boolean useBase = supportsIncremental && base != null && base.bytes() >= BASE_BYTES_MIN;
+    boolean useBase = isHelperCurrent && base != null && base.bytes() >= BASE_BYTES_MIN;
     ExposedBase exposed = exposedBase;
     if (useBase && (exposed == null || !exposed.image().equals(base))) {
       return false;
@@ -472,6 +472,16 @@ public final class CriuCheckpointer extends Checkpointer {
     }
   }
 
+  /** Returns true if the program runs under a helper that supports {@link #sendSignal}. */
+  public boolean relaysSignals() {
+    return isHelperCurrent && phase == Phase.RUNNING;
+  }
+
+  /** Signals the program's process group, before any later dump. Needs no lock. */
+  public static void sendSignal(KeeperWorkload workload, int number) {
+    sendCommand(workload, "signal " + number);
+  }
+
   /** Records that a dump waits for pending input; see {@link #confirmInputIfDrained}. */
   public void onAwaitingInput() {
     awaitsInput = true;
@@ -544,9 +554,9 @@ public final class CriuCheckpointer extends Checkpointer {
    */
   public void onAdopted(long pid) {
     try {
-      supportsIncremental = Files.isSameFile(Path.of("/proc/" + pid + "/exe"), tools.launcher());
+      isHelperCurrent = Files.isSameFile(Path.of("/proc/" + pid + "/exe"), tools.launcher());
     } catch (IOException e) {
-      supportsIncremental = false;
+      isHelperCurrent = false;
     }
     onRunning();
   }

@@ -125,6 +125,18 @@ class PausedCommandTest {
   }
 
   @Test
+  void stoppedProgramMigratesWithItsPendingSignal() {
+    start(MoveMode.LIVE, SCRIPT);
+    process.tell(new ProcessCommand.Signal(19, SignalTarget.ALL, /* step= */ null));
+    process.tell(USR1);
+    process.tell(MIGRATE);
+    process = fixture.start(spec, leave());
+    fixture.await(WorkloadStarted.class);
+    process.tell(new ProcessCommand.Signal(18, SignalTarget.ALL, /* step= */ null));
+    assertThat(awaitExit()).isEqualTo(Exit.code(7));
+  }
+
+  @Test
   void signalDuringDumpTravelsInImage() {
     start(MoveMode.LIVE, SCRIPT);
     process.tell(MIGRATE);

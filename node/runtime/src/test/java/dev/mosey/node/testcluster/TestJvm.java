@@ -42,6 +42,7 @@ final class TestJvm {
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:ArchiveRelocationMode=0",
           "-XX:-AOTReplayTraining",
+          "-XX:-AOTAdapterCaching",
           "-Dcom.amazon.corretto.crypto.provider.useExternalLib=true",
           "-Xlog:disable");
 

@@ -71,6 +71,8 @@ final class HelperPrograms {
           "-XX:AOTCacheOutput=" + Path.of(CACHE_OUTPUT_DIRECTORY, name),
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:-AOTRecordTraining",
+          "-XX:-AOTAdapterCaching",
+          "-XX:-AOTStubCaching",
           "-Xlog:disable");
     }
     Path cache = ClassLocation.of(main).getParent().resolveSibling("cache").resolve(name);
@@ -80,6 +82,8 @@ final class HelperPrograms {
             "-XX:+UnlockDiagnosticVMOptions",
             "-XX:ArchiveRelocationMode=0",
             "-XX:-AOTReplayTraining",
+            "-XX:-AOTAdapterCaching",
+            "-XX:-AOTStubCaching",
             "-Xlog:disable")
         : List.of();
   }

@@ -122,6 +122,7 @@ class HomeSystemIT {
     install("old");
     run(
         """
+        install -m 644 /opt/own /opt/data/denied
         mosrun -r beta true
         mosq submit --name array --hold -a 1-8 cat /opt/version
         mosq submit --name live --move live --on alpha -- sh -c \\
@@ -131,16 +132,37 @@ class HomeSystemIT {
         """);
     install("new");
     assertThat(run("mosrun -r beta cat /opt/version")).isEqualTo("new\n");
-    run("mosctl systems --clear");
+    run("mosctl systems --clear; chmod 604 /opt/data/denied");
     lab.kill("alpha");
+    run("mosixd start");
+    // Like an upgrade, the restart withdraws the file from all copies.
+    String awaitWithdrawal =
+        "while ls .local/state/mosey/*/snapshots-1/*/root/opt/data/denied; do sleep 0.2; done";
+    lab.names().forEach(name -> lab.shell(name).run("timeout", "60", "sh", "-c", awaitWithdrawal));
     run(
         """
-        mosixd start; mosrun -r beta true
+        mosrun -r beta true
         migrate live continue; migrate live beta; touch end
         mosq release array; mosq wait array live
         """);
     assertThat(run("mosq logs live")).isEqualTo("start\nold\npc-beta\n");
     assertThat(run("mosq logs array")).isEqualTo("old\n".repeat(8));
+  }
+
+  @Test
+  void clearingWithdrawsPrivateFileFromRunningJob() {
+    assertThat(
+            run(
+                """
+                install -m 644 /opt/own /opt/data/leak
+                mosq submit -J leak --on beta -- sh -c \\
+                  'cat /opt/data/leak >saw; until [ -e gone ]; do sleep 0.1; done; ls /opt/data'
+                until [ -s saw ]; do sleep 0.1; done
+                chmod 600 /opt/data/leak; mosctl systems --clear; touch gone
+                mosq wait leak; mosq show leak
+                """))
+        .contains("were withdrawn");
+    assertThat(run("mosq logs leak")).doesNotContain("leak");
   }
 
   @Test

@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 /** {@code mosctl systems}: lists and deletes the copies of installed software. */
 final class SystemsCommand {
   private static final Option CLEAR =
-      Option.flag("--clear", "First delete the copies that no unfinished job needs.");
+      Option.flag("--clear", "First delete unneeded copies, and private files in the others.");
   private static final Duration CLEAR_TIMEOUT = Duration.ofMinutes(5);
 
   private SystemsCommand() {}

@@ -3,6 +3,7 @@ package dev.mosey.policy.software;
 import dev.mosey.policy.files.ExportRules;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Decides which files come from the home's snapshot, and which stay the host's own. */
@@ -54,10 +55,23 @@ public final class SnapshotRules {
         && !List.of("/home", "/var", "/var/lib").contains(path);
   }
 
-  /** True if every user may read the file, or list and enter the directory. */
-  public static boolean isPublic(int mode, boolean isDirectory) {
+  /**
+   * Returns the permissions, from 0 to 7, that nobody is denied. Linux applies only the first class
+   * that matches a user, so the group bits or an ACL entry can deny what others may do.
+   *
+   * @param aclPermissions the permissions of each entry of the file's access ACL
+   */
+  public static int commonAccess(int mode, int... aclPermissions) {
+    return IntStream.of(aclPermissions)
+        .reduce(mode & (mode >> 3) & (mode >> 6) & 07, (common, entry) -> common & entry);
+  }
+
+  /**
+   * True if this {@link #commonAccess} allows reading a file, or listing and entering a directory.
+   */
+  public static boolean isPublic(int access, boolean isDirectory) {
     int needed = isDirectory ? 05 : 04;
-    return (mode & needed) == needed;
+    return (access & needed) == needed;
   }
 
   /**
@@ -82,13 +96,13 @@ public final class SnapshotRules {
 
   /** Returns why an installed program does not work in a snapshot, or null. */
   public static @Nullable String programObstacle(
-      String path, String realPath, int mode, boolean isWorldReadable) {
+      String path, String realPath, int mode, boolean isPublic) {
     if (ExportRules.isWithinAny(path, LAUNCHERS) || ExportRules.isWithinAny(realPath, LAUNCHERS)) {
       return path + " needs the machine's snap or Flatpak installation";
     }
     if ((mode & SETUID_OR_SETGID) != 0) {
       return path + " is setuid or setgid";
     }
-    return isWorldReadable ? null : path + " is not world-readable";
+    return isPublic ? null : path + " is not readable and executable for all users";
   }
 }

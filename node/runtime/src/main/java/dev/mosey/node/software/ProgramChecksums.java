@@ -1,6 +1,6 @@
 package dev.mosey.node.software;
 
-import dev.mosey.node.software.store.LocalSystem;
+import dev.mosey.node.software.store.PublicAccess;
 import dev.mosey.protocol.id.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,7 +44,7 @@ public final class ProgramChecksums {
     try {
       Map<String, Object> version = Files.readAttributes(file, "unix:dev,ino,size,ctime");
       String checksum = checksumsByVersion.get(version);
-      if (checksum == null && Files.isRegularFile(file) && LocalSystem.isWorldReadable(file)) {
+      if (checksum == null && Files.isRegularFile(file) && PublicAccess.isWorldReadable(file)) {
         checksum = Sha256.ofFile(file).substring(0, CHECKSUM_DIGITS);
         if (checksumsByVersion.size() >= CACHED_MAX) {
           checksumsByVersion.clear();

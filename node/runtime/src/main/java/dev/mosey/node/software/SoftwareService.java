@@ -12,6 +12,7 @@ import dev.mosey.node.software.store.SnapshotCapture;
 import dev.mosey.node.software.store.SnapshotStore;
 import dev.mosey.node.software.store.SnapshotTransfer;
 import dev.mosey.node.store.disk.StoreSettings;
+import dev.mosey.node.user.Users;
 import dev.mosey.protocol.id.NodeName;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,9 +21,12 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
@@ -204,11 +208,48 @@ public final class SoftwareService implements AutoCloseable {
     return obstacle;
   }
 
-  /** Deletes expired copies in the background. */
+  /** Deletes this machine's private files from its own copies, and returns their paths. */
+  public CompletableFuture<List<String>> withdrawPrivateFiles() {
+    return withdrawOn(captureThread, self, system::deniedPaths);
+  }
+
+  /** Deletes paths from the copies of another home, including those that are being fetched. */
+  public CompletableFuture<List<String>> withdraw(NodeName home, List<String> paths) {
+    return withdrawOn(fetchThread, home, () -> paths);
+  }
+
+  private CompletableFuture<List<String>> withdrawOn(
+      Executor thread, NodeName home, Users.FileOperation<List<String>> finder) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            List<String> paths = finder.execute();
+            if (store.withdraw(home.value(), Set.copyOf(paths))) {
+              system.close(); // The last scan has the previous salt.
+              LOG.info("event=snapshot-files-withdrawn home={}", home);
+            }
+            return paths;
+          } catch (IOException e) {
+            LOG.warn(
+                "event=snapshot-files-not-withdrawn home={} reason=\"{}\"",
+                home,
+                CopyQueue.describe(e));
+            throw new CompletionException(e);
+          }
+        },
+        thread);
+  }
+
+  public LocalSystem system() {
+    return system;
+  }
+
+  /** Closes unused copies and deletes expired ones, in the background. */
   public void expire() {
     captureThread.execute(
         () -> {
           try {
+            store.closeUnused(System.currentTimeMillis());
             store.expire();
           } catch (IOException e) {
             LOG.warn("event=snapshot-not-deleted reason=\"{}\"", CopyQueue.describe(e));

@@ -30,7 +30,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +60,7 @@ public final class SoftwareApi {
   private final SoftwareService service;
   private final ClusterQueries cluster;
   private final SnapshotAnnouncer announcer;
+  private final FileWithdrawals withdrawals;
   private final DifferenceLog differences;
   private final boolean isDeputy;
   private final Executor blockingExecutor;
@@ -78,11 +81,13 @@ public final class SoftwareApi {
     this.isDeputy = isDeputy;
     this.blockingExecutor = blockingExecutor;
     announcer = new SnapshotAnnouncer(service, queries, cluster, blockingExecutor);
+    withdrawals = new FileWithdrawals(service, queries, cluster, blockingExecutor);
     differences = new DifferenceLog(dataDirectory.resolve("software-differences"));
   }
 
   public void register(Api api) {
     announcer.register(api);
+    withdrawals.register(api);
     api.add(
         Route.get(
                 "systems",
@@ -129,7 +134,8 @@ public final class SoftwareApi {
     blockingExecutor.execute(differences::save);
     if (!isDeputy) {
       announcer.announce();
-      if (!service.store().snapshots().isEmpty()) {
+      withdrawals.upkeep();
+      if (service.store().exists()) {
         service.expire();
       }
     }
@@ -153,15 +159,21 @@ public final class SoftwareApi {
         job.options().snapshot() == null ? null : service.store().find(job.options().snapshot());
     String note =
         snapshot != null && !snapshot.capturedId().equals(snapshot.id())
-            ? "the software of "
-                + snapshot.home()
-                + " has changed since the submission, and tasks may have used newer versions"
+            ? changeNote(snapshot)
             : differences.noteOf(id.job(), job.slurm() != null);
     return note == null || id.isElement()
         ? job
         : JobViewBuilder.builder(job)
             .note(job.note() == null ? note : job.note() + "; " + note)
             .build();
+  }
+
+  private static String changeNote(Snapshot snapshot) {
+    return snapshot.lacksWithdrawnFiles()
+        ? "files that are private on " + snapshot.home() + " were withdrawn from the job's software"
+        : "the software of "
+            + snapshot.home()
+            + " has changed since the submission, and tasks may have used newer versions";
   }
 
   private List<CopyView> list() {
@@ -195,7 +207,11 @@ public final class SoftwareApi {
     return pinsUpdated.thenApplyAsync(
         _ -> {
           try {
-            service.clear();
+            try {
+              withdrawNow();
+            } finally {
+              service.clear();
+            }
           } catch (IOException e) {
             throw ApiException.refused(
                 "cannot clear the snapshots on " + node + ": " + CopyQueue.describe(e));
@@ -203,5 +219,17 @@ public final class SoftwareApi {
           return ApiResponse.ok(Page.of(list()));
         },
         blockingExecutor);
+  }
+
+  private void withdrawNow() throws IOException {
+    if (isDeputy) {
+      return;
+    }
+    withdrawals.reset();
+    try {
+      withdrawals.advance().join();
+    } catch (CompletionException e) {
+      throw new IOException(CopyQueue.describe(Objects.requireNonNullElse(e.getCause(), e)), e);
+    }
   }
 }

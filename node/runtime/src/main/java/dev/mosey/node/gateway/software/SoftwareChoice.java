@@ -11,7 +11,7 @@ import dev.mosey.node.software.MachineZone;
 import dev.mosey.node.software.ProgramChecksums;
 import dev.mosey.node.software.ProgramFinder;
 import dev.mosey.node.software.SoftwareService;
-import dev.mosey.node.software.store.LocalSystem;
+import dev.mosey.node.software.store.PublicAccess;
 import dev.mosey.node.software.store.Snapshot;
 import dev.mosey.node.software.store.SnapshotStore;
 import dev.mosey.node.user.Users;
@@ -183,7 +183,7 @@ public final class SoftwareChoice {
           && service != null
           && ExportRules.isWithinAny(path, service.settings().paths())
           && !ExportRules.isWithinAny(path, service.settings().exclude())
-          && LocalSystem.isWorldReadable(Path.of(path));
+          && PublicAccess.isWorldReadable(Path.of(path));
     } catch (IOException removedMeanwhile) {
       return false;
     }
@@ -193,7 +193,11 @@ public final class SoftwareChoice {
     return new Result(spec.toBuilder().options(options).build(), warning);
   }
 
-  private static @Nullable String findObstacle(List<String> programs, List<String> excluded)
+  private boolean ownsCopies() {
+    return users == Users.SINGLE_USER;
+  }
+
+  private @Nullable String findObstacle(List<String> programs, List<String> excluded)
       throws IOException {
     for (String program : programs) {
       Path file = Path.of(program).toRealPath();
@@ -202,7 +206,7 @@ public final class SoftwareChoice {
               program,
               file.toString(),
               (int) Files.getAttribute(file, "unix:mode"),
-              LocalSystem.isWorldReadable(file)
+              PublicAccess.isRunnableInCopy(file, ownsCopies())
                   || ExportRules.isWithinAny(file.toString(), excluded));
       if (obstacle != null) {
         return obstacle;

@@ -3,7 +3,6 @@ package dev.mosey.node.software.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mosey.policy.files.ExportRules;
-import dev.mosey.policy.software.SnapshotRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +32,8 @@ public final class LocalSystem implements AutoCloseable {
   private final SnapshotStore store;
   private @Nullable Scan last;
 
-  private record Scan(Snapshot snapshot, Path listing, ChangeWatch watch) {}
+  private record Scan(
+      Snapshot snapshot, Path listing, ChangeWatch watch, List<String> deniedPaths) {}
 
   public LocalSystem(
       Path root, String name, List<String> paths, List<String> exclusions, SnapshotStore store) {
@@ -86,8 +86,9 @@ public final class LocalSystem implements AutoCloseable {
           Stream.of(KERNEL_PATHS, exclusions, resolvedExclusions(), networkMounts())
               .flatMap(List::stream)
               .toList();
-      scan =
-          new Scan(new SystemScan(root, watch, writer).run(name, paths, excluded), listing, watch);
+      SystemScan scanner = new SystemScan(root, watch, writer);
+      Snapshot snapshot = scanner.run(name, paths, excluded, store.salt());
+      scan = new Scan(snapshot, listing, watch, scanner.deniedPaths());
     } catch (IOException | RuntimeException e) {
       watch.close();
       throw e;
@@ -119,15 +120,19 @@ public final class LocalSystem implements AutoCloseable {
         .toList();
   }
 
-  /** True if every user may read the file and list its ancestors. */
-  public static boolean isWorldReadable(Path file) throws IOException {
-    for (Path path = file.toRealPath(); path != null; path = path.getParent()) {
-      if (!SnapshotRules.isPublic(
-          (int) Files.getAttribute(path, "unix:mode"), Files.isDirectory(path))) {
-        return false;
-      }
+  /** Scans now, and returns the topmost {@link RawPaths} that some user may not read. */
+  public synchronized List<String> deniedPaths() throws IOException {
+    return scan().deniedPaths();
+  }
+
+  /** True if one of the {@link #deniedPaths} has since been opened to all users. */
+  public boolean isPublicAgain(String path) {
+    try {
+      Path file = RawPaths.below(root, path).toRealPath();
+      return PublicAccess.isReadable(file) && PublicAccess.isReachable(root, file);
+    } catch (IOException missingOrPrivate) {
+      return false;
     }
-    return true;
   }
 
   /** True while dpkg, rpm or pacman may be halfway through a change. */

@@ -12,7 +12,8 @@ import java.util.stream.Stream;
  * @param roots the directories that the snapshot covers
  * @param excluded the paths below them that stay each host's own
  * @param largest names the largest directories
- * @param capturedId the same hash when the home copied the files
+ * @param capturedId the same hash when the home copied the files, or a mark of the files that
+ *     remain after a withdrawal
  */
 public record Snapshot(
     String id,
@@ -25,6 +26,8 @@ public record Snapshot(
     long bytes,
     String largest,
     String capturedId) {
+  private static final String WITHDRAWN = "withdrawn-";
+
   public Snapshot {
     roots = List.copyOf(roots);
     excluded = List.copyOf(excluded);
@@ -47,6 +50,26 @@ public record Snapshot(
         bytes,
         largest,
         capturedId);
+  }
+
+  /** The new {@code capturedId} makes a host that has missed the withdrawal replace its copy. */
+  Snapshot afterWithdrawal(long fileCount, long byteCount, String manifestHash) {
+    return new Snapshot(
+        id,
+        home,
+        architecture,
+        roots,
+        excluded,
+        files - fileCount,
+        directories,
+        bytes - byteCount,
+        largest,
+        WITHDRAWN + manifestHash);
+  }
+
+  /** True if files have been deleted from the copy because they are private on the home. */
+  public boolean lacksWithdrawnFiles() {
+    return capturedId.startsWith(WITHDRAWN);
   }
 
   /** Returns the disk space of the directories, which copies cannot share. */

@@ -12,8 +12,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.function.IntConsumer;
@@ -145,16 +143,15 @@ public final class SnapshotCapture {
     try {
       Path file = Path.of("/proc/self/fd/" + descriptor);
       Path realPath = Files.readSymbolicLink(file);
-      PosixFileAttributes status = Files.readAttributes(file, PosixFileAttributes.class);
-      if (!status.isRegularFile()
-          || !status.permissions().contains(PosixFilePermission.OTHERS_READ)
-          || !(realPath.equals(source) || LocalSystem.isWorldReadable(realPath))) {
+      if (!Files.isRegularFile(file)
+          || !PublicAccess.isReadable(file)
+          || !(realPath.equals(source) || PublicAccess.isWorldReadable(realPath))) {
         return null;
       }
       try (InputStream in = Files.newInputStream(file)) {
         return tree.addFile(item, in);
       }
-    } catch (AccessDeniedException forbiddenByAcl) {
+    } catch (AccessDeniedException madePrivate) {
       return null;
     } finally {
       Libc.CLOSE.tryCall(descriptor);

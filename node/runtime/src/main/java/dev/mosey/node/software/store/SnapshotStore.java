@@ -18,6 +18,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -34,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  *   ID/manifest    its files
  *   ID/summary     its {@link Snapshot}
  *   content/       see {@link ContentStore}
+ *   salt           see {@link #salt}
  *   tmp/           unfinished and deleted copies
  * </pre>
  */
@@ -44,7 +47,11 @@ public final class SnapshotStore {
   static final String ROOT = "root";
   static final String MANIFEST = "manifest";
   private static final String SUMMARY = "summary";
+  private static final String SALT = "salt";
   private static final long TOUCH_INTERVAL_MILLIS = 60_000;
+
+  /** Covers the time between the preparation of a task and the pin of its snapshot. */
+  private static final long OPEN_AFTER_USE_MILLIS = 60_000;
 
   /** The quota or the disk's reserve would be exceeded. */
   public static final class FullException extends IOException {
@@ -111,7 +118,9 @@ public final class SnapshotStore {
     }
     Files.setAttribute(Files.createDirectories(directory), "unix:mode", 0711);
     for (Path entry : list(directory)) {
-      if (!entry.endsWith("content") && !copies.containsKey(entry.getFileName().toString())) {
+      if (!entry.endsWith("content")
+          && !entry.endsWith(SALT)
+          && !copies.containsKey(entry.getFileName().toString())) {
         Trees.delete(entry);
       }
     }
@@ -167,9 +176,80 @@ public final class SnapshotStore {
               if (now / TOUCH_INTERVAL_MILLIS != stored.usedMillis() / TOUCH_INTERVAL_MILLIS) {
                 directory.resolve(id).toFile().setLastModified(now);
               }
-              return Files.isDirectory(rootOf(id)) ? new Stored(stored.snapshot(), now) : null;
+              return Files.isDirectory(rootOf(id)) && trySetMode(id, 0711)
+                  ? new Stored(stored.snapshot(), now)
+                  : null;
             });
     return used == null ? null : used.snapshot();
+  }
+
+  private boolean trySetMode(String id, int mode) {
+    Path copy = directory.resolve(id);
+    try {
+      if (((int) Files.getAttribute(copy, "unix:mode") & 0777) != mode) {
+        Files.setAttribute(copy, "unix:mode", mode);
+      }
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Keeps users out of the copies that no job needs, until their next {@link #use}. The home of
+   * such a copy may be gone, and unable to withdraw a file.
+   */
+  public void closeUnused(long nowMillis) throws IOException {
+    for (Path copy : Files.exists(directory) ? list(directory) : List.<Path>of()) {
+      String name = copy.getFileName().toString();
+      if (SnapshotRules.isId(name)) {
+        copies.compute(
+            name,
+            (id, stored) -> {
+              if (stored == null
+                  || (!isPinned.test(id)
+                      && nowMillis - stored.usedMillis() > OPEN_AFTER_USE_MILLIS)) {
+                trySetMode(id, 0700);
+              }
+              return stored;
+            });
+      }
+    }
+  }
+
+  /** Deletes {@link RawPaths} from all copies of a home, even pinned ones. True if any had one. */
+  public synchronized boolean withdraw(String home, Set<String> paths) throws IOException {
+    boolean hasChanged = false;
+    Path manifest = temporaryDirectory().resolve("remaining");
+    for (Snapshot snapshot : snapshots()) {
+      String id = snapshot.id();
+      Snapshot pruned =
+          snapshot.home().equals(home) && Files.isDirectory(rootOf(id))
+              ? CopyPruner.prune(this, snapshot, paths, manifest)
+              : null;
+      if (pruned != null) {
+        Files.writeString(directory.resolve(SALT), UUID.randomUUID().toString());
+        summaryIn(directory.resolve(id)).write(pruned);
+        sync();
+        Files.move(manifest, manifestOf(id), StandardCopyOption.ATOMIC_MOVE);
+        copies.computeIfPresent(id, (_, stored) -> new Stored(pruned, stored.usedMillis()));
+        hasChanged = true;
+      }
+    }
+    Files.deleteIfExists(manifest);
+    if (hasChanged) {
+      deleteUnusedContent();
+    }
+    return hasChanged;
+  }
+
+  /**
+   * Returns a text that changes with each withdrawal. Without it, a system whose directory is
+   * public again would get the id of the copy that has lost the directory.
+   */
+  String salt() throws IOException {
+    Path file = directory.resolve(SALT);
+    return Files.exists(file) ? Files.readString(file) : "";
   }
 
   private long usedBytes() {

@@ -41,6 +41,7 @@ final class SystemScan {
   private final Manifest.Writer listing;
   private final MessageDigest digest = Sha256.newDigest();
   private final Map<String, Long> bytesByGroup = new HashMap<>();
+  private final List<String> deniedPaths = new ArrayList<>();
   private long files;
   private long directories;
 
@@ -50,7 +51,14 @@ final class SystemScan {
     this.listing = listing;
   }
 
-  Snapshot run(String home, List<String> paths, List<String> exclusions) throws IOException {
+  /** Returns the topmost paths that the scan has omitted because some user may not read them. */
+  List<String> deniedPaths() {
+    return deniedPaths;
+  }
+
+  /** Lists the software. The salt becomes a part of the id. */
+  Snapshot run(String home, List<String> paths, List<String> exclusions, String salt)
+      throws IOException {
     exclusions.forEach(path -> excluded.add(FileNames.of(path)));
     List<String> roots = new ArrayList<>();
     for (String path :
@@ -69,11 +77,10 @@ final class SystemScan {
       if (path.equals("/lib32") && list(file).isEmpty()) {
         continue;
       }
-      if (visit(
-              SnapshotRules.TOP_LEVEL.contains(path) ? file : file.toRealPath(),
-              raw,
-              /* isRoot= */ true)
-          == Manifest.Type.DIRECTORY) {
+      Path start = SnapshotRules.TOP_LEVEL.contains(path) ? file : file.toRealPath();
+      if (!PublicAccess.isReachable(root, start)) {
+        deniedPaths.add(raw);
+      } else if (visit(start, raw, /* isRoot= */ true) == Manifest.Type.DIRECTORY) {
         roots.add(path);
       }
     }
@@ -82,7 +89,7 @@ final class SystemScan {
             .filter(path -> ExportRules.isWithinAny(path, roots))
             .distinct()
             .toList();
-    digest.update((home + holes).getBytes(UTF_8));
+    digest.update((home + holes + salt).getBytes(UTF_8));
     String id = HexFormat.of().formatHex(digest.digest(), 0, ID_BYTES);
     return new Snapshot(
         id,
@@ -103,6 +110,9 @@ final class SystemScan {
             ? null
             : describe(file, path);
     if (item == null) {
+      if (PublicAccess.isDenied(file)) {
+        deniedPaths.add(path);
+      }
       return null;
     }
     listing.add(item);
@@ -139,7 +149,8 @@ final class SystemScan {
       long size = (long) Objects.requireNonNull(status.get("size"));
       long modified = nanos(status, "lastModifiedTime");
       int format = mode & Flags.S_IFMT;
-      if (!SnapshotRules.isPublic(mode, format == Flags.S_IFDIR)) {
+      int access = PublicAccess.of(file, mode);
+      if (!SnapshotRules.isPublic(access, format == Flags.S_IFDIR)) {
         return null;
       }
       return switch (format) {
@@ -151,7 +162,7 @@ final class SystemScan {
             new Item(
                 Manifest.Type.FILE,
                 path,
-                SnapshotRules.modeOfCopy(mode),
+                SnapshotRules.modeOfCopy((access & PublicAccess.EXECUTE) == 0 ? mode & ~011 : mode),
                 modified,
                 size,
                 31 * (31 * nanos(status, "ctime") + modified) + size,

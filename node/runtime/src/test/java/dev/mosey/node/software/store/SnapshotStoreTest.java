@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mosey.machines.Shell;
 import dev.mosey.node.stream.BlobConnectionPool.Duplex;
+import dev.mosey.testkit.Prerequisites;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -167,6 +168,81 @@ class SnapshotStoreTest {
     assertThat(run(home.rootOf(snapshot.id()), "find . ! -type d ! -type l -printf '%p %m'"))
         .isEqualTo("./usr/su 755");
     assertThat(snapshot.excluded()).contains("/usr/licensed");
+  }
+
+  private String filesIn(SnapshotStore store, Snapshot snapshot) {
+    return run(store.rootOf(snapshot.id()), "find . -type f -printf '%P %m\\n' | sort");
+  }
+
+  @Test
+  void omitsWhatTheGroupBitsDeny() throws IOException {
+    Snapshot snapshot =
+        capture(
+            """
+            cd usr; mkdir -m 705 closed; mkdir -m 745 unsearchable
+            touch closed/a unsearchable/a denied run; chmod 604 denied; chmod 745 run
+            mkdir -m 705 ../srv; mkdir ../srv/opt; touch ../srv/opt/a; ln -s srv/opt ../opt
+            """);
+    assertThat(filesIn(home, snapshot)).isEqualTo("usr/run 744\n");
+  }
+
+  @Test
+  void omitsWhatAnAclDeniesToAnyone() throws IOException {
+    Prerequisites.assumeInstalled("setfacl");
+    Snapshot snapshot =
+        capture(
+            """
+            cd usr; touch user group owners masked granted bin/a lib/a
+            setfacl -m u:4711:- user; setfacl -m g:4711:- group; setfacl -m g::-,u:4711:r owners
+            setfacl -m u:4711:r,m::- masked; setfacl -m u:4711:rw granted
+            setfacl -m u:4711:r bin; setfacl -dm u:4711:- lib
+            """);
+    assertThat(filesIn(home, snapshot)).isEqualTo("usr/granted 644\nusr/lib/a 644\n");
+  }
+
+  @Test
+  void withdrawsPrivateFilesFromPinnedCopies() throws IOException {
+    Snapshot snapshot =
+        capture("mkdir opt; echo secret | tee opt/a usr/lib/a >usr/a; echo 1 >usr/ab");
+    fetch(snapshot);
+    pinned.add(snapshot.id());
+    run(system, "chmod 705 opt usr/lib; chmod 600 usr/a; rm usr/ab");
+    Set<String> denied = Set.copyOf(local.deniedPaths());
+    assertThat(host.withdraw("beta", denied)).isFalse();
+    for (SnapshotStore store : List.of(home, host)) {
+      assertThat(store.withdraw("alpha", denied)).isTrue();
+      assertThat(filesIn(store, snapshot)).isEqualTo("usr/ab 644\n");
+      assertThat(store.rootOf(snapshot.id()).resolve("opt")).isEmptyDirectory();
+    }
+    assertThat(run(directory, "grep -rl secret home host || :")).isEmpty();
+    assertThat(store("host", 0).snapshots()).isEqualTo(home.snapshots());
+
+    host = store("new-host", 1 << 30);
+    fetch(home.find(snapshot.id()));
+    assertThat(filesIn(host, snapshot)).isEqualTo("usr/ab 644\n");
+  }
+
+  @Test
+  void withdrawnDirectoryReturnsWhenItIsPublicAgain() throws IOException {
+    capture("touch usr/lib/a");
+    run(system, "chmod 700 usr/lib");
+    home.withdraw("alpha", Set.copyOf(local.deniedPaths()));
+    assertThat(local.isPublicAgain("/usr/lib")).isFalse();
+    assertThat(filesIn(home, capture("chmod 755 usr/lib"))).isEqualTo("usr/lib/a 644\n");
+    assertThat(local.isPublicAgain("/usr/lib")).isTrue();
+  }
+
+  @Test
+  void usersCanEnterOnlyCopiesThatJobsNeed() throws IOException {
+    String id = capture(":").id();
+    pinned.add(id);
+    home.closeUnused(Long.MAX_VALUE);
+    assertThat(run(home.rootOf(id), "stat -c %a ..")).isEqualTo("711\n");
+    pinned.clear();
+    home.closeUnused(Long.MAX_VALUE);
+    assertThat(run(home.rootOf(id), "stat -c %a ..")).isEqualTo("700\n");
+    home.use(id);
+    assertThat(run(home.rootOf(id), "stat -c %a ..")).isEqualTo("711\n");
   }
 
   @Test

@@ -1657,12 +1657,25 @@ def _named(files: Iterable[str]) -> Iterator[tuple[str, str]]:
                 yield os.path.normpath(os.path.join(name, os.path.relpath(whole, path))), whole
 
 
-def _may_be_running(pid: int) -> bool:
-    """A live job has its own PID namespace, in which the daemon is invisible."""
-    if os.path.exists(f"/proc/{pid}"):
+def _may_be_running(pid: int, url: str) -> bool:
+    """In another PID namespace, such as a live job's, the daemon is invisible."""
+    port = urllib.parse.urlsplit(url).port or 0
+    if os.path.exists(f"/proc/{pid}") or _listener(port) == os.getuid():
         return True
     with open("/proc/1/comm", "rb") as file:
         return file.read() == b"mosd-live\n"
+
+
+def _host_key_directories() -> list[str]:
+    """Candidates for a host's key directory. Only mosd-live's arguments follow a migration."""
+    first = os.environ.get("MOSEY_HOST_KEY_DIR")
+    if not first:
+        return []
+    words = [""]
+    with contextlib.suppress(OSError), open("/proc/1/cmdline", "rb") as file:
+        words = os.fsdecode(file.read()).split("\0")
+    current = [word for word in words if word.startswith("/")]
+    return [*reversed(current), first] if words[0].endswith("/mosd-live") else [first]
 
 
 class _Node:
@@ -1670,10 +1683,10 @@ class _Node:
 
     def __init__(self, node: str | None, stop: threading.Event) -> None:
         self._stop = stop
-        self._keys = os.environ.get("MOSEY_KEY_DIR") or os.path.join(_configuration(), "mosey")
         urls = node or os.environ.get("MOSEY_NODE")
+        self._keys = self._find_keys(has_address=bool(urls))
         self._pass: dict[str, Any] | None = None
-        found = urls.split(",") if urls else self._running_here() or self._known_here()
+        found = urls.split(",") if urls else self._running_here(self._keys) or self._known_here()
         self._guessed = not found
         self.named = bool(urls)
         self._urls = [_address(url.strip()) for url in found or [_USUAL] if url.strip()]
@@ -1692,15 +1705,24 @@ class _Node:
         if self.named or machine == self._machine:
             return
         self._pass = None
-        found = self._running_here() or self._known_here()
+        self._keys = self._find_keys(has_address=False)
+        found = self._running_here(self._keys) or self._known_here()
         if found:
             self._urls, self._kept = [_address(url) for url in found], {}
             self._machine = machine
 
-    def _running_here(self) -> list[str]:
+    def _find_keys(self, has_address: bool) -> str:
+        """In a job, the host's node may belong to an account with another key directory."""
+        explicit = os.environ.get("MOSEY_KEY_DIR")
+        own = explicit or os.path.join(_configuration(), "mosey")
+        if os.path.isdir(own) and (explicit or has_address or self._running_here(own)):
+            return own
+        return next(filter(self._running_here, _host_key_directories()), own)
+
+    def _running_here(self, keys: str) -> list[str]:
         """Nodes leave a note in the folder of their key."""
         urls = []
-        folder = os.path.join(self._keys, "run")
+        folder = os.path.join(keys, "run")
         names = os.listdir(folder) if os.path.isdir(folder) else []
         for name in sorted(names):
             try:
@@ -1708,8 +1730,9 @@ class _Node:
                     note = json.load(file)
                 with open("/proc/sys/kernel/random/boot_id", encoding="ascii") as file:
                     boot = file.read().strip()
-                if note["boot_id"] == boot and _may_be_running(note["pid"]):
-                    urls.append(note.get("here") or note["url"])
+                url = note.get("here") or note["url"]
+                if note["boot_id"] == boot and _may_be_running(note["pid"], url):
+                    urls.append(url)
             except (OSError, ValueError, KeyError):
                 continue  # it has just ended
         return urls
@@ -1899,6 +1922,12 @@ def _problem(data: bytes) -> str:
 
 def _is_somebody_elses(port: int) -> bool:
     """Whether another person listens there, who must not be given the token."""
+    user = _listener(port)
+    return user is not None and user != os.getuid() and user >= 1000 and user != 65534
+
+
+def _listener(port: int) -> int | None:
+    """Returns the ID of the user who listens on a port."""
     for table in ("/proc/net/tcp", "/proc/net/tcp6"):
         try:
             with open(table, encoding="ascii") as file:
@@ -1907,6 +1936,5 @@ def _is_somebody_elses(port: int) -> bool:
             continue
         for row in rows:
             if row[3] == "0A" and row[1].endswith(f":{port:04X}"):
-                user = int(row[7])
-                return user != os.getuid() and user >= 1000 and user != 65534
-    return False
+                return int(row[7])
+    return None

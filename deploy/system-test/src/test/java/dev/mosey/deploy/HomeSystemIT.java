@@ -57,6 +57,9 @@ class HomeSystemIT {
             List.of(
                 Machine.named("alpha").withSystem(alpha), Machine.named("beta").withSystem(beta)));
     lab.start();
+    // As with another login name, beta's key is not where a job's HOME suggests.
+    lab.shell("beta")
+        .run("sh", "-ec", "mosixd stop; mv .config/mosey keys; MOSEY_KEY_DIR=~/keys mosixd start");
   }
 
   @AfterAll
@@ -190,6 +193,19 @@ class HomeSystemIT {
                 "mosrun --move live -r beta env -u MOSEY_SYSTEM mosq submit --follow --on beta"
                     + " tool"))
         .isEqualTo("tool-alpha\n");
+  }
+
+  @Test
+  void migratedJobSubmitsThroughItsNewHost() {
+    run(
+        """
+        mosrun -r beta true
+        mosq submit -J driver --move live --on alpha -- sh -c \\
+          'touch driving; until [ -e moved ]; do sleep 0.1; done; mosq submit --follow tool'
+        until [ -e driving ]; do sleep 0.1; done
+        migrate driver beta; touch moved; mosq wait driver
+        """);
+    assertThat(run("mosq logs driver")).isEqualTo("tool-alpha\n");
   }
 
   @Test

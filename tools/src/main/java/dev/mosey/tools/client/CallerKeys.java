@@ -1,5 +1,6 @@
 package dev.mosey.tools.client;
 
+import dev.mosey.protocol.attach.TcpSocket;
 import dev.mosey.protocol.id.Sha256;
 import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.key.KeyMaterial;
@@ -50,13 +51,15 @@ public final class CallerKeys {
 
   private final Caller caller;
   private final boolean isExplicit;
+  private final boolean isFromOption;
   private volatile KeyDirectory directory;
 
   /** True if the key in the directory belongs to personal nodes that are not running. */
   private volatile boolean isOwnKeyIgnored;
 
-  private CallerKeys(Caller caller, Path path, boolean isExplicit) {
-    this.isExplicit = isExplicit;
+  private CallerKeys(Caller caller, Path path, String option) {
+    this.isFromOption = option != null;
+    this.isExplicit = isFromOption || caller.variable("MOSEY_KEY_DIR") != null;
     this.caller = caller;
     this.directory = new KeyDirectory(path);
   }
@@ -65,14 +68,14 @@ public final class CallerKeys {
   public static CallerKeys of(Caller caller, String option) {
     String configuredPath = option != null ? option : caller.variable("MOSEY_KEY_DIR");
     if (configuredPath != null) {
-      return new CallerKeys(caller, caller.resolveFile(configuredPath), /* isExplicit= */ true);
+      return new CallerKeys(caller, caller.resolveFile(configuredPath), option);
     }
     String configHome = caller.variable("XDG_CONFIG_HOME");
     Path base =
         configHome != null && configHome.startsWith("/")
             ? Path.of(configHome)
             : caller.home().resolve(".config");
-    return new CallerKeys(caller, base.resolve("mosey"), /* isExplicit= */ false);
+    return new CallerKeys(caller, base.resolve("mosey"), option);
   }
 
   public KeyDirectory directory() {
@@ -230,18 +233,69 @@ public final class CallerKeys {
 
   /** Returns the caller's nodes that are running on this machine, sorted by name. */
   public List<RunNote> runningNodes() {
+    // A reused PID is detected later, when the node is contacted.
+    return notesOfThisBoot(directory).stream()
+        .filter(note -> Files.exists(Path.of("/proc/" + note.pid())) || EnclosingJob.isLive())
+        .toList();
+  }
+
+  /** Like {@link #runningNodes}, but also finds nodes outside the caller's PID namespace. */
+  List<RunNote> reachableNodes() {
+    List<RunNote> visible = runningNodes();
+    return visible.isEmpty()
+        ? notesOfThisBoot(directory).stream().filter(CallerKeys::listensAsCaller).toList()
+        : visible;
+  }
+
+  /** Another user may have taken a dead node's port, and must not get the token. */
+  private static boolean listensAsCaller(RunNote note) {
+    try {
+      long uid =
+          Integer.toUnsignedLong((int) Files.getAttribute(Path.of("/proc/self"), "unix:uid"));
+      return TcpSocket.read(TcpSocket.TABLES).stream()
+          .filter(
+              socket -> socket.listens() && note.nearest().endsWith(":" + socket.local().getPort()))
+          .map(TcpSocket::uid)
+          .distinct()
+          .toList()
+          .equals(List.of(uid));
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /**
+   * In a job, switches to the host's key directory if the caller's own is of no use here. The job
+   * has its submitter's variables, but the host's node may belong to another account.
+   *
+   * @param hasAddress whether the caller has named a node, and so needs only a token
+   */
+  void fallBackToHost(boolean hasAddress) {
+    List<Path> candidates = EnclosingJob.keyDirectoryCandidates(caller);
+    if (isFromOption
+        || candidates.isEmpty()
+        || (isExplicit || hasAddress
+            ? Files.isDirectory(directory.path())
+            : !reachableNodes().isEmpty())) {
+      return;
+    }
+    candidates.stream()
+        .map(KeyDirectory::new)
+        .filter(keys -> !notesOfThisBoot(keys).isEmpty())
+        .findFirst()
+        .ifPresent(keys -> directory = keys);
+  }
+
+  private static List<RunNote> notesOfThisBoot(KeyDirectory keys) {
     List<RunNote> notes = new ArrayList<>();
-    if (!Files.isDirectory(directory.run())) {
+    if (!Files.isDirectory(keys.run())) {
       return notes;
     }
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.run(), "*.json")) {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(keys.run(), "*.json")) {
       String currentBootId = bootId();
       for (Path file : files) {
         RunNote note = readRunNote(file);
-        // A reused PID is detected later, when the node is contacted.
-        if (note != null
-            && currentBootId.equals(note.bootId())
-            && (Files.exists(procDirectory(note)) || isInLiveJob())) {
+        if (note != null && currentBootId.equals(note.bootId())) {
           notes.add(note);
         }
       }
@@ -250,19 +304,6 @@ public final class CallerKeys {
     }
     notes.sort(Comparator.comparing(RunNote::name));
     return notes;
-  }
-
-  /** A live job has its own PID namespace, in which the daemon is invisible. */
-  private static boolean isInLiveJob() {
-    try {
-      return Files.readString(Path.of("/proc/1/comm")).equals("mosd-live\n");
-    } catch (IOException hidden) {
-      return false;
-    }
-  }
-
-  private static Path procDirectory(RunNote note) {
-    return Path.of("/proc/" + note.pid());
   }
 
   private static RunNote readRunNote(Path file) {

@@ -84,6 +84,7 @@ public final class Client implements AutoCloseable {
   /** Creates a client with a different default address. */
   static Client of(Caller caller, String node, CallerKeys keys, String defaultUrl) {
     String urls = node != null ? node : caller.variable("MOSEY_NODE");
+    keys.fallBackToHost(urls != null);
     List<Endpoint> endpoints = new ArrayList<>();
     if (urls != null) {
       for (String url : urls.split(",")) {
@@ -97,10 +98,10 @@ public final class Client implements AutoCloseable {
             "use a URL such as http://127.0.0.1:7626; 'mosixd status' lists your nodes");
       }
     } else {
-      List<RunNote> localNodes = keys.runningNodes();
+      List<RunNote> localNodes = keys.reachableNodes();
       if (localNodes.isEmpty()) {
         keys.fallBackToService();
-        localNodes = keys.runningNodes();
+        localNodes = keys.reachableNodes();
       }
       for (RunNote note : localNodes) {
         endpoints.add(Endpoint.parse(note.nearest(), note.name()));

@@ -22,6 +22,7 @@ public final class ExportedEnvironment {
           "MOSEY_ENTRY",
           "MOSEY_HOME",
           "MOSEY_HOST",
+          "MOSEY_HOST_KEY_DIR",
           "MOSEY_CORES",
           "MOSEY_INCARNATION",
           "MOSEY_CHECKPOINT_DIR",

@@ -229,6 +229,33 @@ class ClientTest {
   }
 
   @Test
+  void findsListeningNodeWhosePidIsInvisible() throws IOException {
+    try (FakeNode node = new FakeNode()) {
+      node.on("GET /tunes", TUNES);
+      new RunNote("alpha", Integer.MAX_VALUE, 0, CallerKeys.bootId(), node.url())
+          .leave(new KeyDirectory(directory.resolve(".config/mosey")));
+      assertThat(new CliRunner(directory).run("tune -o quiet").out()).isEqualTo("differential=1\n");
+    }
+  }
+
+  @Test
+  void jobUsesItsHostsNodeUnlessItHasItsOwn() throws IOException {
+    try (FakeNode host = new FakeNode();
+        FakeNode own = new FakeNode()) {
+      host.on("GET /tunes", TUNES);
+      own.on("GET /tunes", TUNES);
+      Path keys = directory.resolve("other-account");
+      RunNote.ofThisProcess("beta", host.url(), host.url()).leave(new KeyDirectory(keys));
+      CliRunner job = new CliRunner(directory).withEnv("MOSEY_HOST_KEY_DIR", keys.toString());
+      assertThat(job.run("tune").status()).isZero();
+      RunNote.ofThisProcess("alpha", own.url(), own.url())
+          .leave(new KeyDirectory(directory.resolve(".config/mosey")));
+      assertThat(job.run("tune").status()).isZero();
+      assertThat(host.requests()).hasSameSizeAs(own.requests());
+    }
+  }
+
+  @Test
   void waitsForRestartingDaemon() throws IOException {
     try (FakeNode node = new FakeNode()) {
       node.disconnectOn("GET /tunes").on("GET /tunes", TUNES);

@@ -167,7 +167,8 @@ final class Node {
         .thenAccept(error -> dependencies.onFatalError().accept(error.getMessage()));
     this.files = createFileService();
     this.software =
-        new SoftwareService(dependencies.settings(), helperDirectory(), files, fetcher::open);
+        new SoftwareService(
+            dependencies.settings(), users, helperDirectory(), files, fetcher::open);
     IdleMemoryTrimmer trimmer = new IdleMemoryTrimmer(this::countUnfinishedTasks, this::freeMemory);
     CompletableFuture<NodeActors> started = new CompletableFuture<>();
     this.system = startGuardian(trimmer, started);

@@ -46,7 +46,7 @@ public interface JobSoftware {
     return null;
   }
 
-  /** Adds the variables for the job's time zone and snapshot; blocks. */
+  /** Adds the variables for the job's time zone and snapshot, and for Mosey's programs; blocks. */
   default Map<String, String> environmentOf(JobSpec spec, Map<String, String> submitted) {
     return submitted;
   }

@@ -49,6 +49,8 @@ public final class SoftwareService implements AutoCloseable {
   private final NodeName self;
   private final SnapshotSettings settings;
   private final FileService files;
+  private final Path keyDirectory;
+  private final Users users;
   private final HostMounts.Streams streams;
   private final SnapshotPins pins;
   private final SnapshotStore store;
@@ -67,10 +69,16 @@ public final class SoftwareService implements AutoCloseable {
    * @param directory the default parent of the store, which every job's user can enter
    */
   public SoftwareService(
-      NodeSettings node, Path directory, FileService files, HostMounts.Streams streams) {
+      NodeSettings node,
+      Users users,
+      Path directory,
+      FileService files,
+      HostMounts.Streams streams) {
     this.self = node.name();
     this.settings = node.system();
     this.files = files;
+    this.keyDirectory = node.keyDirectory().toAbsolutePath();
+    this.users = users;
     this.streams = streams;
     Path storePath =
         (settings.directory().isEmpty()
@@ -126,6 +134,11 @@ public final class SoftwareService implements AutoCloseable {
 
   public CopyQueue queue() {
     return queue;
+  }
+
+  /** Returns the key directory that tasks may read, or null in a multi-user cluster. */
+  @Nullable String keysOfTasks() {
+    return users == Users.SINGLE_USER ? keyDirectory.toString() : null;
   }
 
   HostParts hostParts() {

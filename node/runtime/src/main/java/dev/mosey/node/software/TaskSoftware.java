@@ -142,12 +142,10 @@ public final class TaskSoftware implements JobSoftware {
   public Map<String, String> environmentOf(JobSpec spec, Map<String, String> submitted) {
     Map<String, String> environment =
         zone.applyTo(submitted, spec.options().timeZone(), spec.movesAsItIs());
-    String id = spec.options().snapshot();
-    if (Objects.equals(id, environment.get(SNAPSHOT_VARIABLE))) {
-      return environment;
-    }
+
     Map<String, String> changed = new HashMap<>(environment);
-    changed.compute(SNAPSHOT_VARIABLE, (_, _) -> id);
+    changed.compute(SNAPSHOT_VARIABLE, (_, _) -> spec.options().snapshot());
+    changed.compute(HOST_KEYS_VARIABLE, (_, _) -> service.keysOfTasks());
     return changed;
   }
 }

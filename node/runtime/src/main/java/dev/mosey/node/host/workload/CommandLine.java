@@ -1,6 +1,7 @@
 package dev.mosey.node.host.workload;
 
 import dev.mosey.node.keeper.WorkloadSpec;
+import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.MoveMode;
@@ -90,6 +91,8 @@ public final class CommandLine {
     }
     environment.put("MOSEY_HOME", id.home().toString());
     environment.put("MOSEY_HOST", host);
+    environment.computeIfPresent(
+        JobSoftware.HOST_KEYS_VARIABLE, (_, keys) -> request.visiblePath(Path.of(keys)).toString());
     environment.put(
         "MOSEY_CORES", Long.toString((long) Math.ceil(request.spec().resources().cores())));
     environment.put("MOSEY_INCARNATION", Integer.toString(request.incarnation()));

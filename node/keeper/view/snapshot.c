@@ -3,7 +3,7 @@
  *
  *   -sROOT  the copy's root directory; this option comes first
  *   -cPATH  cover this directory with the copy's
- *   -kPATH  keep this path below a covered directory as it is
+ *   -kPATH  keep this path below a covered directory as it is; for /etc/hosts, ROOT/../hosts is used if it exists
  */
 #define _GNU_SOURCE
 #include "view.h"
@@ -63,7 +63,8 @@ void enter_snapshot(char **options, int count) {
   if (root < 0) fail(store, NULL);
   for (int i = 1; i < count; i++) {
     bool is_copy = options[i][1] == 'c';
-    trees[i] = is_copy ? clone_tree(root, options[i] + 3) : clone_tree(AT_FDCWD, options[i] + 2);
+    trees[i] = strcmp(options[i], "-k/etc/hosts") == 0 ? clone_tree(root, "../hosts") : -1;
+    if (trees[i] < 0) trees[i] = is_copy ? clone_tree(root, options[i] + 3) : clone_tree(AT_FDCWD, options[i] + 2);
     if (trees[i] < 0 && (is_copy || (errno != ENOENT && errno != EACCES && errno != ENOTDIR))) fail(options[i] + 2, NULL);
   }
   /* ROOT is STORE/ID/root. In a single-user cluster, the task could otherwise write there. */

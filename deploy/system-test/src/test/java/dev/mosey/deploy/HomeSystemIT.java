@@ -47,6 +47,7 @@ class HomeSystemIT {
                 + DRIVER
                 + """
                 cp /usr/share/zoneinfo/Asia/Tokyo etc/localtime
+                echo 192.0.2.7 licenses >>etc/hosts
                 mkdir -m 777 opt/data; echo mine >opt/own
                 install -m 4755 usr/bin/id usr/bin/admin
                 """);
@@ -100,6 +101,11 @@ class HomeSystemIT {
       assertThat(run("cd " + directory + "; mosrun -r beta " + script))
           .isEqualTo("tool-alpha\nmine\n09\npc-beta\ndriver-beta\n");
     }
+  }
+
+  @Test
+  void taskKnowsTheHomesHostNames() {
+    assertThat(run("mosrun -r beta grep licenses /etc/hosts")).isEqualTo("192.0.2.7 licenses\n");
   }
 
   @Test

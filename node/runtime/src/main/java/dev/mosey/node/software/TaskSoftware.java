@@ -113,6 +113,7 @@ public final class TaskSoftware implements JobSoftware {
       throw new IOException("its snapshot has just been deleted");
     }
     service.hostParts().updateDriver(snapshot);
+    service.hostParts().updateHosts(snapshot);
     List<String> kept = new ArrayList<>(service.hostParts().keptPaths(snapshot));
     userDirectories(spec)
         .filter(

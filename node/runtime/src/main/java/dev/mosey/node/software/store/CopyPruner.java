@@ -2,9 +2,11 @@ package dev.mosey.node.software.store;
 
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.policy.files.ExportScope;
+import dev.mosey.policy.software.HostsFile;
 import dev.mosey.protocol.id.Sha256;
 import dev.mosey.protocol.image.Trees;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +38,9 @@ final class CopyPruner {
           }
           deleted = item.path();
           Trees.delete(tree.place(deleted));
+          if (deleted.equals(HostsFile.PATH)) {
+            Files.createFile(tree.place(deleted)); // The host's file is mounted here.
+          }
         }
         if (item.type() == Manifest.Type.FILE) {
           files++;

@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.software.store.Manifest.Item;
 import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.software.HostsFile;
 import dev.mosey.policy.software.SnapshotRules;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,6 +14,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -40,6 +42,7 @@ public final class HostParts {
   private final Path system;
   private final List<String> ownDirectories;
   private final Map<Path, Long> cacheTimeByRoot = new ConcurrentHashMap<>();
+  private final Map<Path, List<Long>> hostsTimesByRoot = new HashMap<>();
 
   /** Creates the parts of a host whose tasks need these directories of Mosey. */
   public HostParts(SnapshotStore store, Path system, List<String> ownDirectories) {
@@ -71,6 +74,43 @@ public final class HostParts {
       }
     }
     copyDriver(snapshot, root);
+  }
+
+  /**
+   * Writes {@code ID/hosts} for {@code mosd-view} if the home knows more names than this machine.
+   */
+  public void updateHosts(Snapshot snapshot) throws IOException {
+    Path root = store.rootOf(snapshot.id());
+    Path own = RawPaths.below(system, HostsFile.PATH);
+    Path homes = RawPaths.below(root, HostsFile.PATH);
+    Path merged = root.resolveSibling("hosts");
+    synchronized (hostsTimesByRoot) {
+      if (modifiedTimes(own, homes, merged).equals(hostsTimesByRoot.get(root))) {
+        return;
+      }
+      String ownText = readIfPublic(own);
+      boolean isInCopy = Files.exists(homes) && homes.toRealPath().startsWith(root.toRealPath());
+      String text = HostsFile.merge(ownText, isInCopy ? readIfPublic(homes) : "");
+      if (text.equals(ownText)) {
+        Files.deleteIfExists(merged);
+      } else {
+        Path next =
+            Files.writeString(root.resolveSibling("hosts.new"), text, StandardCharsets.ISO_8859_1);
+        Files.move(
+            Files.setAttribute(next, "unix:mode", 0444), merged, StandardCopyOption.ATOMIC_MOVE);
+      }
+      hostsTimesByRoot.put(root, modifiedTimes(own, homes, merged));
+    }
+  }
+
+  private static List<Long> modifiedTimes(Path... files) {
+    return Stream.of(files).map(file -> file.toFile().lastModified()).toList();
+  }
+
+  private static String readIfPublic(Path file) throws IOException {
+    return Files.isRegularFile(file) && PublicAccess.isReadable(file)
+        ? Files.readString(file, StandardCharsets.ISO_8859_1)
+        : "";
   }
 
   /** Follows an upgrade of the driver, which always rewrites the loader's cache. */

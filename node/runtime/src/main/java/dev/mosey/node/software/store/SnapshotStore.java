@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  *   ID/root        the tree that tasks see
  *   ID/manifest    its files
  *   ID/summary     its {@link Snapshot}
+ *   ID/hosts       see {@link HostParts#updateHosts}
  *   content/       see {@link ContentStore}
  *   salt           see {@link #salt}
  *   tmp/           unfinished and deleted copies

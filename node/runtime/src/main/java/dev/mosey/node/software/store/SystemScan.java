@@ -7,6 +7,7 @@ import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.software.store.Manifest.Item;
 import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.software.HostsFile;
 import dev.mosey.policy.software.SnapshotRules;
 import dev.mosey.policy.software.StorePolicy;
 import dev.mosey.protocol.id.Sha256;
@@ -59,6 +60,10 @@ final class SystemScan {
   /** Lists the software. The salt becomes a part of the id. */
   Snapshot run(String home, List<String> paths, List<String> exclusions, String salt)
       throws IOException {
+    // Tasks see the host's file, with the names that only this one has.
+    if (Files.isRegularFile(RawPaths.below(root, HostsFile.PATH), NOFOLLOW_LINKS)) {
+      excluded.remove(HostsFile.PATH);
+    }
     exclusions.forEach(path -> excluded.add(FileNames.of(path)));
     List<String> roots = new ArrayList<>();
     for (String path :

@@ -2,10 +2,12 @@ package dev.mosey.node.software.store;
 
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.software.store.Manifest.Item;
+import dev.mosey.policy.software.HostsFile;
 import dev.mosey.protocol.image.Trees;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.BitSet;
@@ -46,6 +48,10 @@ final class UnfinishedCopy implements Closeable {
       return kept;
     }
     Files.move(older.resolve(SnapshotStore.ROOT), root(), StandardCopyOption.ATOMIC_MOVE);
+    // The tree may have a mere mount point here, which its manifest does not list.
+    if (Files.isDirectory(root().resolve("etc"), LinkOption.NOFOLLOW_LINKS)) {
+      Trees.delete(RawPaths.below(root(), HostsFile.PATH));
+    }
     try (Manifest.Reader wanted = new Manifest.Reader(listing)) {
       Manifest.forEach(
           olderManifest(),
@@ -53,7 +59,8 @@ final class UnfinishedCopy implements Closeable {
             Item current = wanted.find(item.path());
             if (current != null
                 && current.isUnchangedFrom(item)
-                && !item.path().equals(HostParts.CACHE)) {
+                && !item.path().equals(HostParts.CACHE)
+                && !item.path().equals(HostsFile.PATH)) {
               kept.set(wanted.count() - 1);
               doneBytes += ContentStore.onDisk(item.size());
             } else {

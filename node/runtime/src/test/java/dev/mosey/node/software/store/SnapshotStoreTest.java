@@ -163,8 +163,8 @@ class SnapshotStoreTest {
     Snapshot snapshot =
         capture(
             "cd usr; touch bin/paid; mkdir -m 711 private; mkdir licensed; mkfifo pipe; touch"
-                + " private/a licensed/a secret su ../etc/hosts lib/libcuda.so.1; chmod 640 secret;"
-                + " chmod 6777 su");
+                + " private/a licensed/a secret su ../etc/passwd lib/libcuda.so.1; chmod 640"
+                + " secret; chmod 6777 su");
     assertThat(run(home.rootOf(snapshot.id()), "find . ! -type d ! -type l -printf '%p %m'"))
         .isEqualTo("./usr/su 755");
     assertThat(snapshot.excluded()).contains("/usr/licensed");
@@ -243,6 +243,22 @@ class SnapshotStoreTest {
     assertThat(run(home.rootOf(id), "stat -c %a ..")).isEqualTo("700\n");
     home.use(id);
     assertThat(run(home.rootOf(id), "stat -c %a ..")).isEqualTo("711\n");
+  }
+
+  @Test
+  void addsOnlyTheHomesOtherNamesToTheHostsFile() throws IOException {
+    run(directory, "mkdir own/etc; printf '10.0.0.1 NAS' >own/etc/hosts");
+    fetch(capture(":"));
+    Snapshot snapshot =
+        capture("printf '127.0.1.1 laptop\\n::1 me\\n10.0.0.2 nas db # old\\n' >etc/hosts");
+    fetch(snapshot);
+    HostParts parts = parts(host);
+    parts.updateHosts(snapshot);
+    Path merged = host.rootOf(snapshot.id()).resolveSibling("hosts");
+    assertThat(merged).hasContent("10.0.0.1 NAS\n10.0.0.2 db\n");
+    run(directory, "echo ' db' >>own/etc/hosts");
+    parts.updateHosts(snapshot);
+    assertThat(merged).doesNotExist();
   }
 
   @Test

@@ -109,6 +109,21 @@ class HomeSystemIT {
   }
 
   @Test
+  void warnsOfPrivateProgramOnPath() {
+    String submit = "PATH=/opt/data:$PATH mosrun -r alpha true 2>&1";
+    assertThat(run("install -m 750 /usr/bin/tool /opt/data; " + submit)).contains("/opt/data/tool");
+    assertThat(run("chmod a+rx /opt/data/tool; " + submit)).isEmpty();
+  }
+
+  @Test
+  void warnsOfSshOnlyIfTheJobMayLackTheKeys() {
+    run("mkdir .ssh; echo 'exit; rsync result server:' >upload");
+    assertThat(run("mosq submit --wait sh upload 2>&1")).contains("rsync", "--files ~/.ssh");
+    assertThat(run("mosq submit --wait --files ~/.ssh sh upload 2>&1")).doesNotContain("rsync");
+    assertThat(run("mosrun -r alpha sh upload 2>&1")).isEmpty();
+  }
+
+  @Test
   void exportInsideSnapshotIsWritable() {
     assertThat(run("mosrun -r beta --files /opt/data cp /opt/own /opt/data; cat /opt/data/own"))
         .isEqualTo("mine\n");

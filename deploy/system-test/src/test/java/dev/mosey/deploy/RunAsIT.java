@@ -154,6 +154,14 @@ class RunAsIT {
   }
 
   @Test
+  void warnsOfFileThatMayLoseItsGroup() {
+    outputAs(ANN, "mkdir lab; touch lab/data; chgrp -R " + GROUP + " lab");
+    String edit = "mosrun --move live -r alpha cat lab/data 2>&1";
+    assertThat(outputAs(ANN, edit)).contains("lab/data may lose its group");
+    assertThat(outputAs(ANN, "chmod g+s lab; " + edit)).doesNotContain("group");
+  }
+
+  @Test
   void jobStepRunsAsSubmitter() {
     Path srun = mosey.binDirectory().resolveSibling("share/slurm/bin/srun");
     assertThat(outputAs(BOB, srun + " -O -n2 sh -c 'test -w $MOSEY_STEP_SOCKET && id -un'"))

@@ -13,8 +13,8 @@ public final class SmallSystem {
       set -eu; umask 022; mkdir -p "$0"; cd "$0"
       mkdir -p usr/bin usr/sbin usr/local/bin etc opt
       for name in sh bash awk basename cat chmod cmp cp cut date dirname env find getconf grep \\
-          head hostname id ln ls mkdir mktemp mount mv nohup readlink rm sed seq setpriv setsid \\
-          sleep sort stat tail timeout touch tr true uname wc; do
+          head hostname id install ln ls mkdir mktemp mount mv nohup readlink rm sed seq setpriv \\
+          setsid sleep sort stat tail timeout touch tr true uname wc; do
         cp -L /usr/bin/$name usr/bin
       done
       cp -L /sbin/ldconfig usr/sbin

@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -56,6 +57,7 @@ public final class ProgramFinder {
   private final String searchPath;
   private int fileCount;
   private boolean namesLauncher;
+  private final List<String> shellCode = new ArrayList<>();
   private final Set<String> programs = new LinkedHashSet<>();
 
   private ProgramFinder(Path cwd, String searchPath) {
@@ -78,6 +80,12 @@ public final class ProgramFinder {
       List<String> command, @Nullable String script, Path cwd, String searchPath) {
     return hasLauncher(String.join(" ", command))
         || search(command, script, cwd, searchPath).namesLauncher;
+  }
+
+  /** Returns the job's shell code, including that of the user's scripts that it names. */
+  public static List<String> shellCode(
+      List<String> command, @Nullable String script, Path cwd, String searchPath) {
+    return search(command, script, cwd, searchPath).shellCode;
   }
 
   private static ProgramFinder search(
@@ -140,6 +148,7 @@ public final class ProgramFinder {
 
   private void addShellCode(String code) {
     namesLauncher |= hasLauncher(code);
+    shellCode.add(code);
     COMMAND
         .matcher(TEXT.matcher(code).replaceAll("''"))
         .results()

@@ -147,7 +147,7 @@ public final class ExportPlanner {
   }
 
   /** Returns the paths that the file server must not show. */
-  List<String> hiddenPaths(String user, Exports exports) throws IOException {
+  public List<String> hiddenPaths(String user, Exports exports) throws IOException {
     return ExportRules.hiddenPaths(
         hiddenSetting(), exports.revealed(), homes(user, exports.home()));
   }

@@ -11,9 +11,11 @@ import dev.mosey.node.software.MachineZone;
 import dev.mosey.node.software.ProgramChecksums;
 import dev.mosey.node.software.ProgramFinder;
 import dev.mosey.node.software.SoftwareService;
+import dev.mosey.node.software.store.LocalSystem;
 import dev.mosey.node.software.store.PublicAccess;
 import dev.mosey.node.software.store.Snapshot;
 import dev.mosey.node.software.store.SnapshotStore;
+import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.files.ExportRules;
@@ -31,6 +33,8 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -173,7 +177,46 @@ public final class SoftwareChoice {
       String failure = snapshots.queue().failureOf(snapshot.id());
       warning = failure == null ? null : "only " + self + " has the job's software: " + failure;
     }
+    String omitted =
+        inherited != null
+            ? null
+            : omittedProgramWarning(spec, environment, snapshots.system(), snapshot);
+    if (omitted != null) {
+      warning = warning == null ? omitted : warning + "; " + omitted;
+    }
     return result(spec, spec.options().withSnapshot(self, snapshot.id()), warning);
+  }
+
+  /** A program that the job starts would silently run another version, later on {@code PATH}. */
+  private @Nullable String omittedProgramWarning(
+      JobSpec spec, Map<String, String> environment, LocalSystem system, Snapshot snapshot) {
+    List<String> exports = ExportRules.toMount(spec.exports(), /* sharesDirectory= */ false);
+    SortedSet<Path> omitted = new TreeSet<>();
+    for (String directory : environment.getOrDefault("PATH", CommandLine.PATH_DEFAULT).split(":")) {
+      try {
+        for (Path file :
+            system.restrictedPrograms(Path.of(directory).normalize(), snapshot, ownsCopies())) {
+          if (!ExportRules.isWithinAny(file.toRealPath().toString(), exports)
+              && users.callAs(
+                  spec.user(),
+                  () ->
+                      Files.isExecutable(UserPath.of(file))
+                          && Files.isReadable(UserPath.of(file.getParent())))) {
+            omitted.add(file);
+          }
+        }
+      } catch (IOException | InvalidPathException unusable) {
+        // The submitter's shell skips such a directory too.
+      }
+    }
+    return omitted.isEmpty()
+        ? null
+        : ("the job cannot run %s%s on your PATH, because a snapshot has only programs"
+                + " that all users can run; use 'chmod a+rx', or mosd.system.exclude")
+            .formatted(
+                omitted.first(),
+                omitted.size() == 1 ? "" : " and " + (omitted.size() - 1) + " more")
+            .replaceAll("\\p{Cntrl}", "?");
   }
 
   /** True if the job's snapshot has the file; blocks. */

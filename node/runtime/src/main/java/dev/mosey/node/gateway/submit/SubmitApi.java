@@ -94,6 +94,7 @@ public final class SubmitApi {
   private final AccountCheck accountCheck;
   private final SoftwareChoice software;
   private final OutsidePathCheck outsidePathCheck;
+  private final IdentityCheck identityCheck;
   private final ThreadDefault threadDefault;
   private final NestedSubmissions nestedSubmissions;
   private final InstantSource clock;
@@ -126,6 +127,7 @@ public final class SubmitApi {
     this.directoryCheck = directoryCheck;
     this.software = software;
     this.outsidePathCheck = new OutsidePathCheck(directoryCheck, blobs, blockingExecutor);
+    this.identityCheck = new IdentityCheck(directoryCheck, blobs, blockingExecutor);
     this.threadDefault = new ThreadDefault(directoryCheck.users(), blobs, blockingExecutor);
     this.accountCheck = new AccountCheck(clusterQueries, directoryCheck.users(), blockingExecutor);
     this.nestedSubmissions = new NestedSubmissions(clusterQueries, blobs, blockingExecutor);
@@ -254,6 +256,7 @@ public final class SubmitApi {
                 result.warning(),
                 chosen.warning(),
                 outsidePaths,
+                isLocalJob ? identityCheck.warning(submission, spec) : null,
                 isLocalJob
                     ? OutputDirectoryCheck.warning(spec, directoryCheck.users(), self)
                     : null,

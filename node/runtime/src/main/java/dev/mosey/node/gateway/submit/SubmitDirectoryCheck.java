@@ -207,6 +207,11 @@ public final class SubmitDirectoryCheck {
         .toList();
   }
 
+  /** Returns the paths that hosts do not see in a job's exports; blocks. */
+  List<String> hiddenPaths(JobSpec spec) throws IOException {
+    return planner.hiddenPaths(spec.user(), spec.exports());
+  }
+
   /**
    * Returns false if one of the hosts answers, and cannot confirm that it sees this node's
    * directory; blocks.

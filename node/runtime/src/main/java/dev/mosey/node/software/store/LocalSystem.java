@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,8 @@ public final class LocalSystem implements AutoCloseable {
           "/lib/firmware", "/lib/modules", "/usr/lib/firmware", "/usr/lib/modules", "/usr/lib/wsl");
   private static final Pattern NETWORK_TYPES =
       Pattern.compile("nfs4?|cifs|smb3|ceph|lustre|gpfs|beegfs|afs|9p|autofs|fuse(\\..*)?");
+  private static final List<String> PACKAGED_PROGRAMS =
+      List.of("/bin", "/sbin", "/usr/bin", "/usr/sbin");
   private static final List<String> PACKAGE_LOCKS =
       List.of("var/lib/dpkg/lock-frontend", "var/lib/dpkg/lock", "var/lib/rpm/.rpm.lock");
 
@@ -31,6 +35,9 @@ public final class LocalSystem implements AutoCloseable {
   private final List<String> exclusions;
   private final SnapshotStore store;
   private @Nullable Scan last;
+
+  /** The results of {@link #restrictedPrograms} since the last scan, by directory. */
+  private final Map<Path, List<Path>> restrictedByDirectory = new ConcurrentHashMap<>();
 
   private record Scan(
       Snapshot snapshot, Path listing, ChangeWatch watch, List<String> deniedPaths) {}
@@ -94,6 +101,7 @@ public final class LocalSystem implements AutoCloseable {
       throw e;
     }
     last = scan;
+    restrictedByDirectory.clear();
     return scan;
   }
 
@@ -133,6 +141,39 @@ public final class LocalSystem implements AutoCloseable {
     } catch (IOException missingOrPrivate) {
       return false;
     }
+  }
+
+  /**
+   * Returns the files in a directory of {@code PATH} that a snapshot covers, but that jobs cannot
+   * run in it. Distributions' own restricted programs would make every submission warn.
+   */
+  public List<Path> restrictedPrograms(Path directory, Snapshot snapshot, boolean ownsCopy)
+      throws IOException {
+    if (!isCovered(directory, snapshot) || !Files.isDirectory(directory)) {
+      return List.of();
+    }
+    Path real = directory.toRealPath();
+    List<Path> programs = restrictedByDirectory.get(real);
+    if (programs == null) {
+      programs = new ArrayList<>();
+      if (isCovered(real, snapshot) && !PACKAGED_PROGRAMS.contains(real.toString())) {
+        for (Path file : SnapshotStore.list(real)) {
+          if (Files.isRegularFile(file)
+              && isCovered(file.toRealPath(), snapshot)
+              && !(PublicAccess.isWorldReadable(real)
+                  && PublicAccess.isRunnableInCopy(file, ownsCopy))) {
+            programs.add(file);
+          }
+        }
+      }
+      restrictedByDirectory.put(real, programs);
+    }
+    return programs;
+  }
+
+  private static boolean isCovered(Path path, Snapshot snapshot) {
+    return ExportRules.isWithinAny(path.toString(), snapshot.roots())
+        && !ExportRules.isWithinAny(path.toString(), snapshot.excluded());
   }
 
   /** True while dpkg, rpm or pacman may be halfway through a change. */

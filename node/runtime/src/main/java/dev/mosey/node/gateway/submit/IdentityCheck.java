@@ -1,0 +1,184 @@
+package dev.mosey.node.gateway.submit;
+
+import com.sun.security.auth.module.UnixSystem;
+import dev.mosey.node.gateway.query.NodeBlobs;
+import dev.mosey.node.host.workload.CommandLine;
+import dev.mosey.node.software.ProgramFinder;
+import dev.mosey.node.user.Account;
+import dev.mosey.node.user.UserPath;
+import dev.mosey.policy.files.CommandWords;
+import dev.mosey.protocol.api.SubmitRequest;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Kind;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/** Warns at submission if a job seems to need its user's ssh keys or supplementary groups. */
+final class IdentityCheck {
+  /** A path on a stalled mount does not delay the submission further. */
+  private static final long TIMEOUT_SECONDS = 3;
+
+  private static final int ENTRIES_MAX = 100;
+  private static final int SETGID = 02000;
+
+  private final SubmitDirectoryCheck directories;
+  private final NodeBlobs blobs;
+  private final Executor blockingExecutor;
+  private final UnixSystem daemon = new UnixSystem();
+
+  IdentityCheck(SubmitDirectoryCheck directories, NodeBlobs blobs, Executor blockingExecutor) {
+    this.directories = directories;
+    this.blobs = blobs;
+    this.blockingExecutor = blockingExecutor;
+  }
+
+  /** Returns the warning, or null; blocks. */
+  String warning(SubmitRequest request, JobSpec spec) {
+    if (spec.kind() != Kind.COMMAND || (spec.exports() == null && !hasOneGroupAtHome(spec))) {
+      return null;
+    }
+    return CompletableFuture.supplyAsync(() -> check(request, spec), blockingExecutor)
+        .completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .join();
+  }
+
+  private boolean hasOneGroupAtHome(JobSpec spec) {
+    return spec.movesAsItIs() || spec.options().snapshot() != null;
+  }
+
+  private String check(SubmitRequest request, JobSpec spec) {
+    try {
+      List<String> texts = textsOf(request, spec);
+      List<String> warnings = new ArrayList<>();
+      Optional<String> login = CommandWords.sshCommand(texts);
+      if (login.isPresent() && mayMount(request, spec) && hidesSshKeys(spec)) {
+        warnings.add(
+            "on other nodes, %s does not have your ~/.ssh; %s, or run it after the job"
+                .formatted(
+                    login.get(),
+                    spec.slurm() == null
+                        ? "add --files ~/.ssh"
+                        : "submit with MOSEY_FILES=~/.ssh"));
+      }
+      Path file = findFileOfOtherGroup(spec, texts);
+      if (file != null && (hasOneGroupAtHome(spec) || mayMount(request, spec))) {
+        warnings.add(
+            "%s may lose its group if the job replaces or copies it; give the target directory that group and 'chmod g+s'"
+                .formatted(file)
+                .replaceAll("\\p{Cntrl}", "?"));
+      }
+      return warnings.isEmpty() ? null : String.join("; ", warnings);
+    } catch (IOException | InvalidPathException unusable) {
+      return null; // The job reports an unknown user or an invalid path when it starts.
+    }
+  }
+
+  private List<String> textsOf(SubmitRequest request, JobSpec spec) throws IOException {
+    String script =
+        spec.script() == null
+            ? null
+            : blobs.readStart(spec.script(), ProgramFinder.SCRIPT_BYTES_MAX);
+    String path =
+        request.env() == null
+            ? CommandLine.PATH_DEFAULT
+            : request.env().getOrDefault("PATH", CommandLine.PATH_DEFAULT);
+    List<String> texts = new ArrayList<>(List.of(String.join(" ", spec.command())));
+    texts.addAll(
+        directories
+            .users()
+            .callAs(
+                spec.user(),
+                () -> ProgramFinder.shellCode(spec.command(), script, Path.of(spec.cwd()), path)));
+    return texts;
+  }
+
+  private boolean mayMount(SubmitRequest request, JobSpec spec) {
+    List<NodeName> hosts = directories.hostsThatNeedExports(request, spec);
+    return spec.exports() != null
+        && !hosts.isEmpty()
+        && !directories.isShared(spec.user(), spec.cwd(), hosts);
+  }
+
+  private boolean hidesSshKeys(JobSpec spec) throws IOException {
+    String keys = spec.exports().home() + "/.ssh";
+    return directories.hiddenPaths(spec).contains(keys)
+        && directories.users().hasDirectory(spec.user(), Path.of(keys));
+  }
+
+  /** Returns a named file, or an entry of a named directory, with a supplementary group. */
+  private Path findFileOfOtherGroup(JobSpec spec, List<String> texts) throws IOException {
+    Set<Integer> groups = supplementaryGroups(directories.users().account(spec.user()));
+    if (groups.isEmpty() || spec.staging() != null) {
+      return null;
+    }
+    return directories
+        .users()
+        .callAs(
+            spec.user(),
+            () ->
+                Stream.concat(
+                        spec.command().stream().skip(1).limit(ENTRIES_MAX),
+                        CommandWords.operands(texts).stream())
+                    .filter(word -> !word.isEmpty() && !word.equals(spec.command().getFirst()))
+                    .distinct()
+                    .flatMap(
+                        word -> withEntries(Path.of(spec.cwd()).resolve(word).normalize()).stream())
+                    .filter(file -> wouldLoseGroup(file, groups))
+                    .findFirst()
+                    .orElse(null));
+  }
+
+  private Set<Integer> supplementaryGroups(Account account) {
+    Set<Integer> groups = new HashSet<>();
+    if (account != null) {
+      groups.addAll(account.groups());
+    } else if (daemon.getGroups() != null) {
+      LongStream.of(daemon.getGroups()).forEach(group -> groups.add((int) group));
+    }
+    groups.remove(account != null ? account.gid() : (int) daemon.getGid());
+    return groups;
+  }
+
+  private static List<Path> withEntries(Path path) {
+    // Opening a named pipe as a directory would wait for a writer.
+    if (!Files.isDirectory(UserPath.of(path))) {
+      return List.of(path);
+    }
+    try (Stream<Path> entries = Files.list(UserPath.of(path))) {
+      return entries.limit(ENTRIES_MAX).toList();
+    } catch (IOException | UncheckedIOException unreadable) {
+      return List.of();
+    }
+  }
+
+  /** A new file in a setgid directory gets that directory's group without the task naming it. */
+  private static boolean wouldLoseGroup(Path path, Set<Integer> groups) {
+    try {
+      Path file = UserPath.of(path);
+      if (!Files.isRegularFile(file)) {
+        return false;
+      }
+      int group = (int) Files.getAttribute(file, "unix:gid");
+      Map<String, Object> parent = Files.readAttributes(file.getParent(), "unix:gid,mode");
+      return groups.contains(group)
+          && (((int) parent.get("mode") & SETGID) == 0 || (int) parent.get("gid") != group);
+    } catch (IOException unreadable) {
+      return false;
+    }
+  }
+}

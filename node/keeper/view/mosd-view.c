@@ -1,17 +1,19 @@
 /*
- * mosd-view: gives tasks a view of their home's files, without root. The daemon starts it in six ways.
+ * mosd-view: gives tasks a view of their home's files, without root. The daemon starts it in seven ways.
  *
  *   mosd-view create ...      makes the namespaces and the FUSE mount, and starts the process that serves it (create.c)
  *   mosd-view enter ...       runs a task inside those namespaces (enter.c)
  *   mosd-view probe           succeeds if this user can mount here; otherwise prints the reason and the fix
  *   mosd-view probe-export    the same for serving files
  *   mosd-view probe-snapshot STORE  the same for running tasks in snapshots (snapshot.c)
+ *   mosd-view hold            creates a user namespace, prints a line, and exits when stdin ends (see namespace.c)
  *   mosd-view detach COMMAND  starts a command that is not the daemon's child, so that no later daemon must reap it
  */
 #define _GNU_SOURCE
 #include "view.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/syscall.h>
@@ -24,6 +26,11 @@ static _Noreturn void detach(char **command) {
   execv(command[0], command);
   perror(command[0]);
   _exit(127);
+}
+
+static _Noreturn void hold_user_namespace(void) {
+  char byte;
+  _exit(unshare(CLONE_NEWUSER) < 0 || write(STDOUT_FILENO, "\n", 1) != 1 || read(STDIN_FILENO, &byte, 1) < 0);
 }
 
 /* A kernel that has openat2 rejects the empty arguments. */
@@ -42,6 +49,7 @@ int main(int count, char **arguments) {
   if (strcmp(mode, "probe-snapshot") == 0 && count > 2) try_snapshots(arguments[2]);
   if (strcmp(mode, "create") == 0 && count > 8) create(arguments + 2);
   if (strcmp(mode, "enter") == 0 && count > 8) enter(options, option_count, arguments + 2);
+  if (strcmp(mode, "hold") == 0) hold_user_namespace();
   if (strcmp(mode, "detach") == 0 && count > 2) detach(arguments + 2);
   fprintf(stderr, "mosd-view: this program is started by mosd; do not run it directly\n");
   return 2;

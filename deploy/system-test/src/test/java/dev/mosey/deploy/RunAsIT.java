@@ -154,6 +154,28 @@ class RunAsIT {
   }
 
   @Test
+  void taskInSnapshotKeepsSupplementaryGroup() {
+    outputAs(ANN, "echo a >grouped; chgrp " + GROUP + " grouped");
+    String run = "mosrun --system home --move never -r beta ";
+    assertThat(outputAs(ANN, run + "sh -c 'sed -i s/a/b/ grouped; cp -p grouped twin' 2>&1"))
+        .doesNotContain("group");
+    assertThat(outputAs(ANN, "stat -c %G grouped twin").lines()).containsExactly(GROUP, GROUP);
+    assertThat(outputAs(ANN, run + "cat /proc/self/setgroups")).isEqualTo("deny\n");
+  }
+
+  @Test
+  void programThatOnlyItsGroupMayExecuteStaysAtHome() throws IOException {
+    Path program = Files.createTempFile(Path.of("/opt"), "mosey-test-", "");
+    try {
+      mosey.run("install", "-m", "754", "-g", GROUP, "/bin/true", program.toString()).ok();
+      assertThat(outputAs(ANN, "mosq submit --wait --system home " + program + " 2>&1"))
+          .contains(program + " is not readable and executable");
+    } finally {
+      Files.delete(program);
+    }
+  }
+
+  @Test
   void warnsOfFileThatMayLoseItsGroup() {
     outputAs(ANN, "mkdir lab; touch lab/data; chgrp -R " + GROUP + " lab");
     String edit = "mosrun --move live -r alpha cat lab/data 2>&1";

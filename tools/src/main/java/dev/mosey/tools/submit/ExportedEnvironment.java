@@ -23,6 +23,7 @@ public final class ExportedEnvironment {
           "MOSEY_HOME",
           "MOSEY_HOST",
           "MOSEY_HOST_KEY_DIR",
+          "MOSEY_GROUPS_PID",
           "MOSEY_CORES",
           "MOSEY_INCARNATION",
           "MOSEY_CHECKPOINT_DIR",

@@ -52,4 +52,8 @@ public final class SnapshotPins {
   boolean hasGuests(String id) {
     return guests.stream().anyMatch(guest -> id.equals(guest.spec().options().snapshot()));
   }
+
+  boolean hasGuestsOfUser(String user) {
+    return guests.stream().anyMatch(guest -> user.equals(guest.spec().user()));
+  }
 }

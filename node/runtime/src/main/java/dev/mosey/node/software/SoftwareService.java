@@ -3,6 +3,7 @@ package dev.mosey.node.software;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.config.SnapshotSettings;
 import dev.mosey.node.files.daemon.FileService;
+import dev.mosey.node.files.daemon.GroupNamespaces;
 import dev.mosey.node.files.daemon.HostMounts;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.software.store.HostParts;
@@ -51,6 +52,7 @@ public final class SoftwareService implements AutoCloseable {
   private final FileService files;
   private final Path keyDirectory;
   private final Users users;
+  private final GroupNamespaces groups;
   private final HostMounts.Streams streams;
   private final SnapshotPins pins;
   private final SnapshotStore store;
@@ -79,6 +81,7 @@ public final class SoftwareService implements AutoCloseable {
     this.files = files;
     this.keyDirectory = node.keyDirectory().toAbsolutePath();
     this.users = users;
+    groups = new GroupNamespaces(users);
     this.streams = streams;
     Path storePath =
         (settings.directory().isEmpty()
@@ -139,6 +142,10 @@ public final class SoftwareService implements AutoCloseable {
   /** Returns the key directory that tasks may read, or null in a multi-user cluster. */
   @Nullable String keysOfTasks() {
     return users == Users.SINGLE_USER ? keyDirectory.toString() : null;
+  }
+
+  GroupNamespaces groups() {
+    return groups;
   }
 
   HostParts hostParts() {
@@ -261,6 +268,7 @@ public final class SoftwareService implements AutoCloseable {
   public void expire() {
     captureThread.execute(
         () -> {
+          groups.releaseIdle(pins::hasGuestsOfUser);
           try {
             store.closeUnused(System.currentTimeMillis());
             store.expire();
@@ -296,6 +304,7 @@ public final class SoftwareService implements AutoCloseable {
 
   @Override
   public void close() {
+    groups.close();
     captureThread.shutdownNow();
     fetchThread.shutdownNow();
   }

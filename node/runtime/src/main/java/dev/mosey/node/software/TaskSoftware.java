@@ -1,5 +1,6 @@
 package dev.mosey.node.software;
 
+import dev.mosey.node.files.daemon.GroupNamespaces;
 import dev.mosey.node.software.store.Snapshot;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.reason.NodeReasons;
@@ -147,6 +148,11 @@ public final class TaskSoftware implements JobSoftware {
     Map<String, String> changed = new HashMap<>(environment);
     changed.compute(SNAPSHOT_VARIABLE, (_, _) -> spec.options().snapshot());
     changed.compute(HOST_KEYS_VARIABLE, (_, _) -> service.keysOfTasks());
+    // mosd-live creates a further user namespace, with one group.
+    boolean canKeepGroups = spec.options().snapshot() != null && !spec.movesAsItIs();
+    changed.compute(
+        GroupNamespaces.VARIABLE,
+        (_, _) -> canKeepGroups ? service.groups().holderOf(spec.user()) : null);
     return changed;
   }
 }

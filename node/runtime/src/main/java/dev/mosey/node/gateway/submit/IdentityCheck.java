@@ -6,6 +6,7 @@ import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.software.ProgramFinder;
 import dev.mosey.node.user.Account;
 import dev.mosey.node.user.UserPath;
+import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.CommandWords;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.NodeName;
@@ -58,7 +59,8 @@ final class IdentityCheck {
   }
 
   private boolean hasOneGroupAtHome(JobSpec spec) {
-    return spec.movesAsItIs() || spec.options().snapshot() != null;
+    return spec.movesAsItIs()
+        || (spec.options().snapshot() != null && directories.users() == Users.SINGLE_USER);
   }
 
   private String check(SubmitRequest request, JobSpec spec) {
@@ -78,8 +80,9 @@ final class IdentityCheck {
       Path file = findFileOfOtherGroup(spec, texts);
       if (file != null && (hasOneGroupAtHome(spec) || mayMount(request, spec))) {
         warnings.add(
-            "%s may lose its group if the job replaces or copies it; give the target directory that group and 'chmod g+s'"
-                .formatted(file)
+            (file
+                    + " may lose its group if the job replaces or copies it;"
+                    + " give the target directory that group and 'chmod g+s'")
                 .replaceAll("\\p{Cntrl}", "?"));
       }
       return warnings.isEmpty() ? null : String.join("; ", warnings);

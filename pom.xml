@@ -303,6 +303,23 @@
               <silent>true</silent>
             </configuration>
           </execution>
+          <execution>
+            <!-- For the scripts that compile earlier releases with javac. -->
+            <id>release-generators</id>
+            <phase>validate</phase>
+            <goals><goal>copy</goal></goals>
+            <configuration>
+              <artifactItems>
+                <artifactItem><groupId>io.soabase.record-builder</groupId><artifactId>record-builder-core</artifactId><version>${record-builder.version}</version></artifactItem>
+                <artifactItem><groupId>io.soabase.record-builder</groupId><artifactId>record-builder-processor</artifactId><version>${record-builder.version}</version></artifactItem>
+                <artifactItem><groupId>com.palantir.javapoet</groupId><artifactId>javapoet</artifactId><version>0.7.0</version></artifactItem>
+                <artifactItem><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></artifactItem>
+              </artifactItems>
+              <outputDirectory>${project.build.directory}/generators</outputDirectory>
+              <stripVersion>true</stripVersion>
+              <silent>true</silent>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -358,11 +359,18 @@ class LiveFilesIT {
   /** The released program is built from the repository's history. */
   @Test
   void restoresCheckpointFromPreviousRelease() throws IOException {
+    restoresCheckpointFromRelease("d06fa9c3");
+  }
+
+  @ParameterizedTest
+  @Tag("long")
+  @ValueSource(strings = {"9886756d", "2f1f9cf2"})
+  void restoresCheckpointFromRelease(String release) throws IOException {
     try (Installation build = new Installation()) {
       String script =
-          "git -C \"$0\" archive 9886756d node/keeper | tar x && make -s -C node/keeper"
+          "git -C \"$0\" archive $1 node/keeper | tar x && make -s -C node/keeper"
               + " OUT=$PWD $PWD/mosd-live $PWD/mosd-guard";
-      build.run("sh", "-c", script, build.root().toString()).ok();
+      build.run("sh", "-c", script, build.root().toString(), release).ok();
       job.usePrograms(build.folder());
       job.start(
           "exec 5>out 6>>log; echo a | tee $TMPDIR/t >&5; ready; echo b >&5; cat out $TMPDIR/t"

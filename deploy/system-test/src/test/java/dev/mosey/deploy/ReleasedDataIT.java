@@ -5,13 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.tools.service.LocalNodeSettings;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that data stored by a released version loads completely and that its jobs continue. The
@@ -27,21 +25,17 @@ class ReleasedDataIT {
       sed "s/:17355,/:$MOSD_PORT,/; s/:7626,/:$MOSD_HTTP_PORT,/" options >"$0"
       """;
 
-  static List<String> releases() throws IOException {
-    Path root = Path.of(System.getProperty("mosey.root"));
-    try (Stream<Path> files = Files.list(root.resolve(ARCHIVES))) {
-      return files
-          .map(file -> file.getFileName() + "")
-          .filter(file -> file.endsWith(".tar.gz"))
-          .toList();
-    }
+  @Test
+  @Tag("long")
+  void loadsDataOfFirstRelease() throws IOException {
+    loadsJobsOutputAndSettingsAndRunsPendingJobs("7d0e033");
   }
 
   @ParameterizedTest
-  @MethodSource("releases")
+  @ValueSource(strings = {"2f1f9cf2", "d06fa9c3"})
   void loadsJobsOutputAndSettingsAndRunsPendingJobs(String release) throws IOException {
     try (Installation mosey = new Installation()) {
-      String archive = mosey.root().resolve(ARCHIVES).resolve(release).toString();
+      String archive = mosey.root().resolve(ARCHIVES).resolve(release + ".tar.gz").toString();
       mosey.run("tar", "-xzf", archive).ok();
       // The archive has the cluster key in the default location.
       mosey.environment().put("MOSEY_KEY_DIR", mosey.folder().resolve("config/mosey") + "");

@@ -114,12 +114,12 @@ class UpgradeIT {
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void upgradesFromLatestRelease() throws IOException {
     rollingUpgradeNeitherLosesNorRestartsJobs(
-        "2f1f9cf2", /* hasLiveMigration= */ true, /* handsOverStreams= */ true);
+        "d06fa9c3", /* hasLiveMigration= */ true, /* handsOverStreams= */ true);
   }
 
   @ParameterizedTest
   @Tag("long")
-  @CsvSource({"7d0e033, false, false", "9886756d, true, true"})
+  @CsvSource({"7d0e033, false, false", "9886756d, true, true", "2f1f9cf2, true, true"})
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void rollingUpgradeNeitherLosesNorRestartsJobs(
       String release, boolean hasLiveMigration, boolean handsOverStreams) throws IOException {

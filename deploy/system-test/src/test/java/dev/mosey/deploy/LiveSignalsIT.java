@@ -25,7 +25,7 @@ class LiveSignalsIT {
       set -e
       name=signals-$$ lines=1
       : >out
-      mosrun --no-stdin --move live --lock -r alpha -J $name perl program.pl >>out &
+      mosrun --no-stdin --move live -r alpha -J $name perl program.pl >>out &
       client=$!
       trap 'mosq cancel $name >&2' EXIT
       await() { timeout 40 sh -c "until [ \\$(wc -l <out) = $lines ]; do sleep 0.01; done"; }

@@ -281,6 +281,13 @@ static bool has_children(void) {
   return reaped == 0;
 }
 
+/* Like the warden, this does not count the server that Mosey's commands start within a job. */
+static int is_left_behind(pid_t pid) {
+  char name[32];
+  read_proc_file(pid, "comm", name, sizeof name);
+  return parent_of(pid) == getpid() && state_of(pid) != 'Z' && strcmp(name, "mosey-tools\n") != 0;
+}
+
 static int is_busy(pid_t thread) { return strchr("RD", state_of(thread)) != NULL; }
 
 /*
@@ -290,11 +297,13 @@ static int is_busy(pid_t thread) { return strchr("RD", state_of(thread)) != NULL
 static _Noreturn void finish(int status) {
   bool lingers = layout.kind != SANDBOX && has_pid_namespace();
   if (WIFEXITED(status)) remap_links_remove(); /* a killed job may resume from its checkpoint */
-  for (int waited = 0; lingers && has_children() && waited < (each_thread(is_busy) ? EXIT_GRACE_MS_MAX : EXIT_GRACE_MS); waited++) usleep(1000);
+  for (int waited = 0; lingers && has_children() && (waited < EXIT_GRACE_MS || (waited < EXIT_GRACE_MS_MAX && each_thread(is_busy))); waited++)
+    usleep(1000);
   namespace_finish(options);
   prctl(PR_SET_PDEATHSIG, 0);
-  report((struct message){layout.kind != SANDBOX && has_children() ? PROGRAM_EXITED : JOB_EXITED, status});
-  while (lingers && (wait(NULL) > 0 || errno == EINTR)) continue;
+  bool leaves_processes = layout.kind != SANDBOX && has_children() && (!lingers || each_process(is_left_behind));
+  report((struct message){leaves_processes ? PROGRAM_EXITED : JOB_EXITED, status});
+  while (lingers && leaves_processes && (wait(NULL) > 0 || errno == EINTR)) continue;
   _exit(0);
 }
 

@@ -163,6 +163,15 @@ class LiveByDefaultIT {
   }
 
   @Test
+  void migratedJobRunsNestedCommandWithoutLeavingAnything() throws IOException {
+    String id = start("mosq submit --lock", "ready; mosrun echo nested");
+    mosey.run("migrate", id, "gamma").ok();
+
+    assertThat(finish(id)).isEqualTo("nested\n");
+    assertThat(mosey.json("mosq", "show", id).path("note").asText("")).isEmpty();
+  }
+
+  @Test
   void stagedFilesAndInputMigrate() throws IOException {
     String id =
         start(

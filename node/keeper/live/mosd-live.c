@@ -131,11 +131,10 @@ static _Noreturn void relay_signals(pid_t supervisor, int supervisor_fd, const s
 
 /* Otherwise "pgrep -f" and "pkill -f" would take this process and the supervisor for copies of the job's program. */
 static void hide_arguments(char **arguments) {
-  const char *keys = getenv("MOSEY_HOST_KEY_DIR"); /* a migrated job's commands find their new host by this argument */
   for (; *arguments; arguments++) {
     char *shown = *arguments;
     *arguments = duplicate(shown);
-    if (!keys || strcmp(shown, keys) != 0) memset(shown, 0, strlen(shown));
+    memset(shown, 0, strlen(shown));
   }
 }
 

@@ -189,7 +189,8 @@ class HomeViewTest {
       assertThat(home.find(remoteJob).get().recoverySeconds()).isEqualTo(13.0);
       assertThat(home.find(localJob).get().recoverySeconds()).isNull();
       loss = home.read(view -> view.hostLossImpact(localJob.number(), -1)).get();
-      assertThat(loss).isEqualTo(new HomeView.HostLossImpact("alpha", true, true, false, 0, false));
+      assertThat(loss)
+          .isEqualTo(new HomeView.HostLossImpact("alpha", true, true, false, 0, false, null));
       boolean isUnknown = home.read(view -> view.hostLossImpact(99, -1)).isEmpty();
       assertThat(isUnknown).isTrue();
     }

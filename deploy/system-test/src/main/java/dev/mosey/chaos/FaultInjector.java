@@ -180,6 +180,8 @@ final class FaultInjector {
       case Fault.ImageBitFlip bitFlip ->
           nodes.get(bitFlip.node()).corruptor().imageBit(bitFlip.where()).ifPresent(Bit::flip);
       case Fault.FullDisk fullDisk -> {
+        // A daemon that is still starting would exit, and nothing would start it again.
+        awaitUp(nodes.get(fullDisk.node()));
         testbed.disks().fill(fullDisk.node());
         repairAfter(fullDisk.millis(), () -> testbed.disks().freeSpace(fullDisk.node()));
       }

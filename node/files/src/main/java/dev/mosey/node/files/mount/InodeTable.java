@@ -135,12 +135,36 @@ final class InodeTable {
       byId.remove(inode.attributes.id(), inode);
       byId.put(newAttributes.id(), inode);
     }
+    int changedAccess = inode.attributes.access() ^ newAttributes.access();
     inode.attributes = newAttributes;
+    if ((changedAccess & Flags.X_OK) != 0 && inode.listing != null) {
+      onSearchPermissionChanged(inode);
+    }
     inode.largestSize = Math.max(inode.largestSize, newAttributes.size());
     inode.fetchedMillis = Mount.now();
     if (newAttributes.links() == 0) {
       byId.remove(newAttributes.id(), inode); // The home may reuse the id at once.
     }
+  }
+
+  /**
+   * The kernel checks no permission for the names that it has cached, and the home reports no
+   * entries of a directory that it cannot search. Subdirectories stay in this table, so that a
+   * task's current directory can get its path back.
+   */
+  private void onSearchPermissionChanged(Inode directory) {
+    dropNames(directory, inode -> !inode.attributes.isDirectory() && inode.handles == null);
+    boolean isSearchable = (directory.attributes.access() & Flags.X_OK) != 0;
+    directory.listing.entries.forEach(
+        (name, inode) -> {
+          if (inode.attributes.isDirectory() && inode.lookups > 0) {
+            if (isSearchable) {
+              renames.onNameFound(inode);
+            } else {
+              notifier.invalidate(directory, name);
+            }
+          }
+        });
   }
 
   /** Invalidates a file's cached content. */

@@ -17,6 +17,8 @@ import java.util.function.IntConsumer;
 
 /** Fetches directory listings from the home and keeps them current. */
 final class Listings {
+  private static final int UNKNOWN_TYPE = 0;
+
   private final InodeTable inodes;
   private final HomeLink home;
   private final Notifier notifier;
@@ -156,15 +158,19 @@ final class Listings {
     listing.isPageCurrent = true;
     Set<String> missingNames = new HashSet<>(start == 0 ? listing.entries.keySet() : Set.of());
     List<Listing.Item> items = new ArrayList<>();
+    boolean hasDeniedEntries = false;
     for (String name = reply.readString(); !name.isEmpty(); name = reply.readString()) {
       long cookie = reply.readLong();
       Attributes file = Attributes.read(reply);
+      missingNames.remove(name);
       if (file != null) {
-        missingNames.remove(name);
         inodes.setEntry(directory, name, file, /* isLocal= */ false);
       }
+      boolean isDenied = file == null && !name.equals(".") && !name.equals("..");
+      hasDeniedEntries |= isDenied;
       Attributes attributes = file != null ? file : dotEntry(directory, name).attributes;
-      items.add(new Listing.Item(name, cookie, attributes.id().inode(), attributes.type()));
+      int type = isDenied ? UNKNOWN_TYPE : attributes.type();
+      items.add(new Listing.Item(name, cookie, attributes.id().inode(), type));
     }
     boolean isLast = reply.readBoolean();
     if (start == 0) {
@@ -172,8 +178,8 @@ final class Listings {
         missingNames.forEach(
             name -> inodes.setEntry(directory, name, /* file= */ null, /* isLocal= */ false));
       }
-      listing.isComplete = isLast;
-      listing.isLookedUpByName = !isLast;
+      listing.isComplete = isLast && !hasDeniedEntries;
+      listing.isLookedUpByName = !listing.isComplete;
       listing.fetchedMillis = Mount.now();
     }
     if (wasComplete && !listing.isPageCurrent) {

@@ -153,6 +153,10 @@ final class Opens {
   }
 
   private void replyDirectory(FuseRequest request, Inode directory) {
+    if ((directory.attributes.access() & Flags.R_OK) == 0) {
+      device.reply(request, Errno.EACCES);
+      return;
+    }
     if (directory.listing != null && !directory.isWatched()) {
       directory.listing.isPageCurrent = false;
     }

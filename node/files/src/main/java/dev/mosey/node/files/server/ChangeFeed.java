@@ -251,7 +251,7 @@ final class ChangeFeed implements Watches.Listener {
     }
   }
 
-  /** Reports entries of a directory. Returns false if its path has become invalid. */
+  /** Reports entries of a directory. Returns false if they cannot be reached by its path. */
   boolean report(Target target, Map<String, EntryChange> names) {
     try (Descriptor directory = tree.open(target, Flags.O_PATH | Flags.O_DIRECTORY)) {
       Iterator<Map.Entry<String, EntryChange>> iterator = names.entrySet().iterator();
@@ -267,7 +267,7 @@ final class ChangeFeed implements Watches.Listener {
         mount.accept(notice);
       }
       return true;
-    } catch (Errno movedOrGone) {
+    } catch (Errno movedOrDenied) {
       return false;
     }
   }

@@ -99,8 +99,15 @@ final class DirectoryOperations {
           return false;
         }
         String name = entries.nameAt(offset + 19);
-        Attributes entry = tree.entry(directory, target, name);
-        if (entry != null || name.equals(".") || name.equals("..")) {
+        Attributes entry = null;
+        boolean isListed;
+        try {
+          entry = tree.entry(directory, target, name);
+          isListed = entry != null || name.equals(".") || name.equals("..");
+        } catch (Errno notSearchable) {
+          isListed = true; // Reading the names needs only read permission.
+        }
+        if (isListed) {
           Attributes.write(reply.put(name).put(bytes.getLong(offset + 8)), entry);
           count++;
         }

@@ -216,14 +216,22 @@ public final class ExportTree {
     return ExportScope.isName(entry) && scope.allows(directory.path() + "/" + entry);
   }
 
-  /** Returns the attributes of an entry, or null if it is missing or hidden. */
+  /**
+   * Returns the attributes of an entry, or null if it is missing or hidden.
+   *
+   * @throws Errno {@code EACCES} if the user may not search the directory, so the entry may exist
+   */
   public Attributes entry(Descriptor directory, Target target, String entry) {
     if (!allows(target, entry)) {
       return null;
     }
     // A stalled file system must not block the listing of its parent.
     boolean mayStall = remoteMounts.get().containsValue(target.path() + "/" + entry);
-    return find(directory.number(), entry, mayStall ? AT_STATX_DONT_SYNC : 0);
+    long status = statx(directory.number(), entry, mayStall ? AT_STATX_DONT_SYNC : 0);
+    if (status == -Errno.EACCES) {
+      throw new Errno(Errno.EACCES);
+    }
+    return status < 0 ? null : decodeStatx(directory.number(), entry);
   }
 
   public Attributes describe(Descriptor file) {
@@ -236,13 +244,11 @@ public final class ExportTree {
 
   /** Returns the attributes of a file, or null if it is missing, unreachable or hidden. */
   public Attributes find(int directory, String entry) {
-    return find(directory, entry, 0);
+    return statx(directory, entry) < 0 ? null : decodeStatx(directory, entry);
   }
 
-  private Attributes find(int directory, String entry, int flags) {
-    if (statx(directory, entry, flags) < 0) {
-      return null;
-    }
+  /** Returns the attributes that the last {@code statx} has found, or null for a hidden file. */
+  private Attributes decodeStatx(int directory, String entry) {
     ByteBuffer stat = result.bytes();
     long salt = device() == mainDevice ? 0 : (device() * 0x9e3779b97f4a7c15L) & (0x7fffL << 48);
     String mountPoint =

@@ -19,7 +19,10 @@ public enum Op {
   DETACH(false),
   /** Nothing → nothing. All changes on the home are reported before the reply. */
   BARRIER(false),
-  /** Target, cookie → attributes, is watched, then (name, cookie, attributes)…, "", is last. */
+  /**
+   * Target, cookie → attributes, is watched, then (name, cookie, attributes)…, "", is last. The dot
+   * entries, and those that the user may not look up, have no attributes.
+   */
   LIST(false),
   /** Target, name → is watched, attributes of the directory and of the entry. */
   LOOKUP(false),

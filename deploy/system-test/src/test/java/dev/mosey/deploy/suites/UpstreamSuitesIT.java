@@ -1,0 +1,87 @@
+package dev.mosey.deploy.suites;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mosey.testkit.Prerequisites;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Runs other projects' test suites from Debian's packages directly and as concurrent jobs with
+ * forced migrations, and compares each test's outcome. docs/live-migration.md has the results.
+ *
+ * <p>{@code -Dmosey.suites=REGEX} selects suites, and {@code -Dmosey.suites.files=REGEX} replaces
+ * their default selection of test files.
+ */
+@Tag("long")
+@Isolated
+@Timeout(value = 12, unit = TimeUnit.HOURS)
+class UpstreamSuitesIT {
+  private static final int DIRECT_REPETITIONS = 2;
+
+  static List<Suite> suites() {
+    String pattern = System.getProperty("mosey.suites", ".*");
+    return Suite.ALL.stream().filter(suite -> suite.name().matches(pattern)).toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("suites")
+  void migratingJobsGiveTheOutcomesOfADirectRun(Suite suite) throws Exception {
+    Prerequisites.assumeInstalled("dpkg-source");
+    Path tree = suite.prepare();
+    String pattern = System.getProperty("mosey.suites.files");
+    List<String> files =
+        suite.listFiles(tree, /* includesAll= */ pattern != null).stream()
+            .filter(file -> pattern == null || file.matches(pattern))
+            .toList();
+    assumeTrue(pattern == null || !files.isEmpty(), "no test file matches " + pattern);
+
+    try (SuiteCluster cluster = new SuiteCluster(suite)) {
+      cluster.start(tree);
+      Results direct = cluster.runDirectly(files, "direct");
+      System.out.println(describe(suite, files, direct));
+      assertThat(direct.count(Outcome.PASS))
+          .as("tests that pass directly; see %s", cluster.savedLogs())
+          .isGreaterThan(direct.count(Outcome.FAIL));
+
+      MigrationTally tally = new MigrationTally();
+      List<Difference> differences = Difference.between(direct, cluster.runAsJobs(files, tally));
+      System.out.println(tally.describe());
+
+      List<String> differingFiles =
+          differences.stream().map(difference -> difference.test().file()).distinct().toList();
+      List<Results> repetitions = new ArrayList<>();
+      for (int i = 1; i <= DIRECT_REPETITIONS; i++) {
+        repetitions.add(cluster.runDirectly(differingFiles, "direct-repetition-" + i));
+      }
+      Comparison comparison =
+          Comparison.of(suite.name(), differences, repetitions, ExpectedDifference.load());
+      System.out.println(comparison.describe());
+
+      assertThat(tally.failedJobs()).as("jobs that failed or restarted").isEmpty();
+      assertThat(comparison.unexplained())
+          .as("differences that are not in expected-differences.txt; see %s", cluster.savedLogs())
+          .isEmpty();
+      assertThat(tally.hasEnoughMigrations()).as("enough of %s", tally.describe()).isTrue();
+    }
+  }
+
+  private static String describe(Suite suite, List<String> files, Results direct) {
+    return "%s: %d files with %d outcomes; directly %d pass, %d fail, %d skip"
+        .formatted(
+            suite,
+            files.size(),
+            direct.tests().size(),
+            direct.count(Outcome.PASS),
+            direct.count(Outcome.FAIL),
+            direct.count(Outcome.SKIP));
+  }
+}

@@ -2,7 +2,7 @@
  * Stops and resumes the job's processes.
  *
  * CRIU needs each process stopped by exactly one signal, and can fail if a second one is pending. So each process is
- * signalled once. A process that was already stopped is neither signalled nor resumed.
+ * signalled once. A process that was already stopped, or about to stop, is neither signalled nor resumed.
  */
 #define _GNU_SOURCE
 #include "live.h"
@@ -31,15 +31,32 @@ static int is_running(pid_t thread) { return !strchr("TtZX", state_of(thread)); 
 /* A child between vfork and exec must keep running, because its parent cannot stop until then. */
 static bool shares_memory_with_parent(pid_t pid) { return syscall(SYS_kcmp, pid, parent_of(pid), KCMP_VM, 0, 0) == 0; }
 
+static int is_stopped(pid_t thread) { return state_of(thread) == 'T'; }
+
+/* The pending signal is read first, because a process takes it and stops in one step. */
+static bool is_stopping(pid_t pid) { return (status_number(pid, "ShdPnd", 16) & SIGNAL_BIT(SIGSTOP)) || each_thread_of(pid, is_stopped); }
+
 static struct stopped *signalled;
 
-static int request_stop(pid_t pid) {
-  if (!each_thread_of(pid, is_running)) return 0;
-  EACH(known, signalled->pids) {
-    if (*known == pid) return 1;
+/* Children that someone else stopped between vfork and exec. They run until the exec, and then stay stopped. */
+static struct stopped released;
+
+static bool includes(const struct stopped *processes, pid_t pid) {
+  EACH(known, processes->pids) {
+    if (*known == pid) return true;
   }
-  if (shares_memory_with_parent(pid)) return 1;
-  *APPEND(signalled->pids) = pid;
+  return false;
+}
+
+static int request_stop(pid_t pid) {
+  if (shares_memory_with_parent(pid) && each_thread_of(parent_of(pid), is_running) && is_stopping(pid)) {
+    *APPEND(released.pids) = pid;
+    kill(pid, SIGCONT);
+    return 1;
+  }
+  if (!each_thread_of(pid, is_running)) return 0;
+  if (includes(signalled, pid) || shares_memory_with_parent(pid) || is_stopping(pid)) return 1;
+  if (!includes(&released, pid)) *APPEND(signalled->pids) = pid;
   kill(pid, SIGSTOP);
   return 1;
 }
@@ -53,9 +70,13 @@ static bool pause_poll(int poll) {
 /* A pass can miss a child that is forked or orphaned meanwhile, so two in a row must find everything stopped. */
 bool stop_all(struct stopped *stopped) {
   signalled = stopped;
-  for (int poll = 0; each_process(request_stop) || each_process(request_stop); poll++)
-    if (!pause_poll(poll)) return false;
-  return true;
+  bool has_time = true;
+  for (int poll = 0; has_time && (each_process(request_stop) || each_process(request_stop)); poll++) has_time = pause_poll(poll);
+  EACH(pid, released.pids) {
+    if (!has_time && is_in_job(*pid) && !is_stopping(*pid)) kill(*pid, SIGSTOP);
+  }
+  CLEAR(released.pids);
+  return has_time;
 }
 
 static bool await_stop_of(pid_t pid) {

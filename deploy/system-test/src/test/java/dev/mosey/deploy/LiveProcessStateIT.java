@@ -113,6 +113,21 @@ class LiveProcessStateIT {
         .isEqualTo("ST".repeat(8) + "\n");
   }
 
+  /** The parent cannot stop until its child has called exec, and the child is already stopped. */
+  @Test
+  void programStoppedDuringVforkMigratesAndStaysStopped() throws IOException {
+    job.compile("stopped-vfork.c")
+        .start(
+            """
+            setsid ./program & pid=$!
+            states() { ps -o state= -s $pid | paste -sd ''; }
+            until [ "$(states)" = DT ]; do sleep 0.02; done
+            ready; states; kill -CONT -$pid; wait
+            """);
+
+    assertThat(job.migrate("beta").finish()).isEqualTo("TT\nstatus 0\n");
+  }
+
   /** The kernel continues such a wait in restart_syscall. */
   @Test
   void previouslySuspendedWaitDoesNotEndEarly() throws IOException {

@@ -42,6 +42,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -235,14 +236,18 @@ public final class ProcessFixture implements AutoCloseable {
    */
   public <T extends HostInput> T await(Class<T> type) {
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(40);
+    List<HostInput> failedPauses = new ArrayList<>();
     try {
       while (true) {
         HostInput event = events.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         if (event == null) {
-          throw new AssertionError("no " + type.getSimpleName() + " within 40 s");
+          throw new AssertionError("no " + type.getSimpleName() + " within 40 s; " + failedPauses);
         }
         if (type.isInstance(event)) {
           return type.cast(event);
+        }
+        if (event instanceof HostInput.WorkloadPauseFailed) {
+          failedPauses.add(event);
         }
         boolean isTerminal =
             event instanceof HostInput.WorkloadExited

@@ -3,7 +3,8 @@
  * supervisor together, so the list is a file, which the supervisor keeps locked. Each line is KIND NUMBER WORD:
  *
  *   directory LAYOUT PATH  the task directory of a plain job, or the directory with a migrated job's "tmp" and "shm"
- *   internal 0 PATH        a mount point or runtime directory in there, which is never kept
+ *   internal 0 PATH        a mount point or one of Mosey's directories in there, which is never kept
+ *   runtime 0 PATH         the job's $XDG_RUNTIME_DIR, whose files are reported and discarded
  *   empty 0 PATH           a directory that is kept unless it is empty
  *   segment INODE PATH     shared memory that is in the last checkpoint
  *   note 0 TEXT            a message for the user
@@ -67,7 +68,7 @@ int leftovers_claim_directory(const char *path) {
   if (directory_fd < 0 || !add_line("directory", layout.kind, path)) return -1;
   const char *prefix = layout.kind == MIGRATED ? path : "";
   leftovers_add_internal(format("%s%s", prefix, layout.root));
-  leftovers_add_internal(format("%s%s/run", prefix, layout.task_dir));
+  add_line("runtime", 0, format("%s%s/run", prefix, layout.task_dir));
   add_line("empty", 0, format("%s%s/tmp", prefix, layout.task_dir));
   add_line("empty", 0, format("%s%s", prefix, layout.task_dir));
   return directory_fd;
@@ -111,6 +112,26 @@ static int count_file(const char *path, const struct stat *file, int kind, struc
   return 0;
 }
 
+static int count_nonempty_file(const char *path, const struct stat *file, int kind, struct FTW *position) {
+  return kind == FTW_F && file->st_size > 0 ? count_file(path, file, kind, position) : 0;
+}
+
+static bool has_nonempty_files(const char *directory) {
+  return nftw(directory, count_nonempty_file, OPEN_DIRECTORIES_MAX, FTW_PHYS | FTW_MOUNT) == 0 && file_count > 0;
+}
+
+bool leftovers_has_runtime_files(void) { return has_nonempty_files(format("%s/run", layout.task_dir)); }
+
+static void discard_runtime_directory(const char *directory, bool reports) {
+  if (reports && has_nonempty_files(directory))
+    printf("discarded %s, because each task has its own runtime directory\n",
+           describe_files(format("$XDG_RUNTIME_DIR%s", first_file + strlen(directory)), file_count));
+  free(first_file);
+  first_file = NULL;
+  file_count = 0;
+  remove_tree(directory);
+}
+
 static void report_or_remove(const char *directory) {
   if (nftw(directory, count_file, OPEN_DIRECTORIES_MAX, FTW_PHYS | FTW_MOUNT) == 0 && file_count == 0) {
     remove_tree(directory);
@@ -142,9 +163,11 @@ void leftovers_release(bool keeps_files) {
       has_migrated = number == MIGRATED;
     }
     if (strcmp(kind, "internal") == 0) remove_tree(word);
+    if (strcmp(kind, "runtime") == 0) discard_runtime_directory(word, keeps_files);
     if (strcmp(kind, "empty") == 0 && keeps_files) rmdir(word);
     if (strcmp(kind, "note") == 0 && keeps_files) puts(word);
-    if (strcmp(kind, "segment") == 0 && !keeps_files && lstat(word, &segment) == 0 && segment.st_ino == number) remove_tree(word);
+    if (strcmp(kind, "segment") == 0 && !keeps_files && lstat(word, &segment) == 0 && segment.st_ino == number && !is_segment_in_use(word))
+      remove_tree(word);
   }
   if (directory && !keeps_files) remove_tree(directory);
   if (directory && keeps_files && has_migrated) report_or_remove(directory);

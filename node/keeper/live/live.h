@@ -171,6 +171,7 @@ void leftovers_add_internal(const char *path);
 void leftovers_add_note(const char *text);
 void leftovers_set_segments(const struct strings *paths);
 void leftovers_unlock(void);
+bool leftovers_has_runtime_files(void);
 /* Removes Mosey's own files, and the job's too unless they are kept. Prints any note for the user. */
 void leftovers_release(bool keeps_files);
 /* Returns "FIRST" or "FIRST and N more". */
@@ -184,6 +185,7 @@ void segments_find(const struct snapshot *snapshot);
 const char *segments_obstacle(const struct snapshot *snapshot);
 /* Adds the segments to the leftovers, once an image has them. */
 void segments_record(void);
+bool is_segment_in_use(const char *path);
 void segments_write_notes(FILE *notes);
 bool segments_read_note(char *words);
 
@@ -203,6 +205,7 @@ const char *host_files_check(void);
 
 bool is_name_byte(char byte);
 void names_add(const char *path, bool is_in_current_directory);
+void names_add_variable(const char *variable, const char *path);
 void names_scan(const char *text, size_t size, void (*on_found)(const char *path));
 void names_clear(void);
 

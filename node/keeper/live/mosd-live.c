@@ -101,7 +101,7 @@ static _Noreturn void exit_with_status(int status) {
 /* The daemon releases the leftovers in the other cases, in which there may be something to report or to wait for. */
 static _Noreturn void finish(struct message end) {
   if (end.type == JOB_SAVED) leftovers_release(/* keeps_files= */ false);
-  if (end.type == JOB_EXITED && layout.kind == PLAIN) leftovers_release(/* keeps_files= */ true);
+  if (end.type == JOB_EXITED && layout.kind == PLAIN && !leftovers_has_runtime_files()) leftovers_release(/* keeps_files= */ true);
   exit_with_status(end.value);
 }
 

@@ -18,6 +18,7 @@ enum context {
   ANYWHERE,
   AFTER_SLASH, /* "/data" or "$DIR/data", but not "other/data" or "$HOME/data" */
   IN_TEMPLATE, /* "$DIR/part$i" or "%s/part%d", for the file "part7" */
+  AS_VARIABLE, /* "$DIR" alone or before a wildcard, for every file in that directory */
 };
 
 struct name {
@@ -45,6 +46,8 @@ void names_add(const char *path, bool is_in_current_directory) {
   if (name[stem_size] && stem_size >= STEM_SIZE_MIN) add_word(name, stem_size, path, IN_TEMPLATE);
 }
 
+void names_add_variable(const char *variable, const char *path) { add_word(variable, strlen(variable), path, AS_VARIABLE); }
+
 void names_clear(void) {
   EACH(name, names) free(name->word), free(name->path);
   CLEAR(names);
@@ -63,7 +66,16 @@ static bool may_follow_directory(const struct name *name, const char *text, cons
   return before == '%' || (before == '$' && !starts_with(start, "HOME/"));
 }
 
+static bool names_whole_directory(const char *text, const char *word, const char *rest, const char *end) {
+  if (word > text && word[-1] == '{') word--;
+  if (word == text || word[-1] != '$') return false;
+  while (rest < end && (*rest == '}' || *rest == '"')) rest++;
+  if (rest == end || *rest != '/') return rest == end || *rest != ':'; /* "${DIR:-/tmp}" starts a longer path. */
+  return rest + 1 == end || !(is_name_byte(rest[1]) || rest[1] == '$');
+}
+
 static bool has_context(const struct name *name, const char *text, const char *word, const char *rest, const char *end) {
+  if (name->context == AS_VARIABLE) return names_whole_directory(text, word, rest, end);
   if (word == text || word[-1] != '/') return name->context == ANYWHERE;
   if (!may_follow_directory(name, text, word - 1)) return false;
   /* "$$" is left out, because scratch.c knows which PIDs are the job's. */

@@ -25,6 +25,7 @@ enum { MAPPING_BYTES_MAX = 16 << 20, SCANNED_BYTES_MAX = 64 << 20, CHUNK_PAGES =
 
 static const char *const SYSTEM_DIRECTORIES[] = {"/bin", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/sys", "/usr"};
 static const char *const NETWORK_TYPES[] = {"9p", "afs", "autofs", "beegfs", "ceph", "cifs", "fuse.", "gpfs", "lustre", "nfs", "smb", "virtiofs"};
+static const char *const SESSION_VARIABLES[] = {"ICEAUTHORITY", "KRB5CCNAME", "XAUTHORITY"};
 static const uint64_t PRESENT_OR_SWAPPED = 3ull << 62;
 
 struct scratch_file {
@@ -36,6 +37,7 @@ struct scratch_file {
 static struct strings roots;   /* the entries of "/" under which a job may write */
 static struct strings ignored; /* directories that every host sees, or that belong to Mosey */
 static struct strings inherited; /* the paths in the job's first environment, which it need not ever use */
+static struct strings session_files; /* those of them that belong to a login on this machine */
 static LIST(struct scratch_file) found;
 static int64_t started_ns;
 static int lookups;
@@ -125,7 +127,7 @@ static void check_path(const char *path) {
   if (!S_ISREG(file.st_mode) && is_common_directory(resolved)) return;
   if (has_changed) add_found(path, file.st_ino);
   if (has_changed) host_files_add(path);
-  else if (!contains_any(resolved, &inherited)) host_files_require(path);
+  else if (!contains_any(resolved, &session_files)) host_files_require(path);
 }
 
 static void check_candidate(const char *start, const char *end) {
@@ -194,7 +196,7 @@ static void clear_found(void) {
 /* Which entries of a directory names.c looks for. */
 enum search { NO_ENTRIES, RECENT_ENTRIES, ALL_ENTRIES, RELATIVE_PATHS };
 
-static void check_names(const char *parent, enum search search, const struct snapshot *snapshot) {
+static void check_names(const char *parent, enum search search, const char *variable, const struct snapshot *snapshot) {
   char path[PATH_MAX];
   struct stat file;
   DIR *entries = is_ignored(parent) ? NULL : opendir(parent);
@@ -204,20 +206,33 @@ static void check_names(const char *parent, enum search search, const struct sna
     if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 || starts_with(entry->d_name, "mosey-") || is_ignored(path)) continue;
     if (is_named_after_process(entry->d_name, snapshot) && is_recent(path, &file)) check_path(path);
     /* In a very large directory, only the names that match are looked up. */
-    if (search > RECENT_ENTRIES || (search == RECENT_ENTRIES && (++count > LOOKUPS_MAX || is_recent(path, &file))))
-      names_add(path, search == RELATIVE_PATHS);
+    if (search == NO_ENTRIES || (search == RECENT_ENTRIES && ++count <= LOOKUPS_MAX && !is_recent(path, &file))) continue;
+    names_add(path, search == RELATIVE_PATHS);
+    if (variable && count <= LOOKUPS_MAX) names_add_variable(variable, path);
   }
   if (entries) closedir(entries);
 }
 
+static void add_inherited_path(const char *variable, const char *path, const struct snapshot *snapshot) {
+  (void)snapshot;
+  strings_add(&inherited, path);
+  for (size_t i = 0; i < LENGTH(SESSION_VARIABLES); i++)
+    if (strcmp(variable, SESSION_VARIABLES[i]) == 0) strings_add(&session_files, path);
+}
+
+static void check_inherited_directory(const char *variable, const char *path, const struct snapshot *snapshot) {
+  struct stat file;
+  if (stat(path, &file) == 0 && nanos(file.st_ctim) >= started_ns) check_names(path, RECENT_ENTRIES, variable, snapshot);
+}
+
 /* The first process is the guard, whose environment never changes. */
-static void list_inherited_paths(const struct snapshot *snapshot) {
+static void each_inherited_path(const struct snapshot *snapshot, void (*action)(const char *variable, const char *path, const struct snapshot *)) {
   char *variable = NULL, resolved[PATH_MAX];
   size_t capacity = 0;
   FILE *file = snapshot->mappings.count ? fopen(format("/proc/%d/environ", snapshot->mappings.items->pid), "re") : NULL;
   while (file && getdelim(&variable, &capacity, 0, file) > 0) {
     for (char *rest = variable, *path; (path = strsep(&rest, "=:,; "));)
-      if (*path == '/' && !is_ignored(path) && realpath(path, resolved)) strings_add(&inherited, resolved);
+      if (*path == '/' && !is_ignored(path) && realpath(path, resolved)) action(variable, resolved, snapshot);
   }
   if (file) fclose(file);
   free(variable);
@@ -243,7 +258,7 @@ static void check_open_files(const struct snapshot *snapshot) {
   }
   EACH(current, directories) {
     host_files_add(*current);
-    if (layout.kind == PLAIN && (strcmp(*current, TMP_DIR) == 0 || strcmp(*current, SHM_DIR) == 0)) check_names(*current, RELATIVE_PATHS, snapshot);
+    if (layout.kind == PLAIN && (strcmp(*current, TMP_DIR) == 0 || strcmp(*current, SHM_DIR) == 0)) check_names(*current, RELATIVE_PATHS, NULL, snapshot);
   }
   strings_clear(&directories);
 }
@@ -252,15 +267,12 @@ void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t j
   started_ns = job_started_ns;
   lookups = 0;
   list_roots(options);
-  list_inherited_paths(snapshot);
+  each_inherited_path(snapshot, add_inherited_path);
   check_open_files(snapshot);
-  check_names(TMP_DIR, NO_ENTRIES, snapshot);
-  check_names("/var/tmp", NO_ENTRIES, snapshot);
-  check_names(SHM_DIR, ALL_ENTRIES, snapshot);
-  EACH(path, inherited) {
-    struct stat file;
-    if (stat(*path, &file) == 0 && nanos(file.st_ctim) >= started_ns) check_names(*path, RECENT_ENTRIES, snapshot);
-  }
+  check_names(TMP_DIR, NO_ENTRIES, NULL, snapshot);
+  check_names("/var/tmp", NO_ENTRIES, NULL, snapshot);
+  check_names(SHM_DIR, ALL_ENTRIES, NULL, snapshot);
+  each_inherited_path(snapshot, check_inherited_directory);
   size_t scanned = 0;
   EACH(mapping, snapshot->mappings) {
     bool is_small = mapping->to - mapping->from <= MAPPING_BYTES_MAX || strcmp(mapping->path, "[heap]") == 0;
@@ -283,6 +295,7 @@ void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t j
   strings_clear(&roots);
   strings_clear(&ignored);
   strings_clear(&inherited);
+  strings_clear(&session_files);
 }
 
 void scratch_read_creation_time(const char *words) {
@@ -304,7 +317,7 @@ const char *scratch_check(void) {
     struct stat file;
     int64_t created = expected->created_ns ? created_ns(expected->path) : 0;
     if (!reason && (lstat(expected->path, &file) < 0 || file.st_ino != expected->inode || (created && created != expected->created_ns)))
-      reason = format("the job may need %s, which was written on its previous host; only files in the default $TMPDIR migrate with the job", expected->path);
+      reason = format("the job may need %s, which was written on its previous host; only files in $MOSEY_TMPDIR (the default $TMPDIR) migrate with the job", expected->path);
   }
   clear_found();
   return reason;

@@ -120,6 +120,16 @@ class PlainJobIT {
     assertThat(on("alpha", "cat /dev/shm/counter")).isEqualTo("other\n");
   }
 
+  @Test
+  void keepsSegmentThatAnotherProgramOpenedAfterTheCheckpoint() throws IOException {
+    job.start("py '" + MAPS_COUNTER + "ready()'").checkpoint().powerOff("alpha");
+    on("alpha", "exec 9<>/dev/shm/counter; printf A >&9; sleep 300 >/dev/null 2>&1 &");
+
+    job.deleteLeftovers();
+    assertThat(job.restore("alpha")).startsWith("lost").contains("/dev/shm/counter");
+    assertThat(on("alpha", "cat /dev/shm/counter")).isEqualTo("A");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"fork", "spawn", "forkserver"})
   void migratesPoolWithSharedMemory(String method) throws IOException {
@@ -170,6 +180,8 @@ class PlainJobIT {
           cd /tmp; echo x >relative; echo ready; sleep 300 | /tmp/relative
           echo x >$SCRATCH/state; ready                    | /var/tmp/shared/state
           i=7; sh -c "echo >$SCRATCH/part$i"; ready        | /var/tmp/shared/part7
+          split -l1 $CONF $SCRATCH/; ready; ls $SCRATCH    | /var/tmp/shared/a
+          split -l1 $CONF $SCRATCH/; ready; wc ${SCRATCH}/* | /var/tmp/shared/a
           ready; cat /dev/shm/index                        | /dev/shm/index
           ready; cat /tmp/inputs/one                       | /tmp/inputs/one
           exec 5<>/dev/shm/index; ready                    | /dev/shm/index
@@ -177,12 +189,33 @@ class PlainJobIT {
           """)
   void staysWithLocalFilesThatItUses(String script, String file) throws IOException {
     stageInputs("alpha");
-    job.withEnvironment("SCRATCH", "/var/tmp/shared").start(script).checkpointAndExit();
+    job.withEnvironment("SCRATCH", "/var/tmp/shared").withEnvironment("CONF", "/etc/hosts");
+    job.start(script).checkpointAndExit();
 
     assertThat(job.restore("beta")).startsWith("lost").contains(file);
     job.deleteLeftovers();
     assertThat(scratchFiles("beta")).isEmpty();
     assertThat(job.restore("alpha")).isEqualTo("up");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"INPUT, lost", "XAUTHORITY, up"})
+  void fileInVariableIsInputUnlessItBelongsToTheSession(String variable, String reply)
+      throws IOException {
+    stageInputs("alpha");
+    job.withEnvironment(variable, "/tmp/inputs/one").start("ready").checkpointAndExit();
+
+    assertThat(job.restore("beta")).startsWith(reply);
+  }
+
+  @Test
+  void notesFilesThatAreDiscardedWithItsRuntimeDirectory() throws IOException {
+    on("alpha", "mkdir /tmp/session; echo bus >/tmp/session/bus");
+    job.withEnvironment("XDG_RUNTIME_DIR", "/tmp/session");
+    job.start("ready; echo 1 >$XDG_RUNTIME_DIR/result").finish();
+
+    assertThat(job.keepLeftovers()).startsWith("discarded $XDG_RUNTIME_DIR/result,");
+    assertThat(scratchFiles("alpha")).isEmpty();
   }
 
   /** The pause makes the files older than the job, even on the kernel's coarse clock. */

@@ -26,6 +26,7 @@ void environment_prepare(void) {
   const char *chosen = getenv("TMPDIR"), *session = getenv("XDG_RUNTIME_DIR"), *own = format("%s/tmp", layout.task_dir);
   mkdir(own, 0700);
   if (access(own, X_OK) < 0) return;
+  setenv("MOSEY_TMPDIR", own, 1);
   if (chosen && *chosen) provide_temporary_directory(own);
   else setenv("TMPDIR", own, 1);
   if (session) use_own_runtime_directory(session);

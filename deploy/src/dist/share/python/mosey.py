@@ -1074,7 +1074,11 @@ class Executor(concurrent.futures.Executor):
         if cwd is None and not files and node is None and _exports_directory():
             cwd = "."
         self._cwd = cwd and os.path.abspath(cwd)
-        self._files_home = _files_home(self._cwd, tempfile.gettempdir())
+        # Files in a $TMPDIR that the user has chosen would keep a live job from migrating.
+        temporary = os.environ.get("MOSEY_TMPDIR", "")
+        if not os.path.isdir(temporary):
+            temporary = tempfile.gettempdir()
+        self._files_home = _files_home(self._cwd, temporary)
         if cwd:
             self._fields["uses_directory"] = self._cwd
             if not os.path.isabs(cwd) and self._cwd not in ("/", "/tmp", "/var/tmp"):
@@ -1088,7 +1092,7 @@ class Executor(concurrent.futures.Executor):
         slots = sum(each.get("slots", 0) for each in self._node.json("GET", "nodes")["items"])
         self._node.close()
         self._most = max_workers or max(1, int(slots / max(1 if cores is None else cores, 0.01)))
-        self._folder = tempfile.mkdtemp(prefix="mosey-")
+        self._folder = tempfile.mkdtemp(prefix="mosey-", dir=temporary)
         weakref.finalize(self, shutil.rmtree, self._folder, ignore_errors=True)
         self._lock = threading.Condition()
         self._waiting: deque[_Call] = deque()

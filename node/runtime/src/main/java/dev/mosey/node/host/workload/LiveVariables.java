@@ -28,7 +28,7 @@ public final class LiveVariables {
 
   /** Removes the values that a submitted environment has from an enclosing live job. */
   static void removeInherited(Map<String, String> submitted) {
-    for (String name : List.of("TMPDIR", "XDG_RUNTIME_DIR")) {
+    for (String name : List.of("TMPDIR", "MOSEY_TMPDIR", "XDG_RUNTIME_DIR")) {
       if (TASK_DIRECTORY.matcher(submitted.getOrDefault(name, "")).matches()) {
         submitted.remove(name);
       }

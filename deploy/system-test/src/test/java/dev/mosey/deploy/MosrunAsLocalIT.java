@@ -45,6 +45,12 @@ class MosrunAsLocalIT {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"srun", "unshare -Uc srun"})
+  void readsOptionFileFromProcessSubstitution(String tool) {
+    assertThat(run(tool, "$run -F <(echo beta) hostname")).isEqualTo("pc-beta\n");
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {MOSRUN, WITHOUT_SERVER})
   void parallelCallsKeepLinesWhole(String tool) {
     Prerequisites.assumeInstalled("perl");

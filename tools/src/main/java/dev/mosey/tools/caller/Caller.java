@@ -97,6 +97,21 @@ public record Caller(
   }
 
   /**
+   * Resolves a file that this JVM opens for the caller. The tool server reaches the caller's
+   * descriptors, such as the result of {@code <(...)}, through /proc.
+   */
+  public Path resolveOwnFile(String name) {
+    if (signals.pid() == 0) {
+      return resolveFile(name);
+    }
+    String descriptors = "/proc/" + signals.pid() + "/fd/";
+    return resolveFile(
+        name.equals("/dev/stdin")
+            ? descriptors + 0
+            : name.replaceFirst("^/(dev|proc/self)/fd/", descriptors));
+  }
+
+  /**
    * Returns the caller's directory for use as a program's working directory. Paths are sent to
    * nodes as text, so a path that is not valid UTF-8 would leave the job waiting for a directory
    * that no node has.

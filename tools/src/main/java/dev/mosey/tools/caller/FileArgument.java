@@ -32,7 +32,7 @@ public record FileArgument(Caller caller, String name) {
     try {
       return name.equals("-")
           ? caller.in().readAllBytes()
-          : Files.readAllBytes(caller.resolveFile(name));
+          : Files.readAllBytes(caller.resolveOwnFile(name));
     } catch (NoSuchFileException e) {
       throw Failure.refused("no such file: '" + name + "'", /* hint= */ null);
     } catch (IOException e) {
@@ -89,7 +89,7 @@ public record FileArgument(Caller caller, String name) {
         splitIntoChunks(caller.in(), delimiter, consumer);
         return;
       }
-      try (InputStream in = Files.newInputStream(caller.resolveFile(name))) {
+      try (InputStream in = Files.newInputStream(caller.resolveOwnFile(name))) {
         splitIntoChunks(in, delimiter, consumer);
       }
     } catch (NoSuchFileException e) {

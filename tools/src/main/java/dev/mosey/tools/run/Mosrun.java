@@ -322,15 +322,21 @@ public final class Mosrun {
               }
               // Dependents of one future would run in reverse order.
               synchronized (delivered) {
-                delivered.set(delivered.get().thenApply(session -> forward(signal, session)));
+                delivered.set(
+                    delivered.get().thenApply(session -> forward(context, signal, session)));
               }
             });
     return sessionFuture;
   }
 
-  private static AttachedSession forward(int signal, AttachedSession session) {
+  /** Must not throw, because all later signals wait for its result. */
+  private static AttachedSession forward(
+      CommandContext context, int signal, AttachedSession session) {
     try (Client client = session.copyClient()) {
       session.onSignal(signal, client);
+    } catch (Failure failure) {
+      context.printNote(failure.getMessage());
+      context.caller().err().flush();
     }
     return session;
   }

@@ -60,7 +60,7 @@ final class LocalFiles implements AutoCloseable {
   void check() {
     modesByKey.forEach(
         (key, mode) -> {
-          Path file = resolve(mode.text());
+          Path file = caller.resolveOwnFile(mode.text());
           Path required = key.equals("input") || file.getParent() == null ? file : file.getParent();
           if (!required.toString().matches(".*[%\\\\].*") && Files.notExists(required)) {
             throw Failure.refused(
@@ -75,7 +75,7 @@ final class LocalFiles implements AutoCloseable {
       StreamMode inputMode = modesByKey.get("input");
       boolean readsFile = inputMode != null && !inputMode.text().equals("/dev/stdin");
       if (readsFile) {
-        input = new FileInputStream(resolve(inputMode.firstFile(variables)).toFile());
+        input = new FileInputStream(caller.resolveOwnFile(inputMode.firstFile(variables)).toFile());
       }
       return new Caller(
           caller.environment(),
@@ -98,7 +98,7 @@ final class LocalFiles implements AutoCloseable {
     if (name.equals("/dev/stdout") || name.equals("/dev/stderr")) {
       return name.equals("/dev/stdout") ? caller.out() : caller.err();
     }
-    Path file = resolve(name);
+    Path file = caller.resolveOwnFile(name);
     if (!outputs.containsKey(file)) {
       boolean isNew = Files.notExists(file);
       outputs.put(
@@ -122,12 +122,6 @@ final class LocalFiles implements AutoCloseable {
     } catch (IOException e) {
       // The file system has no permissions.
     }
-  }
-
-  /** The tool server reaches the caller's descriptors through /proc. */
-  private Path resolve(String name) {
-    return caller.resolveFile(
-        name.replaceFirst("^/(dev|proc/self)/fd/", "/proc/" + caller.signals().pid() + "/fd/"));
   }
 
   /** Closes the files, and fails if any output was lost. */

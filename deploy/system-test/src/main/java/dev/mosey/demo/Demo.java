@@ -111,7 +111,8 @@ public final class Demo {
     log(nodes.size() + " nodes are up: " + names(nodes));
 
     log("tune --recommended: " + String.join(", ", cluster.setRecommendedTunes()));
-    log("to save time and disk space, the demo's software snapshot contains only /etc");
+    log("to save time and disk space, the demo's software snapshot has only /etc and /usr/bin");
+    cluster.awaitSnapshots();
     boolean isLive = supportsLiveMigration();
     List<String> loops = isLive ? spreadLoops() : List.of();
     String pipelineJob = isLive ? migratePipeline() : null;

@@ -203,7 +203,7 @@ class ClientsIT {
             wait $p; echo $?; wait $q; echo $?
             set -o pipefail; mosrun sh -c 'exit 3' | cat; echo $?; set +o pipefail
             seq 3 | while read -r a; do mosrun --no-stdin echo loop $a; done
-            seq 3 | while read -r a; do mosrun echo left $a; done
+            seq 3 | while read -r a; do mosrun --move never echo left $a; done
             mosrun printf '<%s>' 'a b' '' '*' 'ü' '"' '\\'; echo
             X=$'two\\nlines' mosrun sh -c 'echo "$X"'
             seq 9999 | mosrun sort -r | mosrun -r beta sort -n | mosrun -r gamma tail -1

@@ -330,6 +330,15 @@ class HomeFilesIT {
   }
 
   @Test
+  void releasedDefaultsMountFilesWithoutSnapshotOrMigration() {
+    String command =
+        "mosq submit --move never --system host --follow --on gamma -- sh -c"
+            + " 'cp ~/machine copy; echo ${MOSEY_SNAPSHOT-host} ${MOSEY_TMPDIR-never}'";
+    assertThat(runInProject(command).ok().out()).isEqualTo("host never\n");
+    assertThat(file("copy")).hasContent("pc-alpha");
+  }
+
+  @Test
   void taskBlocksWhileHomeIsDownThenContinues() {
     String script =
         "touch /tmp/at-$MOSEY_ID-started; until [ -e /tmp/$MOSEY_ID ]; do sleep 0.1; done;"

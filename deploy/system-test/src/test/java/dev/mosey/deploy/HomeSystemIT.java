@@ -118,7 +118,12 @@ class HomeSystemIT {
   @Test
   void warnsOfSshOnlyIfTheJobMayLackTheKeys() {
     run("mkdir .ssh; echo 'exit; rsync result server:' >upload");
-    assertThat(run("mosq submit --wait sh upload 2>&1")).contains("rsync", "--files ~/.ssh");
+    // A submission does not wait long for its warnings, so a busy node may omit one.
+    assertThat(
+            run(
+                "for i in 1 2 3 4 5; do mosq submit --wait sh upload 2>&1 | grep rsync && break;"
+                    + " done"))
+        .contains("--files ~/.ssh");
     assertThat(run("mosq submit --wait --files ~/.ssh sh upload 2>&1")).doesNotContain("rsync");
     assertThat(run("mosrun -r alpha sh upload 2>&1")).isEmpty();
   }
@@ -156,12 +161,13 @@ class HomeSystemIT {
         """);
     install("new");
     assertThat(run("mosrun -r beta cat /opt/version")).isEqualTo("new\n");
+    String list = "ls .local/state/mosey/*/snapshots-1/*/root/opt/data/denied";
+    lab.names().forEach(name -> lab.shell(name).run("sh", "-c", list));
     run("mosctl systems --clear; chmod 604 /opt/data/denied");
     lab.kill("alpha");
     run("mosixd start");
     // Like an upgrade, the restart withdraws the file from all copies.
-    String awaitWithdrawal =
-        "while ls .local/state/mosey/*/snapshots-1/*/root/opt/data/denied; do sleep 0.2; done";
+    String awaitWithdrawal = "while " + list + "; do sleep 0.2; done";
     lab.names().forEach(name -> lab.shell(name).run("timeout", "60", "sh", "-c", awaitWithdrawal));
     run(
         """

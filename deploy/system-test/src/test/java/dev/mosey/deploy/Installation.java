@@ -118,9 +118,9 @@ final class Installation implements AutoCloseable {
   }
 
   /**
-   * Returns a handle to a three-node cluster for test classes that neither stop nor reconfigure
-   * nodes. The first call starts the nodes, which run until this JVM exits. {@link #close()}
-   * terminates only the caller's jobs and processes.
+   * Returns a handle to the README's trial cluster, with its tunes, for test classes that neither
+   * stop nor reconfigure nodes. The first call starts the nodes, which run until this JVM exits.
+   * {@link #close()} terminates only the caller's jobs and processes.
    */
   static synchronized Installation shared() {
     if (shared == null) {
@@ -131,6 +131,7 @@ final class Installation implements AutoCloseable {
           "three nodes to accept guests",
           () -> cluster.json("mosctl", "status").path("items").toString(),
           nodes -> nodes.split("\"mode\":\"open\"").length == 4);
+      cluster.run("tune", "--recommended", "--set", "system=host").ok();
       shared = cluster;
     }
     return new Installation(shared);

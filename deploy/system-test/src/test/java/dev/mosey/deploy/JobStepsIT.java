@@ -193,13 +193,8 @@ class JobStepsIT {
     String script =
         "mpicc.openmpi -o ranks %s; srun ./ranks; echo btl=$OMPI_MCA_btl"
             .formatted(mpiSource("openmpi"));
-    mosey.run("tune", "--set", "move=live").ok();
-    try {
-      assertThat(runJob("-n2", script)).containsExactly("size=2 local=2 sum=1", "btl=");
-      assertThat(mosey.json("mosq", "show", "last").path("move").asText()).isEqualTo("live");
-    } finally {
-      mosey.run("tune", "--set", "move=never").ok();
-    }
+    assertThat(runJob("-n2", script)).containsExactly("size=2 local=2 sum=1", "btl=");
+    assertThat(mosey.json("mosq", "show", "last").path("move").asText()).isEqualTo("live");
   }
 
   @Test

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -23,16 +22,8 @@ class LiveByDefaultIT {
   private static TestMachines mosey;
 
   @BeforeAll
-  static void turnOn() {
+  static void connect() {
     mosey = TestMachines.shared();
-    mosey.run("tune", "--set", "move=live").ok();
-  }
-
-  @AfterAll
-  static void turnOff() {
-    if (mosey != null) {
-      mosey.run("tune", "--set", "move=never").ok();
-    }
   }
 
   @BeforeEach
@@ -116,7 +107,7 @@ class LiveByDefaultIT {
   void reportsFilesThatMigratedTaskLeavesAndCleansUpOnSource() throws IOException {
     String id =
         start(
-            "mosq submit --not alpha --lock",
+            "env -u TMPDIR mosq submit --not alpha --lock",
             """
             echo $TMPDIR >directory
             exec /usr/bin/python3 -c 'import mmap, os, sys, time
@@ -151,7 +142,7 @@ class LiveByDefaultIT {
   void backgroundProcessesMayFinishAndAreOtherwiseReported(boolean migrates) throws IOException {
     String id =
         start(
-            "mosq submit --lock",
+            "env -u TMPDIR mosq submit --lock",
             "mkfifo $TMPDIR/p; sleep 300 & tac <$TMPDIR/p & exec >$TMPDIR/p; seq 2; ready");
     if (migrates) {
       mosey.run("migrate", id, "gamma").ok();
@@ -190,7 +181,8 @@ class LiveByDefaultIT {
     "TMPDIR=/tmp/missing/c mosrun -r alpha --move never, /tmp/missing/c/",
     "TMPDIR=/missing mosrun -r beta, /tmp/mosey-task-",
     "TMPDIR=/missing mosrun -r beta --move never, /tmp/mosey-tmp-",
-    "mosrun -r alpha mosrun -r beta --move never, /tmp/tmp."
+    "env -u TMPDIR mosrun -r alpha mosrun -r beta --move never, /tmp/tmp.",
+    "mosrun -r alpha mosrun -r gamma, /tmp/user/"
   })
   void temporaryDirectoryExists(String launcher, String prefix) {
     Installation.CommandResult result = run(launcher + " mktemp").ok();
@@ -198,6 +190,13 @@ class LiveByDefaultIT {
     assertThat(result.line()).startsWith(prefix);
     assertThat(result.err().contains("cannot use TMPDIR"))
         .isEqualTo(launcher.contains("=/missing"));
+  }
+
+  @Test
+  void jobSubmitsJobOnMachineWithAnotherLoginName() {
+    String nested = "mosq submit --follow --on beta -- hostname";
+    assertThat(run("mosq submit --follow --on gamma -- " + nested).ok().out())
+        .isEqualTo("pc-beta\n");
   }
 
   @Test

@@ -249,7 +249,8 @@ class LiveIT {
   void workingDirectoryMigratesWithPartialOutput() throws IOException {
     Path input = Files.writeString(mosey.folder().resolve("given"), "5\n4\n3\n2\n1\n");
     String program =
-        "pwd; while read -r a; do echo $a; sleep 0.5; done <given >made; sort made; mktemp -u";
+        "pwd; while read -r a; do echo $a; sleep 0.5; done <given >made; sort made; mktemp -up"
+            + " $MOSEY_TMPDIR";
     String id = submit("--in", input.toString(), "--out", "made", "--", "sh", "-c", program);
     migrateAlong(id, List.of("beta", "gamma"));
     mosey.run("mosq", "wait", id).ok();
@@ -407,8 +408,8 @@ class LiveIT {
     String id =
         submitReady(
             folder,
-            "f=$TMPDIR/$(printf '\\377'); echo a >$f; echo ready; after step; cat $f; rm $f; echo"
-                + " gone; after go");
+            "f=$MOSEY_TMPDIR/$(printf '\\377'); echo a >$f; echo ready; after step; cat $f; rm $f;"
+                + " echo gone; after go");
 
     assertThat(mosey.run("migrate", id, "out").err()).contains("is not valid UTF-8");
     Files.createFile(folder.resolve("step"));

@@ -177,12 +177,20 @@ class MosrunIT {
   void programInheritsCallerPipesOnSameMachine() {
     String printPipes = "readlink /proc/self/fd/0 /proc/self/fd/1 /proc/self/fd/2";
     CommandResult result =
-        shell("echo | (" + printPipes + "; mosrun -r beta " + printPipes + ") 2>&1 | cat");
+        shell(
+            "echo | ("
+                + printPipes
+                + "; mosrun --move never -r beta "
+                + printPipes
+                + ") 2>&1 | cat");
     assertThat(result.ok().out().lines()).hasSize(6);
     assertThat(result.out().lines().distinct())
         .hasSize(2)
         .allMatch(name -> name.startsWith("pipe:"));
-    assertThat(shell("printf 12345 | (mosrun -r beta head -c 2; echo; cat) | cat").ok().out())
+    assertThat(
+            shell("printf 12345 | (mosrun --move never -r beta head -c 2; echo; cat) | cat")
+                .ok()
+                .out())
         .as("unread input remains for the next command")
         .isEqualTo("12\n345");
     assertThat(shell("mosrun -r beta env | grep MOSEY_STDOUT").out()).isEmpty();

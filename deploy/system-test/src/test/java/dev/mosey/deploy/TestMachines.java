@@ -18,8 +18,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * A cluster of three {@link SeparateMachines} that share one directory. Commands run on alpha, in
- * that directory, unless a method names another machine.
+ * A cluster of three {@link SeparateMachines} that share one directory, on the recommended tunes.
+ * Commands run in a login session, and gamma's user has another name and home directory. They run
+ * on alpha, in the shared directory, unless a method names another machine.
  */
 final class TestMachines implements AutoCloseable {
   /** The lock of the test classes that use {@link #shared()}. */
@@ -38,7 +39,13 @@ final class TestMachines implements AutoCloseable {
 
   private static TestMachines shared;
 
-  private final Testbed testbed = new Testbed(Installation.DISTRIBUTION, Machine.named(NODES));
+  private final Testbed testbed =
+      new Testbed(
+          Installation.DISTRIBUTION,
+          List.of(
+              Machine.named("alpha").withLogin("user"),
+              Machine.named("beta").withLogin("user"),
+              Machine.named("gamma").withLogin("visitor")));
   private final Installation installation = new Installation(testbed);
   private final SeparateMachines machines = testbed.machines();
   private Path folder;
@@ -52,8 +59,11 @@ final class TestMachines implements AutoCloseable {
       installation
           .environment()
           .put("MOSD_CONFIG", Files.writeString(folder.resolve("mosd.conf"), CONFIG).toString());
+      testbed.useSmallSnapshots();
       testbed.start();
       NODES.forEach(this::awaitReady);
+      testbed.setRecommendedTunes();
+      testbed.awaitSnapshots();
     } catch (RuntimeException | AssertionError e) {
       close();
       throw e;
@@ -136,7 +146,7 @@ final class TestMachines implements AutoCloseable {
 
   /** Returns the path at which the test can access a file in a machine's home directory. */
   Path homeFile(String machine, String file) {
-    return machines.file(machine, SeparateMachines.HOME.resolve(file));
+    return machines.file(machine, machines.home(machine).resolve(file));
   }
 
   CommandResult run(String... command) {
@@ -149,7 +159,7 @@ final class TestMachines implements AutoCloseable {
 
   /** Runs a shell script on a machine, in the user's home directory there. */
   CommandResult runOn(String machine, String script) {
-    return installation.run(commandOn(machine, SeparateMachines.HOME, "sh", "-c", script));
+    return installation.run(commandOn(machine, machines.home(machine), "sh", "-c", script));
   }
 
   JsonNode json(String... command) {
@@ -191,7 +201,6 @@ final class TestMachines implements AutoCloseable {
 
   @Override
   public void close() {
-
     installation.close();
   }
 }

@@ -134,7 +134,7 @@ class WorkingDirectoryIT {
     String dryRun = "mosq submit --dry-run --on ";
     assertThat(runInProject(dryRun + "alpha,beta --move live -- true").ok().err())
         .contains("not shared with beta", "sees different files after a migration");
-    assertThat(runInProject(dryRun + "alpha,beta -- true").ok().err())
+    assertThat(runInProject(dryRun + "alpha,beta --move never -- true").ok().err())
         .contains("not shared with beta")
         .doesNotContain("after a migration");
     assertThat(

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * machine's processes. Root is not required where user namespaces work.
  */
 public final class SeparateMachines implements AutoCloseable {
-  /** The user's home directory on every machine. */
+  /** The user's home directory on a machine without another login name. */
   public static final Path HOME = Path.of("/home", "user");
 
   /** The path of the Mosey distribution on every machine. */
@@ -35,10 +35,15 @@ public final class SeparateMachines implements AutoCloseable {
   /** The path of the JDK on every machine. */
   public static final Path JDK = DISTRIBUTION.resolveSibling("jdk");
 
-  private static final String USER = "mosey-user";
   private static final Path THIS_SYSTEM = Path.of("/");
   private static final Path FUSE = Path.of("/dev/fuse");
   private static final int USER_ID = 61_234;
+  private static final int SECOND_GROUP_ID = 61_300;
+  private static final Path RUNTIME_DIRECTORIES = Path.of("/run/user");
+
+  /** The directory that pam_tmpdir gives to a session. */
+  private static final Path SESSION_TMPDIR = Path.of("/tmp/user/" + USER_ID);
+
   private static final List<String> PRIVATE_DIRECTORIES = List.of("home", "var/tmp", "tmp");
   private static final List<String> LIBRARY_DIRECTORIES =
       List.of("/usr/lib/x86_64-linux-gnu", "/usr/lib/aarch64-linux-gnu", "/usr/lib64", "/usr/lib");
@@ -47,7 +52,7 @@ public final class SeparateMachines implements AutoCloseable {
   private final Path directory;
   private final Path shmDirectory;
   private final List<String> names;
-  private final Map<String, Path> systems = new HashMap<>();
+  private final Map<String, Machine> specs = new HashMap<>();
 
   /** Maps the in-machine path of each shared directory to its real path. */
   private final Map<Path, Path> mounts = new LinkedHashMap<>();
@@ -61,9 +66,7 @@ public final class SeparateMachines implements AutoCloseable {
     this.directory = Files.createDirectories(directory);
     this.shmDirectory = Files.createTempDirectory(Path.of("/dev/shm"), "mosey-machines-");
     this.names = machines.stream().map(Machine::name).toList();
-    machines.forEach(
-        machine ->
-            systems.put(machine.name(), Objects.requireNonNullElse(machine.system(), THIS_SYSTEM)));
+    machines.forEach(machine -> specs.put(machine.name(), machine));
     mounts.put(DISTRIBUTION, distribution.toRealPath());
     mounts.put(JDK, Path.of(System.getProperty("java.home")));
     for (String name : names) {
@@ -80,7 +83,7 @@ public final class SeparateMachines implements AutoCloseable {
   /** Returns why the machines do not work on this system, or null if they do. */
   String unavailableReason() throws IOException, InterruptedException {
     Process trial =
-        new ProcessBuilder(command(names.getLast(), HOME, "true"))
+        new ProcessBuilder(command(names.getLast(), home(names.getLast()), "true"))
             .redirectErrorStream(true)
             .start();
     String output = new String(trial.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -115,6 +118,11 @@ public final class SeparateMachines implements AutoCloseable {
    */
   public List<String> names() {
     return names;
+  }
+
+  /** Returns the user's home directory on a machine. */
+  public Path home(String name) {
+    return specs.get(name).home();
   }
 
   /** Returns the command line that runs a command on a machine, in the given directory there. */
@@ -165,13 +173,32 @@ public final class SeparateMachines implements AutoCloseable {
     }
   }
 
+  private Path system(String name) {
+    return Objects.requireNonNullElse(specs.get(name).system(), THIS_SYSTEM);
+  }
+
+  private String userName(String name) {
+    return "mosey-" + home(name).getFileName();
+  }
+
+  private boolean hasSession(String name) {
+    return specs.get(name).login() != null;
+  }
+
+  /** A system without logind has no directory on which to mount the usual one. */
+  private static Path runtimeDirectory() {
+    return Files.isDirectory(RUNTIME_DIRECTORIES)
+        ? RUNTIME_DIRECTORIES.resolve(Integer.toString(USER_ID))
+        : Path.of("/var/tmp/runtime-" + USER_ID);
+  }
+
   private Path script(String name) {
     return directory.resolve(name).resolve("enter");
   }
 
   private void createDisks(String name) throws IOException {
     Path disk = directory.resolve(name);
-    chownToUser(Files.createDirectories(file(name, HOME)));
+    chownToUser(Files.createDirectories(file(name, home(name))));
     for (Path tempDirectory :
         List.of(disk.resolve("tmp"), disk.resolve("var/tmp"), shmDirectory.resolve(name))) {
       Files.setAttribute(Files.createDirectories(tempDirectory), "unix:mode", 01777);
@@ -180,12 +207,21 @@ public final class SeparateMachines implements AutoCloseable {
     Files.createDirectories(disk.resolve("dev"));
     Files.createDirectories(disk.resolve("etc"));
     copyAndAppend(name, "hosts", "127.0.1.1 pc-" + name);
-    copyAndAppend(name, "group", USER + ":x:" + USER_ID + ":");
-    copyAndAppend(name, "passwd", "%s:x:%d:%d::%s:/bin/sh".formatted(USER, USER_ID, USER_ID, HOME));
+    String user = userName(name);
+    String groups = user + ":x:" + USER_ID + ":";
+    if (hasSession(name)) {
+      groups += "\nmosey-lab:x:" + SECOND_GROUP_ID + ":" + user;
+      for (Path sessionDirectory : List.of(runtimeDirectory(), SESSION_TMPDIR)) {
+        Path created = chownToUser(Files.createDirectories(file(name, sessionDirectory)));
+        Files.setAttribute(created, "unix:mode", 0700);
+      }
+    }
+    copyAndAppend(name, "group", groups);
+    copyAndAppend(name, "passwd", "%s:x:%d:%2$d::%s:/bin/sh".formatted(user, USER_ID, home(name)));
   }
 
   private void copyAndAppend(String machine, String name, String line) throws IOException {
-    Path original = systems.get(machine).resolve("etc", name);
+    Path original = system(machine).resolve("etc", name);
     String text = Files.exists(original) ? Files.readString(original) : "";
     Files.writeString(file(machine, Path.of("/etc", name)), text + line + "\n");
   }
@@ -213,24 +249,32 @@ public final class SeparateMachines implements AutoCloseable {
     }
     lines.add("esac");
     lines.add("cd \"$2\"; shift 2");
+    lines.addAll(userCommands(name));
+    Files.write(script(name), lines);
+  }
+
+  /** Returns the commands that set up the user's environment and run the arguments as the user. */
+  private List<String> userCommands(String name) {
+    List<String> lines = new ArrayList<>();
     lines.add(
         "unset TMPDIR XDG_RUNTIME_DIR XDG_STATE_HOME XDG_CONFIG_HOME XDG_CACHE_HOME MOSEY_KEY_DIR"
             + " MOSEY_NODE");
-    lines.add("export HOME=%s JAVA_HOME=%s MOSEY_LOGIN=%s/no-login".formatted(HOME, JDK, HOME));
+    lines.add("export HOME=%s JAVA_HOME=%s MOSEY_LOGIN=%1$s/no-login".formatted(home(name), JDK));
+    String groups = name.equals(names.getLast()) ? "--groups " + USER_ID : "--clear-groups";
+    if (hasSession(name)) {
+      lines.add(
+          "export XDG_RUNTIME_DIR=%s TMPDIR=%s".formatted(runtimeDirectory(), SESSION_TMPDIR));
+      groups = "--groups " + USER_ID + "," + SECOND_GROUP_ID;
+    }
     lines.add(
         "export PATH=%s/bin:%s/bin:/usr/local/bin:/usr/bin:/bin".formatted(DISTRIBUTION, JDK));
     lines.add(
         isRoot()
-            ? "USER=%s LOGNAME=%s exec setpriv --reuid %d --regid %d %s \"$@\""
-                .formatted(
-                    USER,
-                    USER,
-                    USER_ID,
-                    USER_ID,
-                    name.equals(names.getLast()) ? "--groups " + USER_ID : "--clear-groups")
+            ? "USER=%s LOGNAME=%1$s exec setpriv --reuid %d --regid %2$d %s \"$@\""
+                .formatted(userName(name), USER_ID, groups)
             : "exec unshare --map-user=%d --map-group=%d \"$@\""
                 .formatted(caller.getUid(), caller.getGid()));
-    Files.write(script(name), lines);
+    return lines;
   }
 
   /** The paths are relative to the machine's disk, whose own path the last mounts may cover. */
@@ -244,7 +288,7 @@ public final class SeparateMachines implements AutoCloseable {
         commands.add("mount --rbind " + quoted(mount.getValue()) + " " + quoted(target));
       }
     }
-    Path system = systems.get(name);
+    Path system = system(name);
     if (!system.equals(THIS_SYSTEM)) {
       commands.add("mount --bind " + quoted(system.resolve("usr")) + " /usr");
     }
@@ -271,6 +315,9 @@ public final class SeparateMachines implements AutoCloseable {
       // than in /proc/PID/maps, which CRIU rejects.
       commands.add(
           "mount -t overlay -o xino=on,lowerdir=lib:%s overlay %s".formatted(libraries, libraries));
+    }
+    if (hasSession(name) && runtimeDirectory().startsWith(RUNTIME_DIRECTORIES)) {
+      commands.add("mount --bind run/user " + RUNTIME_DIRECTORIES);
     }
     commands.add("mount --bind " + quoted(shmDirectory.resolve(name)) + " /dev/shm");
     return Stream.concat(

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -41,7 +42,7 @@ public final class Testbed implements AutoCloseable {
     OWN_NETWORKS
   }
 
-  private static final Path KEY_DIRECTORY = SeparateMachines.HOME.resolve(".config/mosey");
+  private static final long SNAPSHOT_PROGRAM_BYTES_MAX = 8 << 20;
 
   private final Path distribution;
   private final List<Machine> specs = new ArrayList<>();
@@ -104,7 +105,7 @@ public final class Testbed implements AutoCloseable {
   }
 
   private void applyDifferences(Machine spec) throws IOException {
-    if (!spec.equals(Machine.named(spec.name())) && !(hasMachines() && SystemCommands.isRoot())) {
+    if (spec.needsRoot() && !(hasMachines() && SystemCommands.isRoot())) {
       throw new TestbedException(
           "unequal machines need root and namespaces"
               + (unavailableReason == null ? "" : ": " + unavailableReason));
@@ -132,11 +133,23 @@ public final class Testbed implements AutoCloseable {
   }
 
   /**
-   * Restricts the snapshots of nodes that start later to {@code /etc}. Otherwise each node would
-   * copy this machine's software, which takes minutes and many gigabytes.
+   * Restricts the snapshots of nodes that start later to {@code /etc} and the smaller programs in
+   * {@code /usr/bin}. Otherwise each node would copy all of this machine's software, which takes
+   * minutes and many gigabytes.
    */
   public void useSmallSnapshots() {
-    environment.put("MOSD_SYSTEM_PATHS", "/etc");
+    environment.put("MOSD_SYSTEM_PATHS", "/etc,/usr/bin");
+    try (Stream<Path> programs = Files.list(Path.of("/usr/bin"))) {
+      environment.put(
+          "MOSD_SYSTEM_EXCLUDE",
+          programs
+              .filter(file -> !Files.isSymbolicLink(file))
+              .filter(file -> file.toFile().length() > SNAPSHOT_PROGRAM_BYTES_MAX)
+              .map(Path::toString)
+              .collect(Collectors.joining(",")));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /**
@@ -149,6 +162,14 @@ public final class Testbed implements AutoCloseable {
       command.addAll(List.of("--set", "system=host"));
     }
     return shell(names().getFirst()).run(command.toArray(String[]::new)).lines().toList();
+  }
+
+  /** Waits until every node has run a task with the first node's snapshot. */
+  public void awaitSnapshots() {
+    for (String name : names()) {
+      shell(names().getFirst())
+          .run("mosq", "submit", "--wait", "--on", name, "--files", "local", "--cwd", "/", "true");
+    }
   }
 
   /** Gives a further node its address and ports. Only {@link Option#ONE_MACHINE} allows this. */
@@ -164,6 +185,10 @@ public final class Testbed implements AutoCloseable {
 
   public List<String> names() {
     return specs.stream().map(Machine::name).toList();
+  }
+
+  private Machine spec(String name) {
+    return specs.get(names().indexOf(name));
   }
 
   public Path directory() {
@@ -230,7 +255,7 @@ public final class Testbed implements AutoCloseable {
 
   /** Returns the prefix that runs a command on a machine, in the user's home directory. */
   public List<String> commandPrefix(String name) {
-    return commandPrefix(name, SeparateMachines.HOME);
+    return commandPrefix(name, spec(name).home());
   }
 
   private List<String> commandPrefix(String name, Path workingDirectory) {
@@ -239,7 +264,7 @@ public final class Testbed implements AutoCloseable {
     if (hasMachines()) {
       prefix.addAll(machines.command(name, workingDirectory));
     }
-    Machine spec = specs.get(names().indexOf(name));
+    Machine spec = spec(name);
     if (spec.cores() > 0) {
       prefix.addAll(
           List.of(
@@ -254,7 +279,7 @@ public final class Testbed implements AutoCloseable {
 
   /** Returns a shell in the user's home directory, or on one machine in {@link #directory}. */
   public Shell shell(String name) {
-    return shell(name, hasMachines() ? SeparateMachines.HOME : directory);
+    return shell(name, hasMachines() ? machines.home(name) : directory);
   }
 
   public Shell shell(String name, Path workingDirectory) {
@@ -320,8 +345,8 @@ public final class Testbed implements AutoCloseable {
   }
 
   private void copyKey(String from, String to) throws IOException {
-    Path source = machines.file(from, KEY_DIRECTORY);
-    Path target = machines.file(to, KEY_DIRECTORY);
+    Path source = keyDirectory(from);
+    Path target = keyDirectory(to);
     machines.chownToUser(Files.createDirectories(target.getParent()));
     machines.chownToUser(Files.copy(source, target, StandardCopyOption.COPY_ATTRIBUTES));
     try (Stream<Path> files = Files.list(source)) {
@@ -336,7 +361,7 @@ public final class Testbed implements AutoCloseable {
   /** Returns the real path of the directory with a node's key and token. */
   public Path keyDirectory(String name) {
     return hasMachines()
-        ? machines.file(name, KEY_DIRECTORY)
+        ? machines.file(name, machines.home(name).resolve(".config/mosey"))
         : Path.of(environment.get("MOSEY_KEY_DIR"));
   }
 

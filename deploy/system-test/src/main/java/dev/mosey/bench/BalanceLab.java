@@ -51,6 +51,7 @@ final class BalanceLab implements AutoCloseable {
   void start() throws IOException {
     startFirst();
     testbed.startOthers();
+    testbed.awaitSnapshots();
   }
 
   /** Returns the cores' speeds, relative to the fastest. */

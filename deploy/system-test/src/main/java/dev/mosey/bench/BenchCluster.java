@@ -26,6 +26,7 @@ final class BenchCluster implements AutoCloseable {
   private final List<String> nodeNames;
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private boolean isLiveByDefault;
   final Shell shell;
 
   /** The duration of the start command, which returns when all nodes are ready. */
@@ -48,16 +49,26 @@ final class BenchCluster implements AutoCloseable {
 
   private BenchCluster(Path distribution, int nodeCount, Map<String, String> settings)
       throws IOException {
-
     nodeNames = List.of("alpha", "beta", "gamma", "delta").subList(0, nodeCount);
     testbed = new Testbed(distribution, Machine.named(nodeNames), Testbed.Option.ONE_MACHINE);
     testbed.environment().putAll(settings);
+    testbed.useSmallSnapshots();
     shell = testbed.shell("alpha");
     long startNanos = System.nanoTime();
     testbed.start();
     startupMillis = (System.nanoTime() - startNanos) / 1e6;
     startupCpuMillis =
         daemons().stream().map(daemon -> ProcessUsage.cpuMillis(List.of(daemon))).toList();
+  }
+
+  void useRecommendedTunes() {
+    isLiveByDefault = testbed.setRecommendedTunes().contains("move=live");
+    testbed.awaitSnapshots();
+  }
+
+  /** Returns the value of {@code --move} that makes a job live, or null if the tune does. */
+  String liveMode() {
+    return isLiveByDefault ? null : "live";
   }
 
   /** Returns a temporary directory that is deleted with the cluster. */

@@ -93,7 +93,8 @@ final class FilesBench implements AutoCloseable {
     this.mebibytes = isQuick ? 16 : 1024;
   }
 
-  static void run(Path distribution, boolean isQuick, BenchReport report) throws Exception {
+  static void run(Path distribution, boolean isQuick, boolean keepsDefaults, BenchReport report)
+      throws Exception {
     boolean isSupported =
         new UnixSystem().getUid() == 0
             && Stream.of(NUMPY, SshServer.PROGRAM, Path.of("/usr/bin/sshfs"))
@@ -104,13 +105,14 @@ final class FilesBench implements AutoCloseable {
     }
     for (Duration delay : List.of(Duration.ZERO, Duration.ofMillis(1))) {
       try (FilesBench bench = new FilesBench(distribution, isQuick)) {
-        bench.start(delay);
+        bench.start(delay, keepsDefaults);
         bench.measure(delay.isZero() ? "" : " +1 ms", report);
       }
     }
   }
 
-  private void start(Duration delay) throws IOException, InterruptedException {
+  private void start(Duration delay, boolean keepsDefaults)
+      throws IOException, InterruptedException {
     int sshPort = TestPorts.allocate(1).getFirst();
     List<Integer> ports = new ArrayList<>(List.of(sshPort));
     MACHINES.forEach(name -> ports.addAll(List.of(testbed.port(name), testbed.httpPort(name))));
@@ -123,7 +125,12 @@ final class FilesBench implements AutoCloseable {
               delay));
     }
     testbed.environment().putAll(Map.of("MOSD_HOST", address, "MOSD_BIND_HOST", LOOPBACK));
+    testbed.useSmallSnapshots();
     testbed.start();
+    if (!keepsDefaults) {
+      testbed.setRecommendedTunes();
+      testbed.awaitSnapshots();
+    }
     runOnHome(
         """
         mkdir work; cd work; cp -a %s .; /usr/bin/python3 -m compileall -q numpy

@@ -55,6 +55,7 @@ final class HomeThroughputBench {
         report.add(BenchResult.absent(NAME, "from home: --move live (needs CRIU)"));
       }
       testbed.setRecommendedTunes();
+      testbed.awaitSnapshots();
       measureWarm("from home: recommended tunes", array(shell, "-- true"), /* target= */ null);
     }
     measurePeer("Ray", "ray");

@@ -146,12 +146,12 @@ final class LiveBench {
     return List.of("perl", "-e", PROGRAM, Integer.toString(size.mebibytes));
   }
 
-  /** Measures the start latency that {@code --move live} adds, in alternating runs. */
+  /** Measures the start latency that live migration adds, in alternating runs. */
   private static List<BenchResult> measureStartOverhead(BenchCluster cluster, int pairs) {
     Measurements liveLatencies = new Measurements();
     Measurements plainLatencies = new Measurements();
     for (int pair = -WARMUP_STARTS; pair < pairs; pair++) {
-      StartBench.StartTimes liveStart = StartBench.measureStart(cluster, "live");
+      StartBench.StartTimes liveStart = StartBench.measureStart(cluster, cluster.liveMode());
       StartBench.StartTimes plainStart = StartBench.measureStart(cluster, "never");
       if (pair >= 0) {
         liveLatencies.add(liveStart.startedAt() - liveStart.acceptedAt());
@@ -180,8 +180,11 @@ final class LiveBench {
   }
 
   private static String submit(BenchCluster cluster, Size size) {
-    List<String> command =
-        new ArrayList<>(List.of("mosq", "submit", "--move", "live", "--on", "alpha,beta", "--"));
+    List<String> command = new ArrayList<>(List.of("mosq", "submit", "--on", "alpha,beta"));
+    if (cluster.liveMode() != null) {
+      command.addAll(List.of("--move", cluster.liveMode()));
+    }
+    command.add("--");
     command.addAll(program(size));
     String id = cluster.shell.run(command.toArray(String[]::new)).strip();
     cluster.await(

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -27,7 +28,7 @@ final class StartBench {
     Measurements totalLatencies = new Measurements();
     Measurements baseline = new Measurements();
     for (int i = 0; i < totalRuns; i++) {
-      StartTimes times = measureStart(cluster, "never");
+      StartTimes times = measureStart(cluster, /* moveMode= */ null);
       double spawnedAt = nowMillis();
       double directMillis = Long.parseLong(runDirectly()) / 1e6 - spawnedAt;
       if (i >= warmupRuns) {
@@ -67,10 +68,16 @@ final class StartBench {
   /** The times at which a command was requested, accepted and started, in epoch milliseconds. */
   record StartTimes(double requestedAt, double acceptedAt, double startedAt) {}
 
-  /** Runs one command with the given migration mode and waits for it to finish. */
+  /**
+   * Runs one command with the given migration mode, or null for the default, and waits for it to
+   * finish.
+   */
   static StartTimes measureStart(BenchCluster cluster, String moveMode) {
     double requestedAt = nowMillis();
-    Map<String, Object> request = Map.of("command", COMMAND, "cwd", "/", "move", moveMode);
+    Map<String, Object> request = new HashMap<>(Map.of("command", COMMAND, "cwd", "/"));
+    if (moveMode != null) {
+      request.put("move", moveMode);
+    }
     String id = cluster.post("alpha", "jobs", request).path("id").asText();
     JsonNode[] job = new JsonNode[1];
     cluster.await(

@@ -50,7 +50,7 @@
     <!-- Whether unit test classes run in parallel, and how many at a time. -->
     <test.parallel>false</test.parallel>
     <test.classes>2</test.classes>
-    <!-- The same settings for integration tests, which mostly wait for the nodes that they start. -->
+    <!-- The same settings for integration tests, which mostly wait for the nodes that they start. ClassLimit applies their limit. -->
     <it.parallel>true</it.parallel>
     <it.classes>3</it.classes>
     <!-- Each test runs on its own thread, which is abandoned on timeout, because a read from a process cannot be interrupted. -->
@@ -212,8 +212,9 @@
               <configurationParameters>
                 ${test.parameters}
                 junit.jupiter.execution.parallel.enabled = ${it.parallel}
-                junit.jupiter.execution.parallel.config.fixed.parallelism = ${it.classes}
-                junit.jupiter.execution.parallel.config.fixed.max-pool-size = ${it.classes}
+                junit.jupiter.execution.parallel.config.fixed.parallelism = 128
+                junit.jupiter.execution.parallel.config.fixed.max-pool-size = 128
+                mosey.classes.max = ${it.classes}
               </configurationParameters>
             </properties>
           </configuration>
@@ -482,6 +483,11 @@
       <!-- Exactly the tests that the default omits, except the long ones. -->
       <id>extended</id>
       <properties><test.tags>extended &amp; !long</test.tags><it.tags>!core &amp; !long</it.tags></properties>
+    </profile>
+    <profile>
+      <!-- The default and the extended tests, in one build. -->
+      <id>all</id>
+      <properties><test.tags>!long</test.tags><it.tags>!long</it.tags></properties>
     </profile>
     <profile>
       <!-- A test that is selected by name needs no profile, unless it is long. -->

@@ -1,5 +1,6 @@
 package dev.mosey.node.files.mount;
 
+import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Target;
@@ -99,6 +100,10 @@ final class Inode {
 
   List<Handle> openHandles() {
     return handles == null ? List.of() : handles;
+  }
+
+  boolean isUnsearchableDirectory() {
+    return attributes.isDirectory() && (attributes.access() & Flags.X_OK) == 0;
   }
 
   boolean isRemoved() {

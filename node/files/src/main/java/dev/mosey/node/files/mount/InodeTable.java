@@ -154,17 +154,26 @@ final class InodeTable {
    */
   private void onSearchPermissionChanged(Inode directory) {
     dropNames(directory, inode -> !inode.attributes.isDirectory() && inode.handles == null);
-    boolean isSearchable = (directory.attributes.access() & Flags.X_OK) != 0;
+    boolean isSearchable = !directory.isUnsearchableDirectory();
     directory.listing.entries.forEach(
         (name, inode) -> {
           if (inode.attributes.isDirectory() && inode.lookups > 0) {
             if (isSearchable) {
               renames.onNameFound(inode);
             } else {
+              notifier.invalidateAttributes(inode);
               notifier.invalidate(directory, name);
             }
           }
         });
+  }
+
+  /**
+   * Runs the callback once the kernel must ask for the attributes of the entries that a changed
+   * search permission affects. Their names can be dropped only after {@code chmod} has returned.
+   */
+  void afterAttributeInvalidations(Runnable callback) {
+    notifier.afterOpenFiles(callback);
   }
 
   /** Invalidates a file's cached content. */

@@ -61,8 +61,8 @@ final class Lookups {
     Inode cachedInode = listing.entries.get(name);
 
     IntConsumer sendReply = errno -> replyLookup(request, directory, name, errno);
-    if ((directory.attributes.access() & Flags.X_OK) == 0) {
-      device.reply(request, Errno.EACCES);
+    if (directory.isUnsearchableDirectory()) {
+      sendReply.accept(Errno.EACCES);
     } else if (isCached(request, listing, cachedInode, name)) {
       sendReply.accept(0);
     } else if (listing.isWatched && (listing.isComplete || cachedInode != null)) {
@@ -197,7 +197,7 @@ final class Lookups {
   }
 
   void getAttributes(FuseRequest request, Inode inode) {
-    if (retries.retryIfUnlinked(request, inode)) {
+    if (retries.retryIfUnlinked(request, inode) || retries.retryIfDenied(request, inode)) {
       return;
     }
     whenFresh(
@@ -207,7 +207,7 @@ final class Lookups {
   }
 
   void access(FuseRequest request, Inode inode, int accessMask) {
-    if (retries.retryIfUnlinked(request, inode)) {
+    if (retries.retryIfUnlinked(request, inode) || retries.retryIfDenied(request, inode)) {
       return;
     }
     Runnable sendReply =

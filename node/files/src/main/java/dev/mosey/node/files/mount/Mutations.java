@@ -326,12 +326,21 @@ final class Mutations {
     // Truncation updates the time implicitly, and needs only write permission.
     int validTimes = size >= 0 && (valid & FATTR_MTIME_NOW) != 0 ? 0 : valid;
     fields.put(nanos(validTimes, FATTR_MTIME, FATTR_MTIME_NOW, in.getInt(offset + 60)));
-    changeFile(
-        request,
-        Op.SETATTR,
-        inode,
-        fields,
-        () -> device.replyAttributes(request, inode, inode.attributes));
+    changeFile(request, Op.SETATTR, inode, fields, () -> replyAttributes(request, inode));
+  }
+
+  private void replyAttributes(FuseRequest request, Inode inode) {
+    if (!inode.isUnsearchableDirectory()) {
+      device.replyAttributes(request, inode, inode.attributes);
+      return;
+    }
+    inodes.afterAttributeInvalidations(
+        () -> {
+          if (request.isAnswered) {
+            inodes.invalidateContent(inode);
+          }
+          device.replyAttributes(request, inode, inode.attributes);
+        });
   }
 
   /** Returns the mode after a {@code chown}, which the home does not execute; or -1 to keep it. */

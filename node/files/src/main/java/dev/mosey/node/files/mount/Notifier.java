@@ -63,6 +63,11 @@ final class Notifier {
     }
   }
 
+  /** Drops a directory's attributes without waiting for any directory's lock. */
+  void invalidateAttributes(Inode directory) {
+    openFiles.submit(() -> openFiles.sendInode(directory.number));
+  }
+
   /** Runs a step, which may block, in order with the invalidations of names. */
   void amongNames(Runnable step) {
     names.submit(step);

@@ -207,6 +207,23 @@ final class PathRetries {
     return isOutdated;
   }
 
+  /**
+   * Starts a retry, and returns true, if the kernel may have reached a directory through a cached
+   * name in a parent that the user can no longer search.
+   */
+  boolean retryIfDenied(FuseRequest request, Inode inode) {
+    boolean isDenied =
+        inode.attributes.isDirectory()
+            && !inode.links.isEmpty()
+            && inode.links.getLast().parent().isUnsearchableDirectory()
+            && !request.isRetry
+            && isStatOfPath(request);
+    if (isDenied) {
+      retry(request);
+    }
+    return isDenied;
+  }
+
   /** The kernel does not repeat a call that names its file by a descriptor. */
   private boolean isStatOfPath(FuseRequest request) {
     long[] call = procfs.systemCallAndArguments(request.pid);

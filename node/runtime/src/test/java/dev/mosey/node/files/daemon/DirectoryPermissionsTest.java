@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.testcluster.TestUsers;
 import dev.mosey.node.user.SystemUsers;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,6 +68,45 @@ class DirectoryPermissionsTest {
     assertThat(mount.run("beta", script).lines())
         .hasSize(3)
         .allMatch(line -> line.endsWith("Permission denied"));
+  }
+
+  @Test
+  void ownChmodDeniesCachedNamesAtOnce() throws IOException {
+    Prerequisites.assumeInstalled("python3");
+    mount.runAtHome(
+        "mkdir -p own/{files,directories/{1..40}}; touch own/files/{1..40}; chown -R "
+            + TestUsers.ANN
+            + " own");
+    String script =
+        """
+        cd own; /usr/bin/python3 - <<'E'
+        import os
+        for directory in ["files", "directories"] * 30:
+            paths = [f"{directory}/{i}" for i in range(1, 41)]
+            assert all(map(os.path.exists, paths))
+            os.chmod(directory, 0o600)
+            print(sum(map(os.path.exists, paths)))
+            os.chmod(directory, 0o700)
+        E
+        """;
+    assertThat(mount.run("beta", script).lines()).hasSize(60).containsOnly("0");
+  }
+
+  @Test
+  void treeWalksReportUnsearchableDirectory() throws IOException {
+    String script =
+        """
+        mkdir walked; cd walked
+        for i in $(seq 10); do
+          mkdir -p $i/{a/sub,b}; touch $i/b/file; chmod a-x $i/{a,b}
+          du $i 2>&1 >/dev/null | sort; rm -rf $i/a 2>&1
+        done | sed -E 's,[0-9]+/,,'
+        """;
+    assertThat(mount.run("beta", script).lines().distinct())
+        .containsExactly(
+            "du: cannot access 'a/sub': Permission denied",
+            "du: cannot access 'b/file': Permission denied",
+            "rm: cannot remove 'a/sub': Permission denied");
   }
 
   @Test

@@ -54,7 +54,9 @@ record MigratingJob(Shell shell, String id) {
     if (reply.path("moved").asBoolean()) {
       tally.addMigration();
     } else if (!show().hasNonNull("ended")) {
-      tally.addRefusal(reply.findPath("message").asText());
+      String message = reply.findPath("message").asText();
+      System.out.println("not migrated: " + message);
+      tally.addRefusal(message);
     }
   }
 

@@ -8,6 +8,10 @@ import java.util.stream.Collectors;
 
 /** Counts the jobs of one suite and their migrations. Thread-safe. */
 final class MigrationTally {
+  /** Git's directories have spaces, so a path extends to the words that can follow it. */
+  private static final String PATH =
+      "(?<= )[^\\s/]*/(.*?(?= open\\b| on restore| on this node|, )|[^\\s,;:]*)";
+
   private final Map<String, Integer> refusals = new TreeMap<>();
   private final List<String> failedJobs = new ArrayList<>();
   private int jobs;
@@ -33,7 +37,7 @@ final class MigrationTally {
   synchronized void addRefusal(String message) {
     String reason =
         message
-            .replaceAll("(?<= )/(.*?(?= open\\b|, | \\(deleted\\))|[^\\s,;:]*)", "PATH")
+            .replaceAll(PATH, "PATH")
             .replaceAll("alpha\\.\\d+", "JOB")
             .replaceAll("alpha|beta|gamma", "NODE")
             .replaceAll("\\d+", "N");

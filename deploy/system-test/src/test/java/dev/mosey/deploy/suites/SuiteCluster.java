@@ -155,6 +155,8 @@ final class SuiteCluster implements AutoCloseable {
       if (Files.exists(logs)) {
         Trees.delete(savedLogs());
         copy(logs, Files.createDirectories(savedLogs()));
+        // A failed test can leave paths that are too long for Java to delete.
+        SystemCommands.run("rm", "-rf", testbed.machines().file("alpha", TREE).toString());
       }
     }
   }

@@ -13,6 +13,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <mntent.h>
 #include <stdlib.h>
@@ -130,6 +131,23 @@ static void check_path(const char *path) {
   else if (!contains_any(resolved, &session_files)) host_files_require(path);
 }
 
+/* A pattern stands for its directory, or in /tmp and /dev/shm for the entries that match more than a wildcard. */
+static void check_pattern(char *path, const char *wildcard) {
+  char *slash = memrchr(path, '/', (size_t)(wildcard - path)), *name = slash + 1;
+  *slash = 0;
+  name[strcspn(name, "/")] = 0;
+  if (strcmp(path, TMP_DIR) != 0 && strcmp(path, SHM_DIR) != 0) {
+    if (*path) check_path(path);
+    return;
+  }
+  DIR *entries = name[strspn(name, "*?.")] ? opendir(path) : NULL;
+  for (struct dirent *entry; entries && (entry = readdir(entries));) {
+    char match[PATH_MAX];
+    if (fnmatch(name, entry->d_name, FNM_PERIOD) == 0 && snprintf(match, sizeof match, "%s/%s", path, entry->d_name) < PATH_MAX) check_path(match);
+  }
+  if (entries) closedir(entries);
+}
+
 static void check_candidate(const char *start, const char *end) {
   char path[PATH_MAX];
   size_t size = 0;
@@ -137,6 +155,8 @@ static void check_candidate(const char *start, const char *end) {
   memcpy(path, start, size);
   path[size] = 0;
   check_path(path);
+  const char *wildcard = strpbrk(path, "*?[");
+  if (wildcard && lookups < LOOKUPS_MAX) check_pattern(path, wildcard);
 }
 
 /* "/data/tmp/x" does not name "/tmp/x". free() overwrites the start of a string, and leaves the task directory's suffix. */

@@ -184,6 +184,8 @@ class PlainJobIT {
           split -l1 $CONF $SCRATCH/; ready; wc ${SCRATCH}/* | /var/tmp/shared/a
           ready; cat /dev/shm/index                        | /dev/shm/index
           ready; cat /tmp/inputs/one                       | /tmp/inputs/one
+          ready; cat /tmp/inputs/*                         | /tmp/inputs
+          ready; cat /tmp/inp*/one                         | /tmp/inputs
           exec 5<>/dev/shm/index; ready                    | /dev/shm/index
           ready; : shm_open /index                         | /dev/shm/index
           """)

@@ -50,6 +50,36 @@ class MosrunAsLocalIT {
     assertThat(run(tool, "$run -F <(echo beta) hostname")).isEqualTo("pc-beta\n");
   }
 
+  @Test
+  void warnsOfDescriptorThatProgramDoesNotGet() {
+    assertThat(run(MOSRUN, "$run true <(:) 2>&1")).contains("cannot open /dev/fd/63");
+    assertThat(run(MOSRUN, "$run true /dev/fd/1 2>&1")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {MOSRUN, LIVE, "mosrun -r beta"})
+  void userSignalSparesChildrenOfProgram(String tool) {
+    String script =
+        """
+        $run bash -c 'trap "touch got" USR1
+          { echo ready; until [ -e got ]; do sleep 0.1; done; echo child; } & wait; wait' >out &
+        await 'cat out' ready; kill -USR1 $!; wait $!; cat out
+        """;
+    assertThat(run(tool, script)).isEqualTo("ready\nchild\n");
+  }
+
+  @Test
+  void signalForFrozenProgramCancelsItAndSaysWhy() {
+    String script =
+        """
+        $run -J $name sh -c 'echo ready; exec sleep 600' >out 2>err &
+        await 'cat out' ready; migrate $name freeze >&2
+        await 'mosq show $name -o json' '"state":"frozen"'
+        kill $!; wait $!; echo $?; cat err
+        """;
+    assertThat(run(LIVE, script)).startsWith("143\n").doesNotContain("cannot reach");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {MOSRUN, WITHOUT_SERVER})
   void parallelCallsKeepLinesWhole(String tool) {

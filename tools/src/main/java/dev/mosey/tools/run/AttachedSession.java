@@ -311,13 +311,18 @@ final class AttachedSession {
   }
 
   private void abandon(int signalNumber) {
+    String reason = "cannot reach the host of " + id + " to deliver the signal";
     String outcome = "the job was cancelled";
     try (Client controlClient = copyClient()) {
+      String state = controlClient.execute(Request.get("/jobs/" + id)).json().text(JobKey.STATE);
+      if ("frozen".equals(state)) {
+        reason = id + " is frozen and cannot handle the signal";
+      }
       controlClient.execute(Request.post("/jobs/" + id + "/cancel"));
     } catch (Failure failure) {
       outcome = "run 'mosq cancel " + id + "' to cancel the job";
     }
-    printNote("cannot reach the host of " + id + " to deliver the signal; " + outcome);
+    printNote(reason + "; " + outcome);
     caller.signals().dieBy(signalNumber);
   }
 

@@ -16,6 +16,8 @@ import java.util.regex.Pattern;
 public final class ShellSyntaxCheck {
   private static final Pattern SHELL_METACHARACTERS = Pattern.compile("[|&;<>`\\n]|\\$[({A-Za-z]");
   private static final Pattern ASSIGNMENT = Pattern.compile("[A-Za-z_]\\w*=.*");
+  private static final Pattern EXTRA_DESCRIPTOR =
+      Pattern.compile("([-\\w]+=)?/(dev|proc/self)/fd/([3-9]|\\d{2,})");
   private static final Pattern ENVIRONMENT_COMMAND =
       Pattern.compile("(module|ml|(conda|mamba|micromamba) activate)( |$)");
   private static final Pattern INTERPRETERS =
@@ -42,6 +44,20 @@ public final class ShellSyntaxCheck {
     ShellSyntaxCheck check = new ShellSyntaxCheck(context, directory);
     check.check(command.getFirst(), String.join(" ", command));
     check.checkScript(command);
+    check.checkDescriptors(command);
+  }
+
+  /** The files after {@code ::::} are read at submission. */
+  private void checkDescriptors(List<String> command) {
+    command.stream()
+        .takeWhile(word -> !word.startsWith("::::"))
+        .filter(EXTRA_DESCRIPTOR.asMatchPredicate())
+        .findFirst()
+        .ifPresent(
+            word ->
+                warn(
+                    "the program cannot open " + word + ": it gets only stdin, stdout and stderr",
+                    "use a file, or put <(...) inside the command: bash -c 'diff <(...) <(...)'"));
   }
 
   private void checkScript(List<String> command) {

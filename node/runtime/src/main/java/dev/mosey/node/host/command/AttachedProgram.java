@@ -10,6 +10,7 @@ import dev.mosey.node.stream.Attachment;
 import dev.mosey.protocol.attach.TcpSocket;
 import dev.mosey.protocol.job.Attached;
 import dev.mosey.protocol.job.Pipes;
+import dev.mosey.protocol.job.SignalTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -101,7 +102,9 @@ final class AttachedProgram implements Attachment.Program {
    */
   @Override
   public void signal(int number) {
-    if (hasTerminal) {
+    if (signals.isForProgramOnly(number)) {
+      signals.send(new TaskSignal(number, SignalTarget.BATCH, /* step= */ null));
+    } else if (hasTerminal) {
       workload.signal(number, Scope.GROUP);
     } else {
       signals.send(TaskSignal.toAll(number == SIGTSTP ? SIGSTOP : number));

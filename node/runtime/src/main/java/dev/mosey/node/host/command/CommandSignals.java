@@ -97,6 +97,11 @@ final class CommandSignals {
     held.addAll(0, signals);
   }
 
+  /** Whether a signal that an attached client forwards must spare the program's children. */
+  boolean isForProgramOnly(int number) {
+    return SignalScopes.isForProgramOnly(spec, number);
+  }
+
   /** Sends SIGTERM through the keeper, which records whether it has preceded the exit. */
   void terminate() {
     isTerminating = true;

@@ -5,6 +5,8 @@ import dev.mosey.protocol.job.JobSpec;
 
 /** Chooses the processes that receive a signal for a whole task. */
 final class SignalScopes {
+  private static final int SIGUSR1 = 10;
+  private static final int SIGUSR2 = 12;
   private static final int SIGCONT = 18;
   private static final int SIGSTOP = 19;
 
@@ -14,5 +16,14 @@ final class SignalScopes {
   static Scope of(JobSpec spec, int signal) {
     boolean isJobControl = signal == SIGSTOP || signal == SIGCONT;
     return isJobControl && spec.slurm() != null ? Scope.TREE : Scope.GROUP;
+  }
+
+  /**
+   * A client cannot tell whether its whole process group was signalled. Terminals and {@code
+   * timeout} do that, but these two signals notify one program, and would kill its children.
+   * Slurm's commands keep Slurm's behavior.
+   */
+  static boolean isForProgramOnly(JobSpec spec, int signal) {
+    return spec.slurm() == null && (signal == SIGUSR1 || signal == SIGUSR2);
   }
 }

@@ -152,6 +152,15 @@ static int check_robust_mutexes(pid_t thread) {
   return 0;
 }
 
+/* With these options, tail takes a file whose device number has changed for a new one. */
+static bool follows_name(pid_t tail) {
+  char arguments[4096] = "";
+  read_proc_file(tail, "cmdline", arguments, sizeof arguments - 1);
+  for (const char *word = arguments; *word; word += strlen(word) + 1)
+    if (starts_with(word, "--follow=n") || (word[0] == '-' && word[1] != '-' && strchr(word, 'F'))) return true;
+  return false;
+}
+
 /* These have no directory open, but skip a file whose device number changes between stat and open. */
 static int check_copying(pid_t pid) {
   char name[32];
@@ -159,6 +168,7 @@ static int check_copying(pid_t pid) {
   name[strcspn(name, "\n")] = 0;
   bool copies = strcmp(name, "cp") == 0 || strcmp(name, "mv") == 0 || strcmp(name, "install") == 0;
   if (!obstacle && copies && state_of(pid) != 'Z') obstacle = format("the job is running %s, which could skip a file after a migration", name);
+  if (!obstacle && strcmp(name, "tail") == 0 && follows_name(pid)) obstacle = "the job is running tail -F, which would print its file again after a migration";
   return 0;
 }
 

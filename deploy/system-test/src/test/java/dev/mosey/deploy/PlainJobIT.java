@@ -261,6 +261,15 @@ class PlainJobIT {
     assertThat(job.migrate("beta").finish()).isEqualTo("bus\n/tmp/user/1000\n");
   }
 
+  /** On a mount, tail polls instead of using inotify. */
+  @ParameterizedTest
+  @CsvSource({"-qF, unable", "--follow=name, unable", "-f, kept"})
+  void refusesCheckpointWhileTailFollowsName(String option, String reply) throws IOException {
+    job.start("echo ready >log; tail ---disable-inotify " + option + " log");
+
+    assertThat(job.sendCommand("keep")).startsWith(reply);
+  }
+
   @Test
   void refusesCheckpointWithSystemVObjectOfChildThatHasExited() throws IOException {
     job.start("id=$(ipcmk -M 4096 | tr -dc 0-9); ready; ipcrm -m $id");

@@ -61,6 +61,7 @@ final class SuiteCluster implements AutoCloseable {
       awaitLiveMigrationProbe(node);
     }
     testbed.setRecommendedTunes();
+    testbed.awaitSnapshots();
   }
 
   private void awaitLiveMigrationProbe(String node) throws InterruptedException {

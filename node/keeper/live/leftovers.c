@@ -166,7 +166,7 @@ void leftovers_release(bool keeps_files) {
     if (strcmp(kind, "runtime") == 0) discard_runtime_directory(word, keeps_files);
     if (strcmp(kind, "empty") == 0 && keeps_files) rmdir(word);
     if (strcmp(kind, "note") == 0 && keeps_files) puts(word);
-    if (strcmp(kind, "segment") == 0 && !keeps_files && lstat(word, &segment) == 0 && segment.st_ino == number && !is_segment_in_use(word))
+    if (strcmp(kind, "segment") == 0 && !keeps_files && lstat(word, &segment) == 0 && segment.st_ino == number && !is_file_in_use(word))
       remove_tree(word);
   }
   if (directory && !keeps_files) remove_tree(directory);

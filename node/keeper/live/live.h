@@ -185,7 +185,6 @@ void segments_find(const struct snapshot *snapshot);
 const char *segments_obstacle(const struct snapshot *snapshot);
 /* Adds the segments to the leftovers, once an image has them. */
 void segments_record(void);
-bool is_segment_in_use(const char *path);
 void segments_write_notes(FILE *notes);
 bool segments_read_note(char *words);
 

@@ -136,6 +136,8 @@ static void check_pattern(char *path, const char *wildcard) {
   char *slash = memrchr(path, '/', (size_t)(wildcard - path)), *name = slash + 1;
   *slash = 0;
   name[strcspn(name, "/")] = 0;
+  char *brace = strchr(name, '{');
+  if (brace) brace[0] = '*', brace[1] = 0;
   if (strcmp(path, TMP_DIR) != 0 && strcmp(path, SHM_DIR) != 0) {
     if (*path) check_path(path);
     return;
@@ -155,7 +157,7 @@ static void check_candidate(const char *start, const char *end) {
   memcpy(path, start, size);
   path[size] = 0;
   check_path(path);
-  const char *wildcard = strpbrk(path, "*?[");
+  const char *wildcard = strpbrk(path, "*?[{");
   if (wildcard && lookups < LOOKUPS_MAX) check_pattern(path, wildcard);
 }
 

@@ -8,9 +8,6 @@
 #include "snapshot.h"
 
 #include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -123,22 +120,12 @@ bool segments_read_note(char *words) {
   return starts_with(path, SHM_DIR "/");
 }
 
-/* Linux grants a write lease only if no other process has the file open or mapped. */
-bool is_segment_in_use(const char *path) {
-  int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-  if (fd < 0) return false;
-  fcntl(fd, F_SETSIG, SIGURG); /* If the lease is broken, the default SIGIO would terminate this process. */
-  bool is_in_use = fcntl(fd, F_SETLEASE, F_WRLCK) < 0 && errno == EAGAIN;
-  close(fd);
-  return is_in_use;
-}
-
 const char *segments_prepare(void) {
   struct stat file;
   EACH(segment, saved) {
     if (lstat(segment->path, &file) == 0 && file.st_ino != segment->inode)
       return format("cannot restore the job's shared memory, because another file now has the name %s", segment->path);
-    if (is_segment_in_use(segment->path)) return format("cannot restore the job's shared memory, because another program now uses %s", segment->path);
+    if (is_file_in_use(segment->path)) return format("cannot restore the job's shared memory, because another program now uses %s", segment->path);
   }
   EACH(segment, saved) {
     remove_tree(segment->path);

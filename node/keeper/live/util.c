@@ -2,8 +2,10 @@
 #include "util.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <limits.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -141,3 +143,13 @@ void remove_tree(const char *path) {
 }
 
 bool is_kernel_path(const char *path) { return is_below(path, "/proc") || is_below(path, "/sys"); }
+
+/* Linux grants a write lease only if no other process has the file open or mapped. */
+bool is_file_in_use(const char *path) {
+  int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+  if (fd < 0) return false;
+  fcntl(fd, F_SETSIG, SIGURG); /* If the lease is broken, the default SIGIO would terminate this process. */
+  bool is_in_use = fcntl(fd, F_SETLEASE, F_WRLCK) < 0 && errno == EAGAIN;
+  close(fd);
+  return is_in_use;
+}

@@ -69,6 +69,7 @@ int64_t now_ns(clockid_t clock);
 bool copy_file(const char *from, const char *to);
 /* These delete as much as they can, also in read-only directories. They follow no links and stay on one file system. */
 void remove_tree(const char *path);
+bool is_file_in_use(const char *path);
 void remove_contents(const char *path);
 
 /* Writes a space and then the bytes as one word: spaces, control characters and '%' become %XX. */

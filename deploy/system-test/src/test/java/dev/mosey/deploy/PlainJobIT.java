@@ -186,6 +186,7 @@ class PlainJobIT {
           ready; cat /tmp/inputs/one                       | /tmp/inputs/one
           ready; cat /tmp/inputs/*                         | /tmp/inputs
           ready; cat /tmp/inp*/one                         | /tmp/inputs
+          ready; cat /tmp/inputs/{one,two}                 | /tmp/inputs
           exec 5<>/dev/shm/index; ready                    | /dev/shm/index
           ready; : shm_open /index                         | /dev/shm/index
           """)

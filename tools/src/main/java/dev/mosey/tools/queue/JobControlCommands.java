@@ -36,7 +36,7 @@ final class JobControlCommands {
     MOVE_TO_BOTTOM("retard", UNFINISHED_QUERY + "&state=waiting"),
     CHANGE_PRIORITY("priority", UNFINISHED_QUERY),
     UPDATE("update", UNFINISHED_QUERY),
-    SIGNAL("signal", UNFINISHED_QUERY + "&state=running");
+    SIGNAL("signal", UNFINISHED_QUERY + "&state=starting,running,moving");
 
     private final String route;
 

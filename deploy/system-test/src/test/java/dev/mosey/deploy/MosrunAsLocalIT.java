@@ -53,6 +53,7 @@ class MosrunAsLocalIT {
   @Test
   void warnsOfDescriptorThatProgramDoesNotGet() {
     assertThat(run(MOSRUN, "$run true <(:) 2>&1")).contains("cannot open /dev/fd/63");
+    assertThat(run(MOSRUN, "$run true -f<(:) 2>&1")).contains("cannot open -f/dev/fd/63");
     assertThat(run(MOSRUN, "$run true /dev/fd/1 2>&1")).isEmpty();
   }
 
@@ -77,7 +78,7 @@ class MosrunAsLocalIT {
         await 'mosq show $name -o json' '"state":"frozen"'
         kill $!; wait $!; echo $?; cat err
         """;
-    assertThat(run(LIVE, script)).startsWith("143\n").doesNotContain("cannot reach");
+    assertThat(run(LIVE, script)).startsWith("143\n").contains("is frozen");
   }
 
   @ParameterizedTest

@@ -127,8 +127,11 @@ final class AttachedSession {
   /** True while no frames are read, because this process is writing output or has finished. */
   private volatile boolean isReaderBusy;
 
-  /** The signal that cancelled the job while it was pending, or 0. */
+  /** The signal that cancelled the job while it was pending or out of reach, or 0. */
   private volatile int cancelSignal;
+
+  /** Keeps the exit that a cancellation causes from overtaking the explanation. */
+  private final Object abandonLock = new Object();
 
   /** The last terminating signal that the caller received, or 0. */
   private volatile int receivedSignal;
@@ -311,6 +314,14 @@ final class AttachedSession {
   }
 
   private void abandon(int signalNumber) {
+    synchronized (abandonLock) {
+      cancelSignal = signalNumber;
+      cancelAndExplain();
+    }
+    caller.signals().dieBy(signalNumber);
+  }
+
+  private void cancelAndExplain() {
     String reason = "cannot reach the host of " + id + " to deliver the signal";
     String outcome = "the job was cancelled";
     try (Client controlClient = copyClient()) {
@@ -323,7 +334,6 @@ final class AttachedSession {
       outcome = "run 'mosq cancel " + id + "' to cancel the job";
     }
     printNote(reason + "; " + outcome);
-    caller.signals().dieBy(signalNumber);
   }
 
   private static void pause() {
@@ -564,8 +574,10 @@ final class AttachedSession {
     JsonValue exit = JsonText.parse(json);
     Integer code = exit.has(ExitKey.CODE) ? (int) exit.number(ExitKey.CODE) : null;
     Integer signal = exit.has(ExitKey.SIGNAL) ? (int) exit.number(ExitKey.SIGNAL) : null;
-    if (code == null && signal == null && cancelSignal != 0) {
-      signal = cancelSignal;
+    synchronized (abandonLock) {
+      if (code == null && signal == null && cancelSignal != 0) {
+        signal = cancelSignal;
+      }
     }
     if (code != null && code == 0 && (hasWriteError(caller.out()) || hasWriteError(caller.err()))) {
       code = Failure.OWN; // Main prints the error once, even if several programs share stdout.

@@ -17,7 +17,7 @@ public final class ShellSyntaxCheck {
   private static final Pattern SHELL_METACHARACTERS = Pattern.compile("[|&;<>`\\n]|\\$[({A-Za-z]");
   private static final Pattern ASSIGNMENT = Pattern.compile("[A-Za-z_]\\w*=.*");
   private static final Pattern EXTRA_DESCRIPTOR =
-      Pattern.compile("([-\\w]+=)?/(dev|proc/self)/fd/([3-9]|\\d{2,})");
+      Pattern.compile("([-\\w]+=|-\\w+)?/(dev|proc/self)/fd/([3-9]|\\d{2,})");
   private static final Pattern ENVIRONMENT_COMMAND =
       Pattern.compile("(module|ml|(conda|mamba|micromamba) activate)( |$)");
   private static final Pattern INTERPRETERS =

@@ -360,7 +360,9 @@ class HomeFilesIT {
                   .ok()
                   .line())
           .isEqualTo("pc-beta");
-      for (String listing : List.of("mosq", "mosq ls", "mosps")) {
+      // The summary covers only the caller's jobs, and gamma's user has another name.
+      assertThat(mosey.runOn("beta", "mosq").out()).containsPattern(id + " .*blocked");
+      for (String listing : List.of("mosq ls", "mosps")) {
         assertThat(mosey.runOn("gamma", listing).out()).containsPattern(id + " .*blocked");
       }
     } finally {

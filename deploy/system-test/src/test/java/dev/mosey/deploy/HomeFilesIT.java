@@ -360,9 +360,9 @@ class HomeFilesIT {
                   .ok()
                   .line())
           .isEqualTo("pc-beta");
-      // The summary covers only the caller's jobs, and gamma's user has another name.
+      // By default, mosq and mosps show only the caller's jobs, and gamma's user has another name.
       assertThat(mosey.runOn("beta", "mosq").out()).containsPattern(id + " .*blocked");
-      for (String listing : List.of("mosq ls", "mosps")) {
+      for (String listing : List.of("mosq ls", "mosps -a")) {
         assertThat(mosey.runOn("gamma", listing).out()).containsPattern(id + " .*blocked");
       }
     } finally {

@@ -118,12 +118,7 @@ class HomeSystemIT {
   @Test
   void warnsOfSshOnlyIfTheJobMayLackTheKeys() {
     run("mkdir .ssh; echo 'exit; rsync result server:' >upload");
-    // A submission does not wait long for its warnings, so a busy node may omit one.
-    assertThat(
-            run(
-                "for i in 1 2 3 4 5; do mosq submit --wait sh upload 2>&1 | grep rsync && break;"
-                    + " done"))
-        .contains("--files ~/.ssh");
+    assertThat(run("mosq submit --wait sh upload 2>&1")).contains("rsync", "--files ~/.ssh");
     assertThat(run("mosq submit --wait --files ~/.ssh sh upload 2>&1")).doesNotContain("rsync");
     assertThat(run("mosrun -r alpha sh upload 2>&1")).isEmpty();
   }

@@ -29,13 +29,13 @@ final class PathRetries {
           : Set.of(2, 85, 257, 437, 4, 6, 262, 332, 21, 269, 439, 59, 80);
 
   /**
-   * The variants of open, truncate, chmod, utime and the calls for extended attributes, which send
-   * a request after their lookup.
+   * The variants of truncate, chmod, utime, readlink and the calls for extended attributes. Like
+   * the {@link #RETRIED_CALLS}, they can send a request after their lookup.
    */
   private static final Set<Integer> FILE_CALLS =
       Flags.IS_ARM
-          ? Set.of(56, 437, 45, 53, 88, 5, 6, 8, 9, 11, 12, 14, 15)
-          : Set.of(2, 85, 257, 437, 76, 90, 268, 280, 188, 189, 191, 192, 194, 195, 197, 198);
+          ? Set.of(45, 53, 88, 78, 5, 6, 8, 9, 11, 12, 14, 15)
+          : Set.of(76, 90, 268, 280, 89, 267, 188, 189, 191, 192, 194, 195, 197, 198);
 
   private static final class ThreadState {
     /** No current lookup of the thread uses a name that was outdated in this generation. */
@@ -149,8 +149,10 @@ final class PathRetries {
     if (thread == null || thread.missingEntry == null || request.isRetry) {
       return;
     }
-    request.isRetry =
-        repeatsMiss(thread, directory, name) && FILE_CALLS.contains(procfs.systemCall(request.pid));
+    if (repeatsMiss(thread, directory, name)) {
+      int call = procfs.systemCall(request.pid);
+      request.isRetry = RETRIED_CALLS.contains(call) || FILE_CALLS.contains(call);
+    }
     thread.isRetrying = request.isRetry;
     thread.missingEntry = null;
   }

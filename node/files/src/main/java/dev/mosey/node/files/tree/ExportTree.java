@@ -208,7 +208,7 @@ public final class ExportTree {
 
   /** Returns the current path of an open file. */
   public String pathOf(Descriptor file) {
-    return readLink(Flags.AT_FDCWD, procPath(file.number()));
+    return linkTarget(readLink(Flags.AT_FDCWD, procPath(file.number())));
   }
 
   /** Returns whether the host may see or create this entry of a directory. */
@@ -247,7 +247,10 @@ public final class ExportTree {
     return statx(directory, entry) < 0 ? null : decodeStatx(directory, entry);
   }
 
-  /** Returns the attributes that the last {@code statx} has found, or null for a hidden file. */
+  /**
+   * Returns the attributes that the last {@code statx} has found, or null if the file is hidden or
+   * has been removed since.
+   */
   private Attributes decodeStatx(int directory, String entry) {
     ByteBuffer stat = result.bytes();
     long salt = device() == mainDevice ? 0 : (device() * 0x9e3779b97f4a7c15L) & (0x7fffL << 48);
@@ -267,17 +270,26 @@ public final class ExportTree {
     int mode = Short.toUnsignedInt(stat.getShort(28));
     boolean isLink = (mode & Flags.S_IFMT) == Flags.S_IFLNK;
     boolean isOwner = stat.getInt(20) == user && user != 0;
+    int access =
+        mountPoint != null ? 7 : isOwner || isLink ? (mode >> 6) & 7 : access(directory, entry);
+    long targetLength = isLink ? readLink(directory, entry) : 0;
+    if (access == -Errno.ENOENT || targetLength == -Errno.ENOENT) {
+      return null;
+    }
+    if (targetLength == -Errno.EINVAL) {
+      return find(directory, entry); // A file of another type has replaced the link.
+    }
     return new Attributes(
         id,
         mode,
-        mountPoint != null ? 7 : isOwner || isLink ? (mode >> 6) & 7 : access(directory, entry),
+        access,
         /* links= */ stat.getInt(16),
         /* size= */ stat.getLong(40),
         /* blocks= */ stat.getLong(48),
         /* accessedNanos= */ nanos(64),
         /* modifiedNanos= */ nanos(112),
         /* changedNanos= */ nanos(96),
-        isLink ? readLink(directory, entry) : "");
+        linkTarget(targetLength));
   }
 
   /** Returns 0 or the negated error number. */
@@ -307,18 +319,27 @@ public final class ExportTree {
 
   /**
    * Access to other users' files depends on groups and ACLs, which only the home's kernel knows.
+   * Returns {@code -ENOENT} if the entry no longer exists.
    */
   private int access(int directory, String entry) {
     long path = name(entry.isEmpty() ? procPath(directory) : entry);
     int granted = 0;
     for (int permission = Flags.X_OK; permission <= Flags.R_OK; permission <<= 1) {
-      granted |= Libc.FACCESSAT.tryCall(directory, path, permission, 0) == 0 ? permission : 0;
+      long status = Libc.FACCESSAT.tryCall(directory, path, permission, 0);
+      if (status == -Errno.ENOENT && !entry.isEmpty()) {
+        return -Errno.ENOENT;
+      }
+      granted |= status == 0 ? permission : 0;
     }
     return granted;
   }
 
-  private String readLink(int directory, String entry) {
-    long length = Libc.READLINKAT.tryCall(directory, name(entry), otherName.address(), PATH_BYTES);
+  /** Returns the length to pass to {@link #linkTarget}, or the negated error number. */
+  private long readLink(int directory, String entry) {
+    return Libc.READLINKAT.tryCall(directory, name(entry), otherName.address(), PATH_BYTES);
+  }
+
+  private String linkTarget(long length) {
     return new String(otherName.copy(0, (int) Math.max(0, length)), StandardCharsets.ISO_8859_1);
   }
 }

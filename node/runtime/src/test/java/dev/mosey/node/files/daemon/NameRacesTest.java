@@ -21,9 +21,12 @@ class NameRacesTest {
   private static final String RACER =
       """
       exec python3 -uc '
-      import os, random
+      import ctypes, os, random
       from errno import *
       def touch(name, flags=os.O_CREAT | os.O_RDWR): os.close(os.open(name, flags))
+      libc = ctypes.CDLL(None, use_errno=True)
+      def access(name):
+          if libc.access(name.encode(), os.R_OK): raise OSError(ctypes.get_errno(), "access")
       print("ready"); me = input(); print("started"); random.seed(me); errors = set()
       operations = [line.rsplit(maxsplit=1) for line in \"""%s\""".split(";")]
       f = "%s"
@@ -65,6 +68,7 @@ class NameRacesTest {
         "os.truncate(f, random.randrange(99999)) ENOENT; touch(f) none; touch(f, 0) ENOENT",
         "os.mkdir(f) EEXIST; os.rmdir(f) ENOENT; os.stat(f) ENOENT",
         "os.symlink(me, f) EEXIST; os.readlink(f) ENOENT; os.unlink(f) ENOENT",
+        "touch(f) none; access(f) ENOENT; os.unlink(f) ENOENT",
         "touch(me), os.link(me, f) EEXIST; os.unlink(f) ENOENT"
       })
   void racingMachinesSeeOnlyLocalErrors(String operations) throws IOException {

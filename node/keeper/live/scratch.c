@@ -131,13 +131,20 @@ static void check_path(const char *path) {
   else if (!contains_any(resolved, &session_files)) host_files_require(path);
 }
 
+/* Matches the shell's "{a,b}" and "{1..9}". */
+static bool is_brace_expansion(const char *brace) {
+  size_t size = strcspn(brace, "}");
+  return memchr(brace, ',', size) || memmem(brace, size, "..", 2);
+}
+
 /* A pattern stands for its directory, or in /tmp and /dev/shm for the entries that match more than a wildcard. */
 static void check_pattern(char *path, const char *wildcard) {
   char *slash = memrchr(path, '/', (size_t)(wildcard - path)), *name = slash + 1;
   *slash = 0;
   name[strcspn(name, "/")] = 0;
+  /* Other braces are placeholders, as in "/tmp/part{task}", which would also match the files of other jobs. */
   char *brace = strchr(name, '{');
-  if (brace) brace[0] = '*', brace[1] = 0;
+  if (brace && is_brace_expansion(brace)) brace[0] = '*', brace[1] = 0;
   if (strcmp(path, TMP_DIR) != 0 && strcmp(path, SHM_DIR) != 0) {
     if (*path) check_path(path);
     return;

@@ -187,6 +187,7 @@ class PlainJobIT {
           ready; cat /tmp/inputs/*                         | /tmp/inputs
           ready; cat /tmp/inp*/one                         | /tmp/inputs
           ready; cat /tmp/inputs/{one,two}                 | /tmp/inputs
+          ready; cat /tmp/in{puts,dex}/one                 | /tmp/inputs
           exec 5<>/dev/shm/index; ready                    | /dev/shm/index
           ready; : shm_open /index                         | /dev/shm/index
           """)
@@ -252,7 +253,7 @@ class PlainJobIT {
             """
             cp $XDG_RUNTIME_DIR/bus $XDG_RUNTIME_DIR/own; (py 'ready()')
             cat $XDG_RUNTIME_DIR/own; mkdir $XDG_RUNTIME_DIR/dconf; dirname $(mktemp)
-            : ./data $HOME/data $TMPDIR/scratch.$$
+            : ./data $HOME/data $TMPDIR/scratch.$$ '/tmp/scratch.{task}'
             """);
     on(
         "alpha",

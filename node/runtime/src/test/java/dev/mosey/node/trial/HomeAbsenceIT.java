@@ -53,6 +53,8 @@ final class HomeAbsenceIT {
     home = cluster.node("alpha");
     jobs = home.jobs();
     jobs.tune("policy", "static");
+    // On a busy machine, the first task of new daemons can take longer to start than these leases.
+    jobs.awaitFinished(jobs.submit(log.countingJob(1, 0.1).move("never").on("beta")));
     jobs.tune("lease.never", "3");
     jobs.tune("lease.restart", "5");
   }

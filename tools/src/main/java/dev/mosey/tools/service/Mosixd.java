@@ -29,6 +29,12 @@ public final class Mosixd {
           .many();
   static final Option SLOTS =
       Option.value("--slots", "N", "Run at most N tasks at once (default: one per core).");
+  static final Option DATA =
+      Option.value(
+              "--data",
+              "DIR",
+              "Keep the node's data in this local directory, e.g. if your home is on NFS.")
+          .of(Values.DIRECTORY);
   static final Option TIMEOUT =
       Option.value(
           "--patience, --timeout",
@@ -78,7 +84,7 @@ public final class Mosixd {
                             + " new node.")
                     .operands(
                         Operand.any("OPTION", Values.ANY, "An option to pass to mosd, after --."))
-                    .options(FRESH, NAME, HOST, SEED, SLOTS, TIMEOUT)
+                    .options(FRESH, NAME, HOST, SEED, SLOTS, DATA, TIMEOUT)
                     .examples(name + " start", name + " start --seed 10.0.0.5:17355")
                     .does(context -> ServiceCommands.startWithRole(context, role))))
         .examples(name + " start", "mosixd status");
@@ -106,7 +112,7 @@ public final class Mosixd {
                             Values.NODE,
                             "One of your nodes on this machine (default: all). Options for mosd may"
                                 + " follow after --."))
-                    .options(LOCAL, FRESH, NAME, HOST, SEED, SLOTS, TIMEOUT)
+                    .options(LOCAL, FRESH, NAME, HOST, SEED, SLOTS, DATA, TIMEOUT)
                     .examples(
                         "mosixd start",
                         "mosixd start --local 3",

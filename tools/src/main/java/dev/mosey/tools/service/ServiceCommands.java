@@ -12,6 +12,7 @@ import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -91,9 +92,13 @@ final class ServiceCommands {
     long deadlineNanos = System.nanoTime() + (long) (timeoutSeconds(STOP_TIMEOUT_SECONDS) * 1e9);
     names.forEach(name -> daemons.awaitPredecessor(name, deadlineNanos));
     boolean isFresh = context.arguments().has(Mosixd.FRESH);
-    if (isFresh && defaults().dataDirectory() != null) {
+    boolean namesDirectory = context.arguments().has(Mosixd.DATA);
+    if (isFresh && (namesDirectory || defaults().dataDirectory() != null)) {
       throw Failure.refused(
-          "--fresh does not delete the configured data directory " + defaults().dataDirectory(),
+          "--fresh does not delete the configured data directory "
+              + (namesDirectory
+                  ? context.arguments().text(Mosixd.DATA)
+                  : defaults().dataDirectory()),
           "delete the directory manually, then start without --fresh");
     }
     for (String name : isFresh ? names : List.<String>of()) {
@@ -170,6 +175,10 @@ final class ServiceCommands {
     arguments.addAll(impliedArguments);
     if (context.arguments().has(Mosixd.SLOTS)) {
       arguments.addAll(List.of("--slots", context.arguments().text(Mosixd.SLOTS)));
+    }
+    if (context.arguments().has(Mosixd.DATA)) {
+      Path directory = context.caller().resolveFile(context.arguments().text(Mosixd.DATA));
+      arguments.addAll(List.of("--data", directory.toString()));
     }
     return arguments;
   }

@@ -32,7 +32,13 @@ final class SystemServiceCommands {
     boolean describesNode =
         context.arguments().operands().stream().anyMatch(operand -> operand.startsWith("-"))
             || Stream.of(
-                    Mosixd.LOCAL, Mosixd.FRESH, Mosixd.NAME, Mosixd.HOST, Mosixd.SEED, Mosixd.SLOTS)
+                    Mosixd.LOCAL,
+                    Mosixd.FRESH,
+                    Mosixd.NAME,
+                    Mosixd.HOST,
+                    Mosixd.SEED,
+                    Mosixd.SLOTS,
+                    Mosixd.DATA)
                 .anyMatch(context.arguments()::has);
     if (describesNode
         && !context.arguments().has(Common.KEY_DIR)

@@ -393,6 +393,19 @@ class MosixdTest {
   }
 
   @Test
+  void takesTheDataDirectoryThatTheDaemonAsksFor() throws IOException {
+    assertThat(cli.run("mosixd start --name alpha --data /scratch/ann").status()).isZero();
+    cli.run("mosixd stop");
+    cli.run("mosixd start");
+    assertThat(daemonInvocations())
+        .hasSize(2)
+        .allMatch(line -> line.contains("--data /scratch/ann"));
+    cli.run("mosixd stop");
+    assertThat(cli.run("mosixd start --fresh --data /scratch/ann").err())
+        .contains("--fresh does not delete", "/scratch/ann");
+  }
+
+  @Test
   void restoresBackupOnlyOnFirstStart() throws IOException {
     cli.run("mosixd start --name alpha -- --label fast --restore-from /backup");
     cli.run("mosixd stop");

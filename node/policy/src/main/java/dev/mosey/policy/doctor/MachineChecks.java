@@ -84,7 +84,10 @@ final class MachineChecks {
       ExportRules.MountCapability needed = home.facts().mounts();
       String obstacle =
           ExportRules.obstacle(
-              exportsFrom(needed.platform()), mounts, needed.protocol(), /* isPartner= */ false);
+              exportsFrom(needed.neededPlatform()),
+              mounts,
+              needed.protocol(),
+              /* isPartner= */ false);
       if (obstacle != null && home.features().roles().contains("home")) {
         homesByObstacle.computeIfAbsent(obstacle, _ -> new ArrayList<>()).add(home.name());
       }

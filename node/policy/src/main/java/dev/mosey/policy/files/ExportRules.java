@@ -24,8 +24,22 @@ public final class ExportRules {
    *
    * @param protocol the version of its file protocol
    * @param obstacle why it cannot mount anything, with the fix if one is known; or null
+   * @param acceptsAnyGlibc whether the hosts that mount this node's files may have an older glibc
    */
-  public record MountCapability(int protocol, Exports.Platform platform, String obstacle) {}
+  public record MountCapability(
+      int protocol, Exports.Platform platform, String obstacle, boolean acceptsAnyGlibc) {
+    /** Creates the report of a node that checks its hosts' glibc. */
+    public MountCapability(int protocol, Exports.Platform platform, String obstacle) {
+      this(protocol, platform, obstacle, /* acceptsAnyGlibc= */ false);
+    }
+
+    /** Returns what a host needs in order to mount this node's files. */
+    public Exports.Platform neededPlatform() {
+      return acceptsAnyGlibc
+          ? new Exports.Platform(platform.architecture(), /* glibc= */ null)
+          : platform;
+    }
+  }
 
   private ExportRules() {}
 

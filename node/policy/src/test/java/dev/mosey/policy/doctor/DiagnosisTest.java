@@ -45,6 +45,8 @@ class DiagnosisTest {
     Map<String, PathState> paths = Map.of();
     String noexec;
     String architecture = "amd64";
+    String glibc = "2.36";
+    boolean acceptsAnyGlibc;
     String mountObstacle;
     NodeFacts.SystemDefaults system = new NodeFacts.SystemDefaults(false, false, false);
     NodeFacts.Gpus gpus = new NodeFacts.Gpus(0, Map.of(), List.of());
@@ -71,7 +73,7 @@ class DiagnosisTest {
               noexec,
               false,
               new ExportRules.MountCapability(
-                  1, new Exports.Platform(architecture, "2.36"), mountObstacle),
+                  1, new Exports.Platform(architecture, glibc), mountObstacle, acceptsAnyGlibc),
               gpus,
               new NodeFacts.Sleep(inhibitor, false),
               Map.of(),
@@ -169,6 +171,15 @@ class DiagnosisTest {
     alpha.paths = Map.of("/data", PathState.MOUNTED);
     beta.paths = Map.of("/data", PathState.LOCAL);
     assertFindings("ERROR USERS [alpha]", "WARNING CRIU [alpha]");
+  }
+
+  @Test
+  void olderGlibcMattersOnlyIfTheHomeChecksIt() {
+    alpha.glibc = "2.41";
+    beta.acceptsAnyGlibc = true;
+    assertFindings("WARNING FUSE [beta, gamma]");
+    alpha.acceptsAnyGlibc = true;
+    assertFindings();
   }
 
   @Test

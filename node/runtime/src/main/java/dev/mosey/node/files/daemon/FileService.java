@@ -15,6 +15,7 @@ import java.util.concurrent.Executor;
 public final class FileService implements AutoCloseable {
   private final HelperSocket socket;
   private final MountProbe probe;
+  private final boolean acceptsAnyGlibc;
   private final ExportPlanner planner;
   private final HomeExports exports;
   private final HostMounts mounts;
@@ -35,6 +36,7 @@ public final class FileService implements AutoCloseable {
       Executor blockingExecutor) {
     boolean isShared = users != Users.SINGLE_USER;
     socket = new HelperSocket(directory, isShared, this::serve);
+    acceptsAnyGlibc = !settings.checkGlibc();
     probe = new MountProbe(settings.mount(), isShared);
     planner = new ExportPlanner(users, settings, daemonDirectories, probe);
     exports =
@@ -63,7 +65,9 @@ public final class FileService implements AutoCloseable {
 
   /** Returns whether this node can mount the files of other nodes; may block briefly. */
   public ExportRules.MountCapability mountCapability() {
-    return probe.capability();
+    ExportRules.MountCapability probed = probe.capability();
+    return new ExportRules.MountCapability(
+        probed.protocol(), probed.platform(), probed.obstacle(), acceptsAnyGlibc);
   }
 
   /** Returns why tasks cannot run in the snapshots below a directory, or null; blocks. */

@@ -294,7 +294,8 @@ final class GuestMigrations {
       if (existing != null) {
         table.remove(existing);
       }
-      long expiresAtMillis = transition.now.bootMillis() + table.settings.reservationMillis();
+      long expiresAtMillis =
+          transition.now.bootMillis() + table.settings.reservationMillis(offer.spec());
       table.put(IncomingMigration.reserved(offer, input.source(), expiresAtMillis));
       transition.markChanged();
     }

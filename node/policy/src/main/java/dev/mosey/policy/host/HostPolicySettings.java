@@ -1,6 +1,7 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
 
 /**
  * The limits and timeouts of a host.
@@ -59,6 +60,14 @@ public record HostPolicySettings(
   /** Returns how long after the checkpoint the target may take to fetch this image. */
   long transferTimeoutMillis(Image image) {
     return transferTimeoutMillis + transferMillis(image);
+  }
+
+  /**
+   * Returns how long the target reserves capacity after an offer. The checkpoint may take the job's
+   * grace period.
+   */
+  long reservationMillis(JobSpec spec) {
+    return Math.max(reservationMillis, spec.graceMillis() + transferTimeoutMillis);
   }
 
   /** Returns how long the target reserves capacity after it is asked to fetch this image. */

@@ -38,6 +38,7 @@ public final class JobFixtures {
   private long checkpointMillis;
   private Resources resources = Resources.of(1, 0);
 
+  private long graceMillis = 1_000;
   private long timeLimitMillis;
   private Attached attached;
   private String stdoutFile;
@@ -152,6 +153,11 @@ public final class JobFixtures {
     return this;
   }
 
+  public JobFixtures graceMillis(long value) {
+    graceMillis = value;
+    return this;
+  }
+
   public JobSpec spec() {
     return new JobSpec(
         kind,
@@ -168,7 +174,7 @@ public final class JobFixtures {
         stdoutFile,
         null,
         timeLimitMillis,
-        1_000,
+        graceMillis,
         10_000,
         retries,
         moveMode,

@@ -11,6 +11,7 @@ import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.Offer;
 import dev.mosey.protocol.wire.TakeImage;
@@ -27,6 +28,19 @@ class LargeImageTest {
 
   private void handle(HostInput input, long millis) {
     target.handle(input, new ClockReading(millis + 1_000_000_000, millis + 1_000_000));
+  }
+
+  @Test
+  void reservationLastsForACheckpointThatTakesTheWholeGracePeriod() {
+    Capacity capacity = new Capacity(Resources.of(2, 0), 2);
+    handle(new HostInput.CapacityChanged(capacity, HostInput.Mode.OPEN), 0);
+    JobSpec spec = JobFixtures.job().graceMillis(600_000).spec();
+    handle(new HostInput.OfferReceived(GAMMA.node(), new Offer(ID, 1, 1, spec, 0), null), 0);
+
+    handle(new HostInput.Tick(), 610_000);
+    assertThat(target.incomingMigrations()).hasSize(1);
+    handle(new HostInput.Tick(), 700_000);
+    assertThat(target.incomingMigrations()).isEmpty();
   }
 
   /**

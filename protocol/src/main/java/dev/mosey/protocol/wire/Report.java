@@ -271,6 +271,8 @@ public record Report(
      * @param predictedGainSeconds the time that the balancer expects to save; 0 for a manual
      *     migration
      * @param pausedAtMillis the time of the safe point, in epoch milliseconds
+     * @param pausedMillis how long the task had been paused when it asked. Unlike the time of the
+     *     safe point, it means the same on every clock. Null from older versions
      */
     record AsksToMove(
         int move,
@@ -279,8 +281,29 @@ public record Report(
         OutputEnds ends,
         String reason,
         double predictedGainSeconds,
-        long pausedAtMillis)
-        implements GuestState {}
+        long pausedAtMillis,
+        @JsonInclude(JsonInclude.Include.NON_NULL) Long pausedMillis)
+        implements GuestState {
+      /** Creates the request of an older version. */
+      public AsksToMove(
+          int move,
+          HostId target,
+          Image image,
+          OutputEnds ends,
+          String reason,
+          double predictedGainSeconds,
+          long pausedAtMillis) {
+        this(
+            move,
+            target,
+            image,
+            ends,
+            reason,
+            predictedGainSeconds,
+            pausedAtMillis,
+            /* pausedMillis= */ null);
+      }
+    }
 
     /**
      * The workload is gone and this attempt will never run here again, for example after a

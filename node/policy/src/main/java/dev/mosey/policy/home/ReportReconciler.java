@@ -217,9 +217,16 @@ final class ReportReconciler {
             moveRequest.image(),
             moveRequest.reason(),
             moveRequest.predictedGainSeconds(),
-            moveRequest.pausedAtMillis(),
+            pausedAtMillis(moveRequest),
             now.epochMillis(),
             links.witnessesFor(books.job(task.job()).spec(), moveRequest.target().node())));
+  }
+
+  /** Translates the start of a pause to this node's clock, which the event's other time is on. */
+  private long pausedAtMillis(GuestState.AsksToMove request) {
+    return request.pausedAtMillis() == 0 || request.pausedMillis() == null
+        ? request.pausedAtMillis()
+        : now.epochMillis() - request.pausedMillis();
   }
 
   private String migrationObstacle(TaskState taskState, HostId target) {

@@ -222,6 +222,7 @@ public record Guest(
    * @param until when the migration is aborted unless its commit has been requested, in boot-time
    *     milliseconds
    * @param pausedAtMillis when the workload paused, in epoch milliseconds, or 0
+   * @param pausedMillis how long it had been paused when the commit was requested; null before that
    */
   public record Move(
       int number,
@@ -230,13 +231,28 @@ public record Guest(
       String reason,
       double gainSeconds,
       long until,
-      long pausedAtMillis) {
+      long pausedAtMillis,
+      Long pausedMillis) {
     Move withTarget(HostId host, long deadlineMillis) {
-      return new Move(number, node, host, reason, gainSeconds, deadlineMillis, pausedAtMillis);
+      return new Move(
+          number, node, host, reason, gainSeconds, deadlineMillis, pausedAtMillis, pausedMillis);
     }
 
     Move withPauseTime(long epochMillis, long deadlineMillis) {
-      return new Move(number, node, target, reason, gainSeconds, deadlineMillis, epochMillis);
+      return new Move(
+          number, node, target, reason, gainSeconds, deadlineMillis, epochMillis, pausedMillis);
+    }
+
+    Move withCommitRequest(long epochMillis, long deadlineMillis) {
+      return new Move(
+          number,
+          node,
+          target,
+          reason,
+          gainSeconds,
+          deadlineMillis,
+          pausedAtMillis,
+          Math.max(0, epochMillis - pausedAtMillis));
     }
   }
 }

@@ -52,7 +52,8 @@ final class GuestMigrations {
                     ? HostPolicySettings.preCopyMillis(guest.rssBytes())
                     : 0)
                 + table.settings.offerTimeoutMillis(),
-            /* pausedAtMillis= */ 0));
+            /* pausedAtMillis= */ 0,
+            /* pausedMillis= */ null));
     table.put(builder.build());
     transition.markChanged();
     if (needsPreCopyCheckpoint(guest)) {
@@ -230,7 +231,7 @@ final class GuestMigrations {
         table.rules.sourceAwaitsCommit()
             ? Long.MAX_VALUE
             : transition.now.bootMillis() + table.settings.transferTimeoutMillis();
-    builder.move(guest.move().withPauseTime(guest.move().pausedAtMillis(), deadlineMillis));
+    builder.move(guest.move().withCommitRequest(transition.now.epochMillis(), deadlineMillis));
     if (!transition.put(builder).isRequestingCommit()) {
       Reason reason = InterruptionReasons.migrated(guest.move().node());
       transition.addEffect(new HostEffect.KillWorkload(guest.id(), guest.incarnation(), reason));

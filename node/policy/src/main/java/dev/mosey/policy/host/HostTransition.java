@@ -353,7 +353,8 @@ final class HostTransition {
               guest.ends(),
               guest.move().reason(),
               guest.move().gainSeconds(),
-              guest.move().pausedAtMillis());
+              guest.move().pausedAtMillis(),
+              guest.move().pausedMillis());
       case LEFT ->
           new GuestState.Left(
               guest.image(),

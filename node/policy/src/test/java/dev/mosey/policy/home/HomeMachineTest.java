@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.books.BooksLimits;
 import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.MoveRecord;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.HomeEffect;
@@ -31,6 +32,7 @@ import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
+import dev.mosey.protocol.wire.Report.OutputEnds;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.Map;
 import java.util.Set;
@@ -333,6 +335,27 @@ class HomeMachineTest {
     home.run(new BooksCommand.ImageStored(id(jobNumber), 1, JobFixtures.image(1, HOME)));
     home.report(BETA, guest(jobNumber, 1, leftHost(image)));
     assertThat(home.orders(BETA)).containsExactly(new Order.Drop(id(jobNumber), 1));
+  }
+
+  @Test
+  void pauseOfMigrationDoesNotDependOnTheSourcesClock() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    Image image = JobFixtures.image(1, BETA.node());
+    home.place(jobNumber, BETA, 0);
+    GuestState request =
+        new GuestState.AsksToMove(
+            1,
+            GAMMA,
+            image,
+            OutputEnds.NONE,
+            "hand",
+            0,
+            /* pausedAtMillis= */ 5,
+            /* pausedMillis= */ 250L);
+    home.report(BETA, guest(jobNumber, 1, request));
+
+    MoveRecord move = home.task(jobNumber, 0).moves().getFirst();
+    assertThat(move.atMillis() - move.pausedAtMillis()).isEqualTo(250);
   }
 
   @Test

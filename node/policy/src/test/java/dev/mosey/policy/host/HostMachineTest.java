@@ -325,7 +325,9 @@ class HostMachineTest {
     migrateUntilCommitRequest();
     Image image = JobFixtures.image(1, BETA.node());
     assertThat(reportedState(1))
-        .isEqualTo(new GuestState.AsksToMove(1, GAMMA, image, OutputEnds.NONE, "hand", 0, 7));
+        .isEqualTo(
+            new GuestState.AsksToMove(
+                1, GAMMA, image, OutputEnds.NONE, "hand", 0, 7, nowMillis + 1_000_000_000 - 7));
     sendOrders(new Order.Moved(ID, 1, 1));
     assertThat(effect(HostEffect.MigrationFinished.class).failure()).isNull();
     assertThat(effect(HostEffect.MigrationFinished.class).imageBytes())

@@ -88,7 +88,9 @@ class RestartMigrationTest {
     exitWorkload(Exit.signal(9));
     assertThat(effects).contains(new HostEffect.ReportSoon(HOME, /* slackMillis= */ 0));
     assertThat(reportedState())
-        .isEqualTo(new GuestState.AsksToMove(1, GAMMA, null, OutputEnds.NONE, "hand", 0, 9));
+        .isEqualTo(
+            new GuestState.AsksToMove(
+                1, GAMMA, null, OutputEnds.NONE, "hand", 0, 9, 1_000_000_000 + nowMillis - 9));
   }
 
   @Test

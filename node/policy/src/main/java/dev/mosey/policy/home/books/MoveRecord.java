@@ -9,7 +9,8 @@ import dev.mosey.protocol.id.HostId;
  * @param to the target
  * @param reason the reason code used in the move ledger
  * @param gainSeconds the predicted time saved
- * @param pausedAtMillis when the task paused, in epoch milliseconds on the source's clock
+ * @param pausedAtMillis when the task paused, in epoch milliseconds on the home's clock; on the
+ *     source's if that ran an older version
  * @param atMillis when the migration was committed, in epoch milliseconds on the home's clock
  */
 public record MoveRecord(

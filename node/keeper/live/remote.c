@@ -16,6 +16,9 @@
 
 enum { VDSO_BYTES_MAX = 4 * PAGE };
 
+/* Headers older than Linux 5.13 lack the request. */
+enum { GET_RSEQ_CONFIGURATION = 0x420f, RSEQ_CS_OFFSET = 8 };
+
 bool attach(pid_t thread, long options) {
   int status;
   if (ptrace(PTRACE_SEIZE, thread, 0, options) < 0) return false;
@@ -24,6 +27,11 @@ bool attach(pid_t thread, long options) {
 }
 
 void detach(pid_t thread) { ptrace(PTRACE_DETACH, thread, 0, 0); }
+
+long rseq_address(pid_t thread) {
+  uint64_t configuration[3];
+  return syscall(SYS_ptrace, GET_RSEQ_CONFIGURATION, thread, sizeof configuration, configuration) < 0 ? -1 : (long)configuration[0];
+}
 
 bool read_memory(pid_t thread, uint64_t address, void *to, size_t size) {
   struct iovec local = {to, size}, remote = {(void *)address, size};
@@ -43,16 +51,25 @@ static uint64_t find_syscall_instruction(pid_t thread) {
   return found ? vdso + (uint64_t)(found - code) : 0;
 }
 
+/* Linux forgets a restartable sequence when the thread runs elsewhere, and would then not abort it. */
+static void save_sequence(struct remote *remote) {
+  long address = rseq_address(remote->thread);
+  if (address > 0 && read_memory(remote->thread, (uint64_t)address + RSEQ_CS_OFFSET, &remote->sequence, sizeof remote->sequence))
+    remote->sequence_address = (uint64_t)address + RSEQ_CS_OFFSET;
+}
+
 bool remote_begin(struct remote *remote, pid_t thread) {
   *remote = (struct remote){.thread = thread, .syscall_instruction = find_syscall_instruction(thread)};
   if (!remote->syscall_instruction) return false;
   /* Only root may suspend a seccomp filter. Other users cannot checkpoint a process that has one. */
   bool is_attached = attach(thread, PTRACE_O_TRACESYSGOOD | PTRACE_O_SUSPEND_SECCOMP) || attach(thread, PTRACE_O_TRACESYSGOOD);
   uint64_t all = ~0ul; /* A signal that arrives during the calls must stay pending. */
-  if (is_attached && ptrace(PTRACE_GETREGS, thread, 0, &remote->registers) == 0 &&
+  if (is_attached && ptrace(PTRACE_GETREGS, thread, 0, &remote->registers) == 0 && remote->registers.cs == USER_CODE_SEGMENT &&
       ptrace(PTRACE_GETSIGMASK, thread, sizeof remote->signal_mask, &remote->signal_mask) == 0 &&
-      ptrace(PTRACE_SETSIGMASK, thread, sizeof all, &all) == 0)
+      ptrace(PTRACE_SETSIGMASK, thread, sizeof all, &all) == 0) {
+    save_sequence(remote);
     return true;
+  }
   detach(thread);
   return false;
 }
@@ -92,6 +109,7 @@ long remote_open(struct remote *remote, const char *path, int flags) {
 
 void remote_end(struct remote *remote) {
   if (remote->scratch) REMOTE_CALL(remote, SYS_munmap, (long)remote->scratch, PAGE);
+  if (remote->sequence) write_memory(remote->thread, remote->sequence_address, &remote->sequence, sizeof remote->sequence);
   ptrace(PTRACE_SETREGS, remote->thread, 0, &remote->registers);
   ptrace(PTRACE_SETSIGMASK, remote->thread, sizeof remote->signal_mask, &remote->signal_mask);
   detach(remote->thread);

@@ -6,10 +6,14 @@
 
 #include <sys/user.h>
 
+enum { USER_CODE_SEGMENT = 0x33 }; /* of 64-bit code */
+
 struct remote {
   pid_t thread;
   struct user_regs_struct registers; /* restored by remote_end */
   uint64_t signal_mask;              /* restored by remote_end */
+  uint64_t sequence_address;         /* of the thread's rseq_cs, or 0 */
+  uint64_t sequence;                 /* its value, restored by remote_end */
   uint64_t syscall_instruction;
   uint64_t scratch; /* a page for arguments, mapped on first use */
 };
@@ -17,6 +21,9 @@ struct remote {
 /* Attaches to a stopped thread. After PTRACE_DETACH the thread stops again by itself. */
 bool attach(pid_t thread, long options);
 void detach(pid_t thread);
+
+/* Returns the address of an attached thread's struct rseq, 0 if it has none, or -1 before Linux 5.13. */
+long rseq_address(pid_t thread);
 
 bool read_memory(pid_t thread, uint64_t address, void *to, size_t size);
 bool write_memory(pid_t thread, uint64_t address, const void *from, size_t size);

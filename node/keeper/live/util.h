@@ -11,6 +11,9 @@
 #include <time.h>
 
 /* Headers older than Linux 5.9 lack these numbers. */
+#ifndef SYS_rseq
+#define SYS_rseq 334
+#endif
 #ifndef SYS_pidfd_open
 #define SYS_pidfd_open 434
 #endif

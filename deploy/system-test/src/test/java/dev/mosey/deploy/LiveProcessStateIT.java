@@ -50,6 +50,14 @@ class LiveProcessStateIT {
     job.finish();
   }
 
+  /** With no_new_privs, the supervisor makes a system call in the program before each dump. */
+  @Test
+  void interruptedRestartableSequenceIsAborted() throws IOException {
+    job.compile("sequence.c").start("exec setpriv --no-new-privs ./program");
+
+    assertThat(job.checkpoint().checkpoint().migrate("beta").finish()).isEqualTo("forgotten: 0\n");
+  }
+
   /** Timers keep running while the job is stopped, as they do during a dump on a busy machine. */
   @Test
   void noTimerExpiresEarlyOrLosesTicksAfterSlowDump() throws IOException {

@@ -8,6 +8,9 @@
 /* Between attempts the job runs for 1, 2, 4, ... ms, about a quarter of a second in all: enough for a short transaction. */
 enum { ATTEMPTS = 9, FIRST_PAUSE_MICROS = 1000 };
 
+/* The first attempts also avoid a moment at which the image would not fit other CPUs. */
+enum { PORTABLE_ATTEMPTS = 4 };
+
 static const char *stop_once(const struct options *options, bool includes_locks, struct stopped *stopped, struct snapshot *snapshot,
                              bool *is_transient) {
   *is_transient = true;
@@ -29,15 +32,17 @@ static const char *stop_once(const struct options *options, bool includes_locks,
   return permanent ? permanent : reason ? reason : transient_obstacle(snapshot);
 }
 
-const char *prepare_checkpoint(const struct options *options, bool includes_locks, struct image *image, struct snapshot *snapshot) {
+const char *prepare_checkpoint(const struct options *options, pid_t guard, bool includes_locks, struct image *image, struct snapshot *snapshot) {
   struct stopped *stopped = &image->stopped;
   bool is_transient;
   const char *reason = stop_once(options, includes_locks, stopped, snapshot, &is_transient);
-  for (int attempt = 1; reason && is_transient && attempt < ATTEMPTS; attempt++) {
+  for (int attempt = 1; reason ? is_transient && attempt < ATTEMPTS : attempt < PORTABLE_ATTEMPTS && registers_are_held_by_loader(snapshot); attempt++) {
     resume_all(stopped);
     usleep(FIRST_PAUSE_MICROS << (attempt - 1));
     reason = stop_once(options, includes_locks, stopped, snapshot, &is_transient);
   }
+  if (!reason) reason = confinement_obstacle(guard);
+  if (!reason) reason = registers_obstacle();
   if (!reason) reason = system_v_orphan_obstacle(image->started_ns);
   if (!reason) reason = segments_obstacle(snapshot);
   if (!reason) timerfds_prepare(snapshot);

@@ -17,8 +17,9 @@ enum { MAGIC_BYTES = 8, MESSAGE_BYTES_MAX = 64 << 20 };
 enum { VARINT = 0, BYTES = 2 };
 /* Field numbers, from CRIU's images/fdinfo.proto and images/regfile.proto. */
 enum { FILE_ENTRY_REGULAR = 3, REGULAR_NAME = 6, REGULAR_SIZE = 8 };
+enum { DESCRIPTOR_LABEL = 5 };
 /* From images/core.proto and images/creds.proto. */
-enum { CORE_THREAD = 5, THREAD_CREDENTIALS = 10, CREDENTIALS_GROUPS = 14 };
+enum { CORE_THREAD = 5, THREAD_CREDENTIALS = 10, CREDENTIALS_GROUPS = 14, CREDENTIALS_LABEL = 15, CREDENTIALS_SOCKET_LABEL = 16 };
 
 struct edit {
   char *path;
@@ -118,20 +119,20 @@ static void write_entry(FILE *out, const uint8_t *entry, uint32_t size) {
   free(outer);
 }
 
-/* Returns a copy of a message without the nested field at this path, which ends with 0. The caller frees it. */
-static char *copy_without(const uint8_t *start, const uint8_t *end, const uint64_t *path, size_t *size) {
+/* Returns a copy of a message without some fields, one per bit, of the nested message at this path, which ends with 0. The caller frees it. */
+static char *copy_without(const uint8_t *start, const uint8_t *end, const uint64_t *path, uint64_t fields, size_t *size) {
   char *copy = NULL;
   FILE *out = open_memstream(&copy, size);
   if (!out) abort();
   struct field field = {.end = start};
   while (next_field(&field, end)) {
-    if (field.number != *path) {
-      fwrite(field.start, 1, (size_t)(field.end - field.start), out);
-    } else if (path[1]) {
+    if (*path && field.number == *path) {
       size_t inner_size;
-      char *inner = copy_without(field.content, field.end, path + 1, &inner_size);
+      char *inner = copy_without(field.content, field.end, path + 1, fields, &inner_size);
       write_bytes_field(out, field.number, inner, inner_size);
       free(inner);
+    } else if (*path || field.number >= 64 || !(fields >> field.number & 1)) {
+      fwrite(field.start, 1, (size_t)(field.end - field.start), out);
     }
   }
   fwrite(field.start, 1, (size_t)(end - field.start), out);
@@ -139,10 +140,9 @@ static char *copy_without(const uint8_t *start, const uint8_t *end, const uint64
   return copy;
 }
 
-static void write_core_without_groups(FILE *out, const uint8_t *entry, uint32_t size) {
-  static const uint64_t path[] = {CORE_THREAD, THREAD_CREDENTIALS, CREDENTIALS_GROUPS, 0};
+static void write_without(FILE *out, const uint8_t *entry, uint32_t size, const uint64_t *path, uint64_t fields) {
   size_t copy_size;
-  char *copy = copy_without(entry, entry + size, path, &copy_size);
+  char *copy = copy_without(entry, entry + size, path, fields, &copy_size);
   size = (uint32_t)copy_size;
   fwrite(&size, sizeof size, 1, out);
   fwrite(copy, 1, size, out);
@@ -172,15 +172,26 @@ bool criu_apply_edits(const char *images) {
   return is_done;
 }
 
-static int is_core_image(const struct dirent *entry) { return starts_with(entry->d_name, "core-"); }
+static uint64_t inherited_fields;
 
-bool criu_drop_groups(const char *images) {
+static void write_core(FILE *out, const uint8_t *entry, uint32_t size) {
+  write_without(out, entry, size, (uint64_t[]){CORE_THREAD, THREAD_CREDENTIALS, 0}, inherited_fields);
+}
+
+/* Under SELinux, CRIU would create each socket with its old label. */
+static void write_descriptor(FILE *out, const uint8_t *entry, uint32_t size) { write_without(out, entry, size, (uint64_t[]){0}, 1 << DESCRIPTOR_LABEL); }
+
+static int has_credentials(const struct dirent *entry) { return starts_with(entry->d_name, "core-") || starts_with(entry->d_name, "fdinfo-"); }
+
+/* CRIU neither compares security modules nor sets a label if a thread's image has none (criu/lsm.c, criu/cr-restore.c). */
+bool criu_inherit_credentials(const char *images, bool keeps_groups) {
   struct dirent **entries;
-  int count = scandir(images, &entries, is_core_image, NULL);
+  int count = scandir(images, &entries, has_credentials, NULL);
   if (count < 0) return false;
+  inherited_fields = 1 << CREDENTIALS_LABEL | 1 << CREDENTIALS_SOCKET_LABEL | (keeps_groups ? 0 : 1 << CREDENTIALS_GROUPS);
   bool is_done = true;
   for (int i = 0; i < count; i++) {
-    is_done = is_done && rewrite(images, entries[i]->d_name, write_core_without_groups);
+    is_done = is_done && rewrite(images, entries[i]->d_name, starts_with(entries[i]->d_name, "core-") ? write_core : write_descriptor);
     free(entries[i]);
   }
   free(entries);

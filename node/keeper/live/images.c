@@ -37,6 +37,7 @@ static const char *join_path(const char *directory, const char *name) { return f
 /* ---- CRIU errors and options ---- */
 
 static const char EXTERNAL_SOCKET[] = "the job uses an external socket";
+static const char LOST_NAME[] = "the job has a file open that has lost its name";
 
 /* Finds the first error in CRIU's log, which is the most informative. Rewords a known error, and quotes any other. */
 static const char *explain_criu_error(const char *log, const char *fallback) {
@@ -47,6 +48,7 @@ static const char *explain_criu_error(const char *log, const char *fallback) {
                {"send_fds failed", "the job uses io_uring"},
                {"External socket is used", EXTERNAL_SOCKET},
                {"half of stream unix", EXTERNAL_SOCKET},
+               {"trim failed", LOST_NAME},
                {"No space left", "the disk is full"},
                {"ghost file", "the job still uses a deleted file that is too large to checkpoint"},
                {"doesn't live in IPC ns", "the job uses System V shared memory"},
@@ -99,6 +101,7 @@ static bool write_notes(const struct options *options, const char *directory, co
   for (int i = 0; i < 3; i++)
     if (*image->streams[i]) fprintf(file, "stream-%d %s\n", i, image->streams[i]);
   EACH(pid, image->stopped.pids) fprintf(file, "stopped %d\n", *pid);
+  registers_write_notes(file);
   waits_write_notes(file);
   attributes_write_notes(file, snapshot);
   files_write_notes(file, snapshot, options->directory);
@@ -160,7 +163,7 @@ static const char *dump(const struct options *options, pid_t root, const char *d
   const char *fallback = is_full ? "the disk is full" : "CRIU failed to write the checkpoint";
   const char *reason = status == 0 ? NULL : explain_criu_error(join_path(directory, "dump.log"), fallback);
   unlink(join_path(directory, "dump.log"));
-  return reason == EXTERNAL_SOCKET ? external_socket_obstacle(snapshot) : reason;
+  return reason == EXTERNAL_SOCKET ? external_socket_obstacle(snapshot) : reason == LOST_NAME ? remap_links_obstacle(snapshot) : reason;
 }
 
 /* Lists one of the job's private trees, and copies it into the image unless it is moved there later. */
@@ -252,6 +255,7 @@ static bool read_note(const char *name, char *value, const char *directory, stru
   if (strcmp(name, "scratch") == 0) return scratch_read_note(value);
   if (strcmp(name, "layout") == 0) return read_layout(value);
   if (strcmp(name, "segment") == 0) return segments_read_note(value);
+  if (strcmp(name, "registers") == 0) return registers_read_note(value);
   if (strcmp(name, "host-input") == 0) return host_files_read_input(value);
   if (strcmp(name, "host-entry") == 0) host_files_read_entry(value);
   if (strcmp(name, "tmpdir") == 0) environment_read_note(value);
@@ -331,7 +335,7 @@ const char *image_restore(const struct options *options, struct image *image, co
   const char *reason = locks_check_host(options);
   if (!reason) reason = pids_check_limit(image->highest_pid);
   if (!reason) reason = restore_files(options, image);
-  if (!reason && !options->is_root && !criu_drop_groups(options->source)) reason = "cannot prepare the checkpoint for this node";
+  if (!reason && !criu_inherit_credentials(options->source, options->is_root)) reason = "cannot prepare the checkpoint for this node";
   if (reason) return reason;
   const char *argv[ARGUMENTS_MAX] = {options->criu, "restore", "-D", options->source, "-o", "restore.log", "-v2", "-d", "-S", "--file-locks"};
   size_t count = 10;
@@ -348,7 +352,9 @@ const char *image_restore(const struct options *options, struct image *image, co
   /* CRIU only queues a SIGSTOP. Tracing a process before it has stopped would swallow that signal. */
   if (!await_stop()) return "timed out waiting for the restored processes to pause";
   if (!memory_fill()) return "cannot restore the job's memory";
-  return *root > 0 ? attributes_restore() : "CRIU failed to restore the job";
+  if (*root <= 0) return "CRIU failed to restore the job";
+  reason = registers_adapt();
+  return reason ? reason : attributes_restore();
 }
 
 /* Leaves an empty directory for the next image. */

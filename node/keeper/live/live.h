@@ -141,6 +141,8 @@ struct snapshot;
 
 /* pids.c */
 
+/* Runs outside the job's namespaces. */
+void pids_read_host_limit(void);
 /* Returns the counter of the job's PID namespace, or 0 if it has none. */
 pid_t pids_last(void);
 /* Sets the counter; 0 chooses a new one. */
@@ -218,7 +220,7 @@ const char *system_v_orphan_obstacle(int64_t job_started_ns);
 
 /* checkpoint.c: on success the job is stopped and the snapshot describes it. The caller resumes the job either way. */
 
-const char *prepare_checkpoint(const struct options *options, bool includes_locks, struct image *image, struct snapshot *snapshot);
+const char *prepare_checkpoint(const struct options *options, pid_t guard, bool includes_locks, struct image *image, struct snapshot *snapshot);
 
 /* mount.c: both run while the job is stopped */
 
@@ -243,6 +245,19 @@ bool has_exclusive_endpoint(const struct snapshot *snapshot);
 /* Explains CRIU's refusal of a Unix socket. */
 const char *external_socket_obstacle(const struct snapshot *snapshot);
 
+/* confinement.c */
+
+const char *confinement_obstacle(pid_t guard);
+
+/* registers.c: all run while the job is stopped */
+
+const char *registers_obstacle(void);
+/* Whether an image taken now would need a CPU with the same registers. This lasts for microseconds. */
+bool registers_are_held_by_loader(const struct snapshot *snapshot);
+void registers_write_notes(FILE *notes);
+bool registers_read_note(const char *words);
+const char *registers_adapt(void);
+
 /* waits.c: sample before the stop, rewind after it, and prepare before the job resumes */
 
 const char *waits_sample(void);
@@ -260,6 +275,8 @@ const char *deleted_files_check_restorable(const struct snapshot *snapshot);
 
 /* remap_links.c: a dump's links are needed until the next dump, or until the job exits */
 
+/* Explains that CRIU could not add a link. */
+const char *remap_links_obstacle(const struct snapshot *snapshot);
 void remap_links_find(const struct snapshot *snapshot);
 void remap_links_remove(void);
 
@@ -316,8 +333,11 @@ void libraries_clear(void);
 void criu_accept_any_size(const char *path);
 void criu_redirect(const char *path, const char *new_path);
 bool criu_apply_edits(const char *images);
-/* Lets the job inherit this daemon's supplementary groups, as a new job does. Only root could set others. */
-bool criu_drop_groups(const char *images);
+/*
+ * Lets the job inherit this daemon's AppArmor or SELinux label, as a new job does, and its supplementary groups unless
+ * they are kept, which only root can do.
+ */
+bool criu_inherit_credentials(const char *images, bool keeps_groups);
 uint64_t read_varint(const uint8_t **cursor, const uint8_t *end);
 
 /* tree.c */

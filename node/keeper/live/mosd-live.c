@@ -210,6 +210,7 @@ int main(int count, char **arguments) {
     run_unmovable(&options, &old_mask, "cannot open more file descriptors");
   if (options.node && !image_exists(options.source) && !create_task_directory())
     run_unmovable(&options, &old_mask, errno_message("cannot create a directory in " TMP_DIR, errno));
+  pids_read_host_limit();
   int namespaces = (layout.kind == PLAIN ? 0 : CLONE_NEWPID) | CLONE_NEWNS | (options.is_root ? 0 : CLONE_NEWUSER);
   pid_t supervisor = (pid_t)syscall(SYS_clone, namespaces | SIGCHLD, 0, 0, 0, 0);
   if (supervisor == 0) {

@@ -129,12 +129,10 @@ static const char *transient_descriptor_obstacle(const struct descriptor *descri
 
 /* When the owner of a robust mutex is killed, the kernel marks the mutex in its file as abandoned. */
 static const struct mapping *exposed_mapping_at(pid_t pid, uint64_t address) {
-  EACH(mapping, job->mappings) {
-    if (mapping->pid != pid || address < mapping->from || address >= mapping->to) continue;
-    bool is_copied_before_kill = is_private_path(mapping->path) && !is_below(mapping->path, layout.private_dir);
-    return mapping->is_shared && *mapping->path == '/' && !mapping->is_deleted && !is_copied_before_kill ? mapping : NULL;
-  }
-  return NULL;
+  const struct mapping *mapping = mapping_at(job, pid, address);
+  if (!mapping) return NULL;
+  bool is_copied_before_kill = is_private_path(mapping->path) && !is_below(mapping->path, layout.private_dir);
+  return mapping->is_shared && *mapping->path == '/' && !mapping->is_deleted && !is_copied_before_kill ? mapping : NULL;
 }
 
 static int check_robust_mutexes(pid_t thread) {

@@ -23,6 +23,11 @@ static pid_t read_pid(const char *path) {
   return pid;
 }
 
+static pid_t host_limit;
+
+/* From Linux 6.14, a new namespace has the highest limit, but the lab's older kernels probably have the host's. */
+void pids_read_host_limit(void) { host_limit = read_pid(PID_MAX); }
+
 static uint64_t random_number(void) {
   uint64_t number;
   return getrandom(&number, sizeof number, GRND_NONBLOCK) == sizeof number ? number : (uint64_t)now_ns(CLOCK_REALTIME);
@@ -35,7 +40,7 @@ static pid_t first_pid(void) {
   for (const char *cursor = id; number && cursor < (task ? number + strlen(number) : number); cursor++)
     base = (base ^ (unsigned char)*cursor) * 0x100000001b3u;
   uint64_t index = task ? strtoull(task, NULL, 10) : number ? strtoull(number + 1, NULL, 10) : 0;
-  uint64_t range = read_pid(PID_MAX) > 2 * RANGE_LARGE ? RANGE_LARGE : RANGE_SMALL, stride = (uint64_t)((double)range * GOLDEN_SECTION + 0.5);
+  uint64_t range = host_limit > 2 * RANGE_LARGE ? RANGE_LARGE : RANGE_SMALL, stride = (uint64_t)((double)range * GOLDEN_SECTION + 0.5);
   return FIRST_PID_MIN + (pid_t)((base % range + index % range * stride) % range);
 }
 
@@ -61,5 +66,6 @@ pid_t pids_highest(void) {
 
 const char *pids_check_limit(pid_t needed) {
   pid_t limit = read_pid(PID_MAX);
-  return limit && needed >= limit ? format("the job has the process ID %d, but kernel.pid_max is %d on this node", needed, limit) : NULL;
+  if (!limit || needed < limit) return NULL;
+  return format("the job has the process ID %d, but kernel.pid_max is %d on this node; raise it with sysctl", needed, limit);
 }

@@ -2,6 +2,8 @@
 #define _GNU_SOURCE
 #include "../view/view.h"
 #include "live.h"
+#include "registers.h"
+#include "remote.h"
 
 #include <cpuid.h>
 #include <errno.h>
@@ -17,7 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { COMMAND_FD = 3, REPLY_FD = 4, FIRST_FREE_FD = 10, XSAVE_LEAF = 13, FXSAVE_BYTES = 512 };
+enum { COMMAND_FD = 3, REPLY_FD = 4, FIRST_FREE_FD = 10 };
 
 static char last_reply[512];
 static bool has_timed_out;
@@ -64,6 +66,26 @@ static bool expect_reply(const struct trial *trial, const char *expected) {
   }
   last_reply[strcspn(last_reply, "\n")] = 0;
   return strcmp(last_reply, expected) == 0;
+}
+
+/* Directly after its exec, a program has not yet used the kernel features that its C library needs. */
+static bool await_sleep(const struct trial *trial) {
+  pid_t supervisor = program_of(trial->pid), program = program_of(program_of(supervisor));
+  for (int waited = 0; program && strchr("RD", state_of(program)) && !has_timed_out; waited++) {
+    has_timed_out = waited >= trial->timeout_ms;
+    usleep(1000);
+  }
+  return !has_timed_out;
+}
+
+/* glibc 2.35 and later use restartable sequences, and a job can bring such a library to any node. Distributions backport the request. */
+static bool hides_restartable_sequences(void) {
+  if (syscall(SYS_rseq, NULL, 0, 0, 0) < 0 && errno == ENOSYS) return false;
+  pid_t child = fork();
+  if (child == 0) _exit(pause());
+  bool is_hidden = child > 0 && attach(child, 0) && rseq_address(child) < 0;
+  if (child > 0 && kill(child, SIGKILL) == 0) waitpid(child, NULL, 0);
+  return is_hidden;
 }
 
 static void stop_trial(const struct trial *trial) {
@@ -151,13 +173,17 @@ int probe(const struct options *options) {
     printf("unable\tcannot start CRIU: no such program: %s\t%s\n", options->criu, INSTALL_CRIU);
     return 1;
   }
+  if (hides_restartable_sequences()) {
+    puts("unable\tthis kernel cannot checkpoint programs that use glibc 2.35 or later\tupgrade to Linux 5.13 or later");
+    return 1;
+  }
   signal(SIGPIPE, SIG_IGN);
   if (!mkdtemp(directory)) {
     printf("unable\tcannot create a directory in /tmp for the test migration\t\n");
     return 1;
   }
   struct trial trial = start_trial(options, directory);
-  bool restored = expect_reply(&trial, "up") && write(trial.commands, "save\n", 5) == 5 && expect_reply(&trial, "saved");
+  bool restored = expect_reply(&trial, "up") && await_sleep(&trial) && write(trial.commands, "save\n", 5) == 5 && expect_reply(&trial, "saved");
   stop_trial(&trial);
   if (restored) {
     trial = start_trial(options, directory);

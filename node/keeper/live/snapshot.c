@@ -127,6 +127,13 @@ int borrow_descriptor(pid_t pid, int fd) {
   return borrowed;
 }
 
+const struct mapping *mapping_at(const struct snapshot *snapshot, pid_t pid, uint64_t address) {
+  EACH(mapping, snapshot->mappings) {
+    if (mapping->pid == pid && address >= mapping->from && address < mapping->to) return mapping;
+  }
+  return NULL;
+}
+
 uint64_t find_mapping(pid_t pid, const char *path, uint64_t *size) {
   char *line = NULL;
   size_t capacity = 0;

@@ -46,6 +46,8 @@ bool strip_deleted(char *path);
 const char *descriptor_link(const struct descriptor *descriptor);
 /* Returns a duplicate of another process's descriptor, or -1. */
 int borrow_descriptor(pid_t pid, int fd);
+/* Returns the mapping that contains an address, or NULL. */
+const struct mapping *mapping_at(const struct snapshot *snapshot, pid_t pid, uint64_t address);
 /* Returns the start of the first mapping with this path in a process, or 0. */
 uint64_t find_mapping(pid_t pid, const char *path, uint64_t *size);
 

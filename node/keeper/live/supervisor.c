@@ -210,7 +210,7 @@ static void checkpoint_job(struct image_request request, bool may_hold) {
   struct image image = {.started_ns = started_ns};
   struct snapshot snapshot = {0};
   memcpy(image.streams, stream_names, sizeof stream_names);
-  const char *reason = prepare_checkpoint(options, request.includes_locks, &image, &snapshot);
+  const char *reason = prepare_checkpoint(options, guard_pid, request.includes_locks, &image, &snapshot);
   bool holds = !reason && may_hold && request.kills_job && !has_exclusive_endpoint(&snapshot);
   if (holds) request.kills_job = false;
   if (!reason && !request.kills_job && !await_output_drained(holds ? MIGRATION_OUTPUT_TIMEOUT_MS : OUTPUT_TIMEOUT_MS))

@@ -44,6 +44,9 @@ public record MachineCompatibility(
   /** The version of a sandbox's images, and of the nodes and images that state none. */
   private static final int SANDBOX_IMAGE_VERSION = 3;
 
+  /** Nodes from this version on adapt a job to their CPU; see {@code live/registers.c}. */
+  private static final int ADAPTING_IMAGE_VERSION = 4;
+
   /** Matches any build of the C library. */
   public static final String ANY_BUILD = "any";
 
@@ -272,8 +275,8 @@ public record MachineCompatibility(
           + target.criuVersion % MAJOR_VERSION_FACTOR
           + ")";
     }
-    if (mayOverflowSaveArea(target)) {
-      return node + "'s CPU has a larger or different register save area (XSAVE)";
+    if (target.imageVersion < ADAPTING_IMAGE_VERSION && savesRegistersUnlike(target)) {
+      return node + " runs an older Mosey, which cannot adapt a job to its CPU's registers (XSAVE)";
     }
     // The restore compares the exact libraries that the job uses. Images of the first release do
     // not name their C library, so they require an identical build.
@@ -281,17 +284,12 @@ public record MachineCompatibility(
     return librariesMatch ? null : node + " has different builds of the system libraries";
   }
 
-  /**
-   * Without XSAVEC, glibc reserves stack space for all registers of the CPU that the program
-   * started on. Such a program must not reach a CPU with XSAVEC either: its next image would no
-   * longer show the restriction.
-   */
-  private boolean mayOverflowSaveArea(MachineCompatibility target) {
-    boolean isLarger = xsaveBytes > 0 && target.xsaveBytes > xsaveBytes;
-    boolean hasMoreRegisters = isLarger || target.hasFeature("avx512f") && !hasFeature("avx512f");
+  /** The size alone does not tell, because protection keys lie behind AVX-512's registers. */
+  private boolean savesRegistersUnlike(MachineCompatibility target) {
     return hasFeature("xsave")
-        && !hasFeature("xsavec")
-        && (hasMoreRegisters || target.hasFeature("xsavec"));
+        && ((xsaveBytes > 0 && xsaveBytes != target.xsaveBytes)
+            || hasFeature("avx512f") != target.hasFeature("avx512f")
+            || hasFeature("xsavec") != target.hasFeature("xsavec"));
   }
 
   private boolean hasFeature(String feature) {

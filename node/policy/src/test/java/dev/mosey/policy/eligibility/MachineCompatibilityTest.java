@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.Resources;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,19 +41,27 @@ class MachineCompatibilityTest {
   }
 
   @Test
-  void rejectsLargerXsaveAreaWhenSourceLacksXsavec() {
+  void onlyCurrentNodesTakeJobsFromCpusWithOtherRegisters() {
     MachineCompatibility haswell = cpu(832, "xsave", "avx2");
-    MachineCompatibility zen = cpu(832, "xsave", "xsavec", "avx2");
-    MachineCompatibility skylake = cpu(2696, "xsave", "xsavec", "avx2", "avx512f");
+    MachineCompatibility zen2 = cpu(832, "xsave", "xsavec", "avx2");
+    MachineCompatibility zen3 = cpu(2440, "xsave", "xsavec", "avx2");
+    MachineCompatibility cometLake = cpu(2696, "xsave", "xsavec", "avx2");
+    MachineCompatibility iceLake = cpu(2696, "xsave", "xsavec", "avx2", "avx512f");
 
-    assertThat(haswell.findIncompatibility("beta", haswell)).isNull();
-    assertThat(haswell.findIncompatibility("beta", skylake)).contains("XSAVE");
-    assertThat(haswell.findIncompatibility("beta", cpu(960, "xsave", "avx2"))).contains("XSAVE");
-    assertThat(haswell.findIncompatibility("beta", zen))
-        .as("the task could later migrate to skylake")
-        .contains("XSAVE");
-    assertThat(haswell.withXsaveBytes(0).findIncompatibility("beta", skylake)).contains("XSAVE");
-    assertThat(zen.findIncompatibility("beta", skylake)).isNull();
+    for (List<MachineCompatibility> pair :
+        List.of(
+            List.of(haswell, zen2),
+            List.of(haswell.withXsaveBytes(0), iceLake),
+            List.of(zen2, zen3),
+            List.of(cometLake, zen3),
+            List.of(cometLake, iceLake))) {
+      MachineCompatibility source = pair.getFirst();
+      MachineCompatibility oldTarget = pair.getLast();
+      assertThat(source.findIncompatibility("beta", oldTarget)).contains("older Mosey", "XSAVE");
+      assertThat(oldTarget.findIncompatibility("beta", oldTarget)).isNull();
+      MachineCompatibility target = oldTarget.withImageVersion(MachineCompatibility.IMAGE_VERSION);
+      assertThat(source.findIncompatibility("beta", target)).isNull();
+    }
   }
 
   @Test

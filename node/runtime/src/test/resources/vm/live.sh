@@ -1,30 +1,50 @@
 #!/bin/bash
-# Plays the daemon's part for mosd-live and the program in registers.c. Images stay on the disk across boots.
+# Plays the daemon's part for mosd-live. Images stay on the disk across boots.
 #
-#   live probe          prints the result of mosd-live's test migration
-#   live save NAME      starts the program and checkpoints it
-#   live restore NAME   resumes a copy of that checkpoint, and prints the output and exit status
-#   live save-plain     starts a shell as a plain job on alpha, and checkpoints it
-#   live resume NODE    resumes that job, and prints its output, the reply and the note
+#   live probe                   prints the result of mosd-live's test migration
+#   live save NAME COUNT SCRIPT  checkpoints a shell script once it has added COUNT bytes to the file "ready"
+#   live pass NAME NEXT          resumes a copy of a checkpoint, and saves it again under the next name
+#   live restore NAME            resumes a copy, creates the file "go", and prints the output and exit status
+#   live save-plain              starts a shell as a plain job on alpha, and checkpoints it
+#   live resume NODE             resumes that job, and prints its output, the reply and the note
 set -u
 cd /tmp || exit
 live=(/share/mosd-live -g /share/mosd-guard)
-[ ! -e /share/criu ] || live+=(-c /share/criu/criu)
-rm -rf go images
+rm -rf go images replies
+
+# save NAME CONDITION SCRIPT: prints the last reply.
+save() {
+  {
+    until $2 || [ -e ended ]; do sleep 0.2; done
+    echo save
+    until grep -qs '^unable' replies || [ -e ended ]; do sleep 0.2; done
+    touch go
+  } | {
+    "${live[@]}" /tmp/images sh -c "$3" 3<&0 4>replies 2>&1 </dev/null | cat
+    touch ended
+  }
+  rm ended
+  tail -n 1 replies
+  [ ! -e images/commit ] || mv -T images/commit "image-$1"
+}
+
+has_bytes() { [ "$(stat -c %s ready)" -ge "$1" ]; }
 
 case $1 in
   probe) "${live[@]}" -p ;;
   save)
     mkdir images
-    rm -f ready
-    { timeout 300 sh -c 'until [ -e ready ]; do sleep 0.2; done'; echo save; } |
-      "${live[@]}" /tmp/images /share/registers 3<&0 4>&1 2>&1 </dev/null | cat
-    mv -T images/commit "image-$2"
+    : >ready
+    save "$2" "has_bytes $3" "$4"
+    ;;
+  pass)
+    cp -a "image-$2" images
+    save "$3" 'test -s replies' true
     ;;
   restore)
     cp -a "image-$2" images
     touch go
-    "${live[@]}" /tmp/images /share/registers 3</dev/null 4>replies 2>&1 </dev/null | cat
+    "${live[@]}" /tmp/images true 3</dev/null 4>replies 2>&1 </dev/null | cat
     echo "status ${PIPESTATUS[0]}, $(<replies)"
     ;;
   save-plain)

@@ -1,35 +1,73 @@
 /*
- * Creates the file "ready" and waits for the file "go", with values in x87, SSE and (if available) AVX registers and a
- * changed rounding mode. Then it prints them, and calls functions that glibc binds lazily and selects by CPU.
+ * registers CASE: waits for a checkpoint with values in x87, SSE and (if available) AVX registers and a changed rounding
+ * mode. Then it prints them, and calls functions that glibc binds lazily and selects by CPU. The CASE says where it waits:
+ *
+ *   plain      in the program
+ *   handler    in a signal handler on an alternate stack, which has interrupted another handler
+ *   small      in the program, with an alternate signal stack that only just fits this CPU
+ *   resolver   in the dynamic loader
+ *   wide       in a signal handler, with the values in AVX-512 registers
  */
+#include "wait.h"
+
+#include <cpuid.h>
 #include <fenv.h>
 #include <math.h>
+#include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
-#include <time.h>
+#include <unistd.h>
 
-int main(void) {
-  static const struct timespec interval = {0, 50000000};
-  static const long before[4] = {11, 22, 33, 44};
-  static long after[4];
+int slowly_bound(void);
+
+static const long before[4] = {11, 22, 33, 44};
+static long after[4];
+
+static void wait_in_handler(int number) {
+  if (number == SIGUSR1) call_kernel(SYS_kill, call_kernel(SYS_getpid, 0, 0, 0), SIGUSR2, 0);
+  else wait_for_go();
+}
+
+static void use_signal_stack(size_t size) {
+  sigaltstack(&(stack_t){.ss_sp = malloc(size), .ss_size = size}, NULL);
+  sigaction(SIGUSR1, &(struct sigaction){.sa_handler = wait_in_handler}, NULL);
+  sigaction(SIGUSR2, &(struct sigaction){.sa_handler = wait_in_handler, .sa_flags = SA_ONSTACK}, NULL);
+}
+
+/* Like a library that is loaded after a migration, this asks the current CPU. */
+static void use_avx512_if_available(void) {
+  unsigned features = 0, unused[3];
+  __get_cpuid_count(7, 0, &unused[0], &features, &unused[1], &unused[2]);
+  if (features & bit_AVX512F) __asm__ volatile("vpternlogd $255, %zmm15, %zmm15, %zmm15; vmovdqa64 %zmm15, %zmm31; kxnorw %k1, %k1, %k1");
+}
+
+int main(int count, char **arguments) {
+  const char *place = arguments[count - 1];
   long double x87 = 2.5;
-  int has_avx = __builtin_cpu_supports("avx");
+  long pid = getpid();
+  int has_avx = __builtin_cpu_supports("avx"), is_wide = strcmp(place, "wide") == 0, is_in_handler = is_wide || strcmp(place, "handler") == 0;
+  use_signal_stack(strcmp(place, "small") == 0 ? 3000 : 65536);
+  if (strcmp(place, "resolver") == 0 && slowly_bound() != 42) return 1;
   if (!has_avx) memcpy(after + 2, before + 2, 2 * sizeof *after);
   fesetround(FE_UPWARD);
-  __asm__ volatile(
-      "fldt %[x87]; movdqu %[before], %%xmm9; test %[avx], %[avx]; jz 1f; vmovdqu %[before], %%ymm9\n"
-      "1: mov %[mknod], %%eax; mov %[ready], %%rdi; mov $0600, %%esi; syscall\n"
-      "2: mov %[sleep], %%eax; mov %[interval], %%rdi; xor %%esi, %%esi; syscall\n"
-      "mov %[access], %%eax; mov %[go], %%rdi; xor %%esi, %%esi; syscall; test %%eax, %%eax; jnz 2b\n"
-      "fstpt %[x87]; movdqu %%xmm9, %[after]; test %[avx], %[avx]; jz 3f; vmovdqu %%ymm9, %[after]\n"
-      "3:"
-      : [x87] "+m"(x87), [after] "+m"(after)
-      : [before] "m"(before), [avx] "r"(has_avx), [ready] "r"("ready"), [go] "r"("go"), [interval] "r"(&interval),
-        [mknod] "i"(SYS_mknod), [sleep] "i"(SYS_nanosleep), [access] "i"(SYS_access)
-      : "rax", "rdi", "rsi", "rcx", "r11", "xmm9", "memory");
+
+  __asm__ volatile("fldt %0; movdqu %1, %%xmm9" : : "m"(x87), "m"(before));
+  if (has_avx) __asm__ volatile("vmovdqu %0, %%ymm9" : : "m"(before));
+  if (is_wide) __asm__ volatile("vinserti64x4 $1, %ymm9, %zmm9, %zmm20; vpxor %xmm9, %xmm9, %xmm9");
+  if (is_in_handler) call_kernel(SYS_kill, pid, SIGUSR1, 0);
+  else wait_for_go();
+  if (is_wide) __asm__ volatile("vextracti64x4 $1, %zmm20, %ymm9");
+  __asm__ volatile("fstpt %0; movdqu %%xmm9, %1" : "=m"(x87), "+m"(after));
+  if (has_avx) __asm__ volatile("vmovdqu %%ymm9, %0" : "=m"(after));
+
   volatile double value = 1.25;
+  volatile char stack[4096];
+  for (size_t i = 0; i < sizeof stack; i++) stack[i] = 1;
+  use_avx512_if_available();
   long rounded = lrint(value);
+  for (size_t i = 0; i < sizeof stack; i++)
+    if (stack[i] != 1) return puts("the loader has overwritten the stack");
   printf("%ld %ld %ld %ld %.1Lf %ld %.3f\n", after[0], after[1], after[2], after[3], x87, rounded, exp(value));
   return 0;
 }

@@ -1,13 +1,14 @@
 package dev.mosey.node.keeper;
 
+import static dev.mosey.node.keeper.VirtualMachine.AS_USER;
+import static dev.mosey.node.keeper.VirtualMachine.INTACT_REGISTERS;
+import static dev.mosey.node.keeper.VirtualMachine.SUCCESS;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mosey.node.keeper.VirtualMachine.Kernel;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.protocol.job.Resources;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,11 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
 
-/** Tests cgroup v2 and migration between CPU models with Debian's kernel under QEMU. */
+/** Tests cgroup v2 and migration between CPU models with Debian's kernels under QEMU and Bochs. */
 @Tag("long")
 @Timeout(1800)
 class EmulatedMachineTest {
-  private static final String AS_USER = "setpriv --reuid 1000 --regid 1000 --clear-groups ";
   private static final String SCENARIOS =
       "java -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED"
           + " -Dmosey.keeper.path=/share/mosd-keeper -cp '/share/java:/share/java/*' "
@@ -34,15 +34,13 @@ class EmulatedMachineTest {
       echo 100M >memory.max
       echo 0 >cgroup.procs
       """;
-  private static final String CORRECT_RESULT = "11 22 33 44 2.5 2 3.491\nstatus 0, up";
+  private static final String CORRECT_RESULT = INTACT_REGISTERS + "\n" + SUCCESS;
 
   /** The requirements of the image that was saved on each CPU model. */
   private final Map<String, MachineCompatibility> images = new HashMap<>();
 
   @BeforeAll
   static void createMachine() throws IOException {
-    assumeTrue(
-        Files.exists(Path.of("/usr/bin/qemu-system-x86_64")), "requires Debian's qemu-system-x86");
     VirtualMachine.create(
         CgroupScenarios.class,
         Keeper.class,
@@ -53,7 +51,7 @@ class EmulatedMachineTest {
 
   @Test
   void kernelEnforcesLimitsForServiceAndForRootInLoginSession() throws IOException {
-    try (VirtualMachine machine = new VirtualMachine("Nehalem")) {
+    try (VirtualMachine machine = VirtualMachine.inQemu(Kernel.LINUX_6_1, "Nehalem")) {
       machine.run(
           """
           cd /sys/fs/cgroup
@@ -90,7 +88,7 @@ class EmulatedMachineTest {
     }
     try (Host host = new Host("Haswell,+pku", 2696)) {
       host.restores("Nehalem");
-      host.refuses("SandyBridge", "XSAVE");
+      host.restores("SandyBridge");
     }
     try (Host host = new Host("EPYC", 832)) {
       host.restores("SandyBridge");
@@ -110,8 +108,39 @@ class EmulatedMachineTest {
   }
 
   @Test
+  void jobsGainAndLoseAvx512AndProtectionKeys() throws IOException {
+    try (VirtualMachine zen = VirtualMachine.inBochs("ryzen")) {
+      assertThat(zen.save("zen", "registers plain", "registers-host handler")).isEqualTo("saved");
+    }
+    try (VirtualMachine tigerLake = VirtualMachine.inBochs("tigerlake")) {
+      assertThat(tigerLake.live("restore zen").lines())
+          .containsExactly(INTACT_REGISTERS, INTACT_REGISTERS, SUCCESS);
+      assertThat(tigerLake.live("pass zen returning")).isEqualTo("saved");
+      assertThat(tigerLake.save("wide", "registers wide")).isEqualTo("saved");
+    }
+    try (VirtualMachine skylake = VirtualMachine.inBochs("corei7_skylake_x")) {
+      assertThat(skylake.live("restore wide")).isEqualTo(CORRECT_RESULT);
+    }
+    try (VirtualMachine zen = VirtualMachine.inBochs("ryzen")) {
+      assertThat(zen.live("restore returning").lines())
+          .containsExactly(INTACT_REGISTERS, INTACT_REGISTERS, SUCCESS);
+    }
+  }
+
+  @Test
+  void labelledJobResumesWithoutAppArmor() throws IOException {
+    try (VirtualMachine machine = VirtualMachine.inQemu(Kernel.LINUX_6_12, "EPYC")) {
+      machine.run("apparmor_parser --add /share/profile");
+      assertThat(machine.save("labelled", "registers plain")).isEqualTo("saved");
+    }
+    try (VirtualMachine machine = VirtualMachine.inQemu(Kernel.LINUX_6_12, "EPYC", "apparmor=0")) {
+      assertThat(machine.live("restore labelled")).isEqualTo(CORRECT_RESULT);
+    }
+  }
+
+  @Test
   void plainJobResumesOnItsOwnNodeOrAnotherThatAllowsItsPids() throws IOException {
-    try (VirtualMachine machine = new VirtualMachine("Nehalem")) {
+    try (VirtualMachine machine = VirtualMachine.inQemu(Kernel.LINUX_6_1, "Nehalem")) {
       machine.run("cd /proc/sys/kernel; echo 4194304 >pid_max; echo 3000000 >ns_last_pid");
       assertThat(machine.run(AS_USER + "live save-plain")).endsWith("saved");
 
@@ -131,14 +160,17 @@ class EmulatedMachineTest {
 
     Host(String cpu, int xsaveBytes) throws IOException {
       this.cpu = cpu;
-      machine = new VirtualMachine(cpu);
+      machine = VirtualMachine.inQemu(Kernel.LINUX_6_1, cpu);
       try {
-        assertThat(live("save " + cpu)).endsWith("saved");
+        assertThat(live("save " + cpu + " 1 'exec registers handler'")).endsWith("saved");
         assertThat(live("probe")).startsWith("able").endsWith("\t" + xsaveBytes);
         Set<String> flags =
             Set.copyOf(List.of(machine.run("grep ^flags /proc/cpuinfo").split(" ")));
         images.put(
-            cpu, MachineCompatibility.of(flags, "glibc", "build").withXsaveBytes(xsaveBytes));
+            cpu,
+            MachineCompatibility.of(flags, "glibc", "build")
+                .withXsaveBytes(xsaveBytes)
+                .withImageVersion(MachineCompatibility.IMAGE_VERSION));
       } catch (IOException | AssertionError e) {
         machine.close();
         throw e;

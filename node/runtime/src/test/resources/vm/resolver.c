@@ -1,0 +1,11 @@
+/* A library whose function takes until the file "go" exists to bind, so that a checkpoint finds the loader's trampoline on the stack. */
+#include "wait.h"
+
+static int answer(void) { return 42; }
+
+static __typeof__(answer) *resolve(void) {
+  wait_for_go();
+  return answer;
+}
+
+int slowly_bound(void) __attribute__((ifunc("resolve")));

@@ -8,7 +8,7 @@
 /* Between attempts the job runs for 1, 2, 4, ... ms, about a quarter of a second in all: enough for a short transaction. */
 enum { ATTEMPTS = 9, FIRST_PAUSE_MICROS = 1000 };
 
-/* The first attempts also avoid a moment at which the image would not fit other CPUs. */
+/* Up to this many attempts are made while a thread is in the dynamic loader, where only the same kind of CPU could resume it. */
 enum { PORTABLE_ATTEMPTS = 4 };
 
 static const char *stop_once(const struct options *options, bool includes_locks, struct stopped *stopped, struct snapshot *snapshot,

@@ -119,7 +119,7 @@ static void write_entry(FILE *out, const uint8_t *entry, uint32_t size) {
   free(outer);
 }
 
-/* Returns a copy of a message without some fields, one per bit, of the nested message at this path, which ends with 0. The caller frees it. */
+/* Copies a message, and omits the fields in a bit mask from the nested message at the path, which ends with 0. The caller frees the copy. */
 static char *copy_without(const uint8_t *start, const uint8_t *end, const uint64_t *path, uint64_t fields, size_t *size) {
   char *copy = NULL;
   FILE *out = open_memstream(&copy, size);

@@ -51,7 +51,7 @@ const struct mapping *loader_of(const struct snapshot *snapshot, pid_t process) 
   return NULL;
 }
 
-/* Finds the trampoline whose reservation is the last one up to this address. */
+/* Finds the trampoline that contains this address, by searching backwards for its stack reservation. */
 static bool find_trampoline(const struct mapping *loader, uint64_t address, struct trampoline *trampoline) {
   uint8_t code[2 * TRAMPOLINE_BYTES] = {0};
   if (address < loader->from || address >= loader->to) return false;
@@ -151,7 +151,7 @@ bool loader_holds_registers(const struct mapping *loader, struct context context
   return false;
 }
 
-/* A binding leaves out AMX, as signal frames do. The variable is read-only by now, which stops any writer but ptrace. */
+/* Lazy binding saves no AMX state, so the size of a signal frame suffices. The variable is read-only by now, so ptrace writes it. */
 static bool raise_size(pid_t process, const struct trampoline *trampoline) {
   unsigned bytes = local_save_format().bytes, unused[3];
   if (!trampoline->binds_functions) __get_cpuid_count(XSAVE_LEAF, 0, &unused[0], &bytes, &unused[1], &unused[2]);

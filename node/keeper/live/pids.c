@@ -25,7 +25,7 @@ static pid_t read_pid(const char *path) {
 
 static pid_t host_limit;
 
-/* From Linux 6.14, a new namespace has the highest limit, but the lab's older kernels probably have the host's. */
+/* From Linux 6.14, a new namespace has the highest possible limit. The host's limit is a better guess for the other nodes. */
 void pids_read_host_limit(void) { host_limit = read_pid(PID_MAX); }
 
 static uint64_t random_number(void) {

@@ -51,7 +51,7 @@ static uint64_t find_syscall_instruction(pid_t thread) {
   return found ? vdso + (uint64_t)(found - code) : 0;
 }
 
-/* Linux forgets a restartable sequence when the thread runs elsewhere, and would then not abort it. */
+/* Linux clears rseq_cs when a thread runs outside its restartable sequence, and would then not abort the sequence. */
 static void save_sequence(struct remote *remote) {
   long address = rseq_address(remote->thread);
   if (address > 0 && read_memory(remote->thread, (uint64_t)address + RSEQ_CS_OFFSET, &remote->sequence, sizeof remote->sequence))

@@ -142,7 +142,7 @@ static void check_pattern(char *path, const char *wildcard) {
   char *slash = memrchr(path, '/', (size_t)(wildcard - path)), *name = slash + 1;
   *slash = 0;
   name[strcspn(name, "/")] = 0;
-  /* Other braces are placeholders, as in "/tmp/part{task}", which would also match the files of other jobs. */
+  /* A format string such as "/tmp/part{task}" is not a pattern: as one, it would match the files of other jobs. */
   char *brace = strchr(name, '{');
   if (brace && is_brace_expansion(brace)) brace[0] = '*', brace[1] = 0;
   if (strcmp(path, TMP_DIR) != 0 && strcmp(path, SHM_DIR) != 0) {

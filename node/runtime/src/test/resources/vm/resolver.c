@@ -1,4 +1,4 @@
-/* A library whose function takes until the file "go" exists to bind, so that a checkpoint finds the loader's trampoline on the stack. */
+/* A library whose IFUNC resolver waits for the file "go", so that a checkpoint finds the loader's trampoline on the stack. */
 #include "wait.h"
 
 static int answer(void) { return 42; }

@@ -271,8 +271,8 @@ public record Report(
      * @param predictedGainSeconds the time that the balancer expects to save; 0 for a manual
      *     migration
      * @param pausedAtMillis the time of the safe point, in epoch milliseconds
-     * @param pausedMillis how long the task had been paused when it asked. Unlike the time of the
-     *     safe point, it means the same on every clock. Null from older versions
+     * @param pausedMillis how long the task had been paused when the host requested the commit;
+     *     null from older versions. Unlike {@code pausedAtMillis}, it is unaffected by clock skew
      */
     record AsksToMove(
         int move,

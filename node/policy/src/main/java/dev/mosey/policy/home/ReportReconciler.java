@@ -222,7 +222,7 @@ final class ReportReconciler {
             links.witnessesFor(books.job(task.job()).spec(), moveRequest.target().node())));
   }
 
-  /** Translates the start of a pause to this node's clock, which the event's other time is on. */
+  /** Returns the start of a pause on the home's clock, which also times the commit. */
   private long pausedAtMillis(GuestState.AsksToMove request) {
     return request.pausedAtMillis() == 0 || request.pausedMillis() == null
         ? request.pausedAtMillis()

@@ -21,7 +21,7 @@ class CheckpointExchangeIT {
   /** A loop around {@code sleep} would now and then be saved in its loader, and be refused. */
   private static final String WAIT = "registers plain >/dev/null";
 
-  /** Each waits at another place, or with another dynamic loader. */
+  /** The programs differ in where they wait, or in their dynamic loader. */
   private static final String[] PROGRAMS = {
     "registers plain",
     "registers handler",
@@ -109,7 +109,7 @@ class CheckpointExchangeIT {
             SUCCESS);
   }
 
-  /** More input than a pipe holds has passed only once the program behind it is running. */
+  /** The input exceeds the pipe's capacity, so the reader has started before the checkpoint. */
   private static void assertKeepsConfinedPrograms(VirtualMachine machine) throws IOException {
     String feed = "(head -c 200000 /dev/zero; " + WAIT + "; true) | ";
     assertThat(machine.save("landlock", feed + "xz -0 >/dev/null"))

@@ -19,7 +19,7 @@ final class VirtualMachine implements AutoCloseable {
   /** Runs the rest of a command as an ordinary user. */
   static final String AS_USER = "setpriv --reuid 1000 --regid 1000 --clear-groups ";
 
-  /** What {@code registers.c} prints if nothing has changed. */
+  /** The output of {@code registers.c} if its registers and stack are intact. */
   static final String INTACT_REGISTERS = "11 22 33 44 2.5 2 3.491";
 
   /** The last line of {@code live restore} after a job has succeeded. */

@@ -4,6 +4,7 @@ import dev.mosey.protocol.key.Pass;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.key.SystemService;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.TimeFactor;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
@@ -26,11 +27,11 @@ import javax.net.ssl.SSLSocketFactory;
  */
 public final class Client implements AutoCloseable {
   private static final String DEFAULT_URL = "http://127.0.0.1:7626";
-  private static final long TIMEOUT_SECONDS = 30;
+  private static final long TIMEOUT_SECONDS = TimeFactor.scale(30);
   private static final long RETRY_DELAY_MILLIS = 300;
 
   /** Extra time for the node to write an upload to disk after the last byte arrives. */
-  private static final Duration UPLOAD_EXTRA_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration UPLOAD_EXTRA_TIMEOUT = TimeFactor.scale(Duration.ofMinutes(5));
 
   private static final int UNAUTHORISED = 401;
 

@@ -1,6 +1,7 @@
 package dev.mosey.tools.client;
 
 import dev.mosey.protocol.id.UserName;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -27,9 +28,9 @@ import javax.net.ssl.SSLSocketFactory;
  * because loading {@code java.net.http} takes longer than a whole command should.
  */
 final class HttpConnection implements AutoCloseable {
-  private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
-  private static final int HANDSHAKE_TIMEOUT_MILLIS = 10_000;
-  private static final int STREAM_END_TIMEOUT_MILLIS = 10_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = TimeFactor.scale(2_000);
+  private static final int HANDSHAKE_TIMEOUT_MILLIS = TimeFactor.scale(10_000);
+  private static final int STREAM_END_TIMEOUT_MILLIS = TimeFactor.scale(10_000);
   private static final int LINE_BYTES_MAX = 16 * 1024;
   private static final int CHUNK_BYTES = 1 << 16;
 

@@ -3,6 +3,7 @@ package dev.mosey.tools.run;
 import dev.mosey.protocol.attach.AttachFrame;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.TimeFactor;
 import dev.mosey.protocol.text.StandardOutput;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.caller.FatalSignal;
@@ -41,7 +42,7 @@ import java.util.function.LongSupplier;
  */
 final class AttachedSession {
   /** Three missed heartbeats. A connection from a vanished address reports no error. */
-  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration IDLE_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(15));
 
   private static final long HEARTBEAT_SECONDS = 5;
 
@@ -53,7 +54,8 @@ final class AttachedSession {
   /** A program that does not have to wait starts within this time, even on slow nodes. */
   private static final long SLOW_START_SECONDS = 3;
 
-  private static final long RECONNECT_TIMEOUT_NANOS = Duration.ofSeconds(60).toNanos();
+  private static final long RECONNECT_TIMEOUT_NANOS =
+      TimeFactor.scale(Duration.ofSeconds(60).toNanos());
 
   /** Well below the time for which a host keeps a program without a client. */
   private static final long SAME_NODE_RETRY_NANOS = Duration.ofSeconds(3).toNanos();

@@ -3,6 +3,7 @@ package dev.mosey.tools.service;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.TimeFactor;
 import dev.mosey.tools.client.CallerKeys;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;
@@ -27,8 +28,8 @@ final class Daemons {
 
   private static final long LOG_BYTES_MAX = 10L << 20;
   private static final long POLL_INTERVAL_MILLIS = 50;
-  private static final long EXIT_TIMEOUT_NANOS = 15_000_000_000L;
-  private static final long PORT_RELEASE_TIMEOUT_NANOS = 3_000_000_000L;
+  private static final long EXIT_TIMEOUT_NANOS = TimeFactor.scale(15_000_000_000L);
+  private static final long PORT_RELEASE_TIMEOUT_NANOS = TimeFactor.scale(3_000_000_000L);
 
   private final CommandContext context;
   private final LocalNodeSettings nodes;

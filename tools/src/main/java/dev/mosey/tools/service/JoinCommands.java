@@ -4,6 +4,7 @@ import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.TimeFactor;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
@@ -29,7 +30,7 @@ import java.util.Optional;
  */
 public final class JoinCommands {
   private static final double RESTART_TIMEOUT_SECONDS = 150;
-  private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = TimeFactor.scale(5_000);
 
   /** Addresses reserved for documentation, used to look up the default route. */
   private static final List<String> ROUTE_PROBE_ADDRESSES = List.of("192.0.2.1", "2001:db8::1");

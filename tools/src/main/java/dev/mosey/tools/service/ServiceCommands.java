@@ -6,6 +6,7 @@ import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.key.SystemService;
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.TimeFactor;
 import dev.mosey.protocol.text.Nearest;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
@@ -33,10 +34,10 @@ final class ServiceCommands {
   private static final String LOOPBACK = "127.0.0.1";
   private static final int DEFAULT_HTTP_PORT = 7_626;
   private static final int START_ATTEMPTS_MAX = 4;
-  static final double START_TIMEOUT_SECONDS = 60;
+  static final double START_TIMEOUT_SECONDS = TimeFactor.scale(60);
 
   /** mosd takes up to 60 s to drain and 10 s to leave the cluster. */
-  static final double STOP_TIMEOUT_SECONDS = 90;
+  static final double STOP_TIMEOUT_SECONDS = TimeFactor.scale(90);
 
   private final CommandContext context;
   private final LocalNodeSettings nodes;

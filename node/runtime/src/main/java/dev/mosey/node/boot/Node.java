@@ -43,6 +43,7 @@ import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.UserName;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -77,9 +78,9 @@ import scala.concurrent.ExecutionContext;
  */
 final class Node {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
-  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(20);
-  private static final Duration TASK_STOP_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration OPEN_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration SHUTDOWN_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(20));
+  private static final Duration TASK_STOP_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(10));
+  private static final Duration OPEN_TIMEOUT = TimeFactor.scale(Duration.ofMinutes(5));
   private final Dependencies dependencies;
   private final Users users;
   private final Events events;

@@ -41,6 +41,7 @@ import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.option.TimeFactor;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -62,7 +63,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** The root of a node's actor system. It starts the actors and connects them to each other. */
 final class NodeGuardian {
-  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration QUERY_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(20));
   private static final String DEVICES_SETTING = "mosd.guests.devices";
   private final Transport transport;
   private final CrashInjector crashInjector;
@@ -266,7 +267,7 @@ final class NodeGuardian {
         dependencies.settings().unsafe().rules(),
         crashInjector,
         dependencies.inheritedState(),
-        dependencies.cluster()::peerCompatibilities,
+        dependencies.cluster()::otherNodes,
         services.users(),
         spec -> withGateway(gateway -> gateway.jobFiles().prepare(spec)),
         new TaskSoftware(

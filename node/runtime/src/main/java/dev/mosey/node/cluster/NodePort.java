@@ -1,5 +1,6 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -35,7 +36,7 @@ final class NodePort implements AutoCloseable {
 
   private static final long SELECT_MILLIS = 1_000;
   private static final long ACCEPT_PAUSE_NANOS = 10_000_000;
-  private static final long FIRST_BYTE_TIMEOUT_NANOS = 10_000_000_000L;
+  private static final long FIRST_BYTE_TIMEOUT_NANOS = TimeFactor.scale(10_000_000_000L);
 
   private final ServerSocketChannel serverChannel;
   private final Selector selector;

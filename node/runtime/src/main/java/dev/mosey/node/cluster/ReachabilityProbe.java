@@ -1,6 +1,7 @@
 package dev.mosey.node.cluster;
 
 import dev.mosey.protocol.id.NodeAddress;
+import dev.mosey.protocol.option.TimeFactor;
 import dev.mosey.protocol.wire.Envelope;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -27,8 +28,8 @@ final class ReachabilityProbe {
   static final byte MARKER = 'H';
 
   private static final Logger LOG = LoggerFactory.getLogger(ReachabilityProbe.class);
-  private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
-  private static final int READ_TIMEOUT_MILLIS = 10_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = TimeFactor.scale(3_000);
+  private static final int READ_TIMEOUT_MILLIS = TimeFactor.scale(10_000);
   private static final int HELLO_BYTES_MAX = 256 * 1024;
 
   private final Supplier<SSLContext> sslContext;

@@ -3,6 +3,7 @@ package dev.mosey.node.cluster;
 import dev.mosey.node.kernel.RunQueue;
 import dev.mosey.policy.address.RelayTable;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.option.TimeFactor;
 import dev.mosey.protocol.wire.RouteProbe;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ import scala.jdk.javaapi.OptionConverters;
 final class RouteMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(RouteMonitor.class);
   private static final int RELAYS_PER_PROBE = 3;
-  private static final long ROUTE_TIMEOUT_MILLIS = 3_000;
+  private static final long ROUTE_TIMEOUT_MILLIS = TimeFactor.scale(3_000);
 
   private final ClusterTransport transport;
   private final MemberRegistry registry;

@@ -11,6 +11,7 @@ import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import dev.mosey.protocol.option.ClockDuration;
+import dev.mosey.protocol.option.TimeFactor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -189,7 +190,8 @@ public final class ConfigSection {
         && (long) Double.parseDouble(rawValue) == value.toMillis()) {
       warnAboutMissingUnit(key, rawValue, "ms", "s");
     }
-    return value;
+    boolean isDefault = config.getValue(fullPath(key)).equals(defaults.getValue(fullPath(key)));
+    return isDefault ? TimeFactor.scale(value) : value;
   }
 
   /** Reads a {@link #duration} in milliseconds. */

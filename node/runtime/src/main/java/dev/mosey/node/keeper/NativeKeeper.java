@@ -1,6 +1,7 @@
 package dev.mosey.node.keeper;
 
 import dev.mosey.node.config.KeeperSettings;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,8 +37,8 @@ import org.slf4j.LoggerFactory;
  */
 final class NativeKeeper implements Keeper {
   private static final Logger LOG = LoggerFactory.getLogger(NativeKeeper.class);
-  private static final long START_TIMEOUT_SECONDS = 10;
-  private static final long EXIT_TIMEOUT_SECONDS = 20;
+  private static final long START_TIMEOUT_SECONDS = TimeFactor.scale(10);
+  private static final long EXIT_TIMEOUT_SECONDS = TimeFactor.scale(20);
 
   /**
    * Up to this many heartbeats may be unanswered merely because the daemon's reader was delayed.

@@ -4,6 +4,7 @@ import dev.mosey.protocol.attach.AttachFrame;
 import dev.mosey.protocol.attach.TcpSocket;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Iterator;
@@ -98,7 +99,7 @@ public final class Attachment {
   private static final int STREAM_COUNT = 2;
 
   /** The minimum client timeout after a handover, since a restart can be slow on a busy node. */
-  private static final long RECONNECT_TIMEOUT_MILLIS = 60_000;
+  private static final long RECONNECT_TIMEOUT_MILLIS = TimeFactor.scale(60_000);
 
   private final Program program;
   private final Timeouts timeouts;

@@ -3,6 +3,7 @@ package dev.mosey.node.stream;
 import dev.mosey.node.cluster.StreamEndpoint;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -27,7 +28,7 @@ import javax.net.ssl.SSLSocket;
 /** Opens connections to blob servers and reuses them for later transfers. */
 public final class BlobConnectionPool implements AutoCloseable {
   /** Several keepalive intervals. */
-  static final int DUPLEX_TIMEOUT_MILLIS = 30_000;
+  static final int DUPLEX_TIMEOUT_MILLIS = TimeFactor.scale(30_000);
 
   private final Function<NodeName, Optional<StreamEndpoint>> addresses;
   private final Supplier<SSLContext> sslContext;

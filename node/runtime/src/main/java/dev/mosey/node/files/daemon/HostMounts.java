@@ -13,6 +13,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exports;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.WritableByteChannel;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
 /** Starts and finds the mounts of this host: one for each user, home and set of exports. */
 public final class HostMounts {
   private static final Logger LOG = LoggerFactory.getLogger(HostMounts.class);
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration START_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(30));
   private static final int IDLE_MOUNTS_MAX = 4;
 
   /** Opens a stream to another node. */

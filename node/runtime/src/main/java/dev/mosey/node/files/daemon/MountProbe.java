@@ -4,6 +4,7 @@ import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.user.Account;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.job.Exports;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +16,7 @@ import java.util.regex.Pattern;
 
 /** Checks whether this node can mount the files of other nodes, and export its own. */
 final class MountProbe {
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = TimeFactor.scale(Duration.ofSeconds(10));
 
   /** A failed probe is repeated after this time, so that a fix takes effect without a restart. */
   private static final long RETRY_NANOS = Duration.ofSeconds(10).toNanos();

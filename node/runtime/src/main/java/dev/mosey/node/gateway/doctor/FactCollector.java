@@ -9,6 +9,7 @@ import dev.mosey.node.user.Users;
 import dev.mosey.policy.doctor.NodeFacts;
 import dev.mosey.policy.doctor.NodeFacts.PathState;
 import dev.mosey.policy.files.ExportRules;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ import java.util.function.Supplier;
 
 /** Collects this node's facts. A file server or directory service that hangs becomes a fact. */
 public final class FactCollector {
-  private static final long TIMEOUT_SECONDS = 4;
+  private static final long TIMEOUT_SECONDS = TimeFactor.scale(4);
   private static final int UNSAVED_TASKS_MAX = 10;
 
   /** The users and the mount points that every node is asked about. */

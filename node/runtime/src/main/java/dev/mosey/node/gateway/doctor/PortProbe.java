@@ -3,6 +3,7 @@ package dev.mosey.node.gateway.doctor;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.policy.doctor.NodeFacts.FailedConnection;
 import dev.mosey.protocol.id.NodeAddress;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -20,7 +21,7 @@ import java.util.concurrent.Executors;
 
 /** The result of connecting from this node to the ports of the other known nodes. */
 record PortProbe(List<FailedConnection> failures, Set<String> connectedNodes) {
-  private static final int TIMEOUT_MILLIS = 3_000;
+  private static final int TIMEOUT_MILLIS = TimeFactor.scale(3_000);
 
   /** Tries all ports at once; blocks. */
   static PortProbe of(List<MembershipView.Node> peers, Map<String, Integer> testPorts) {

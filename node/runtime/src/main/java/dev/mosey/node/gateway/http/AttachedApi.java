@@ -20,6 +20,7 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -59,13 +60,13 @@ public final class AttachedApi {
   private static final Logger LOG = LoggerFactory.getLogger(AttachedApi.class);
 
   /** A stream with neither data nor heartbeats for this long is considered broken. */
-  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration IDLE_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(60));
 
   /**
    * A home that does not reply within this time is treated as unreachable. The timeout is short
    * because attached programs without a client get a hangup after a few seconds.
    */
-  private static final long HOME_TIMEOUT_MILLIS = 2_000;
+  private static final long HOME_TIMEOUT_MILLIS = TimeFactor.scale(2_000);
 
   /** How long a host waits for a program whose start order may still be in flight. */
   private static final long HOST_WAIT_MILLIS = 500;

@@ -12,6 +12,7 @@ import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MigrateResult;
 import dev.mosey.protocol.event.BooksEvent.Run;
+import dev.mosey.protocol.option.TimeFactor;
 import dev.mosey.protocol.wire.Report.CheckpointFailure;
 import java.time.Duration;
 import java.util.List;
@@ -33,12 +34,12 @@ final class FreezeApi {
       Set.of("freeze", "continue", "checkpoint", "chkstop", "chkexit");
 
   /** Covers the grace period in which a program must reach a safe point, 30 s by default. */
-  private static final Duration CHECKPOINT_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration CHECKPOINT_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(60));
 
   /**
    * How long to wait for a resumed task to start before reporting that it is waiting for capacity.
    */
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration START_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(5));
 
   private static final int CONFLICT = 409;
   private static final double MIB = 1 << 20;

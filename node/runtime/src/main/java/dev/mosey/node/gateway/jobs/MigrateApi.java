@@ -24,6 +24,7 @@ import dev.mosey.protocol.api.Problem;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.option.TimeFactor;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -44,10 +45,10 @@ import java.util.function.Predicate;
  * on the new location.
  */
 public final class MigrateApi {
-  private static final Duration MOVE_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration MOVE_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(60));
 
   /** How long to wait for a task that is starting or migrating to settle on a host. */
-  private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(6);
+  private static final Duration SETTLE_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(6));
 
   private static final int CONFLICT = 409;
   private static final String NOT_SETTLED = "not_settled";

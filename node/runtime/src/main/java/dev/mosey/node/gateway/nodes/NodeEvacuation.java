@@ -7,6 +7,7 @@ import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.option.TimeFactor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,7 @@ import java.util.function.Predicate;
  * result.
  */
 final class NodeEvacuation {
-  static final Duration MOVE_TIMEOUT = Duration.ofSeconds(60);
+  static final Duration MOVE_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(60));
 
   /** How long a migrated task may still be counted as running on its source. */
   private static final Duration RUNNING_COUNT_LAG = Duration.ofSeconds(1);

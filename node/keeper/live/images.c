@@ -49,6 +49,7 @@ static const char *explain_criu_error(const char *log, const char *fallback) {
                {"External socket is used", EXTERNAL_SOCKET},
                {"half of stream unix", EXTERNAL_SOCKET},
                {"trim failed", LOST_NAME},
+               {"fake link", "the job has a deleted file open, and this node's account may not link it again"},
                {"No space left", "the disk is full"},
                {"ghost file", "the job still uses a deleted file that is too large to checkpoint"},
                {"doesn't live in IPC ns", "the job uses System V shared memory"},
@@ -95,7 +96,7 @@ static bool write_notes(const struct options *options, const char *directory, co
   if (!file) return false;
   fprintf(file, "version %d\nlast-pid %d\nmonotonic-ns %ld\nboottime-ns %ld\nstarted-ns %ld\n", layout.kind == SANDBOX ? SANDBOX_VERSION : VERSION,
           image->last_pid, image->monotonic_ns, image->boottime_ns, image->started_ns);
-  fprintf(file, "highest-pid %d\n", pids_highest());
+  fprintf(file, "ids %u %u\nhighest-pid %d\n", getuid(), getgid(), pids_highest());
   if (layout.kind != SANDBOX) fprintf(file, "layout %d %s\n", layout.kind, layout.task_dir);
   if (layout.kind == PLAIN) fprintf(file, "node %s\n", options->node);
   for (int i = 0; i < 3; i++)
@@ -239,6 +240,14 @@ const char *image_move_private_dir(const struct options *options) {
 /* ---- restore ---- */
 
 bool image_exists(const char *directory) { return access(join_path(directory, "live"), F_OK) == 0; }
+
+void image_read_ids(const char *directory, uid_t *user, gid_t *group) {
+  char line[128];
+  FILE *file = fopen(join_path(directory, "live"), "re");
+  if (!file) return;
+  while (fgets(line, sizeof line, file) && !starts_with(line, "highest-pid ") && sscanf(line, "ids %u %u", user, group) != 2) continue;
+  fclose(file);
+}
 
 static bool read_layout(const char *words) {
   int kind, offset = 0;

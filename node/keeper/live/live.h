@@ -33,6 +33,7 @@ struct options {
   char *input_file;        /* the path of stdin if that is a regular file, otherwise NULL */
   bool is_staged;          /* the job still exists on another node, and may continue there */
   bool is_root;            /* root on the host needs no user namespace */
+  uid_t host_user;         /* the user ID outside that namespace, which a restored job may not have */
   LIST(const char *) portable_directories; /* files below these do not tie the job to this machine */
   char **argv;
 };
@@ -383,6 +384,8 @@ struct image_request {
 };
 
 bool image_exists(const char *directory);
+/* Reads the IDs that the job has. Leaves them unchanged if there is no image, or it does not name them. */
+void image_read_ids(const char *directory, uid_t *user, gid_t *group);
 const char *image_write(const struct options *options, pid_t root, struct image *image, const struct snapshot *snapshot, struct image_request request,
                         int input);
 /* Completes the image of a job that has been killed, by moving its private directory in. */

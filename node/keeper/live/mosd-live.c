@@ -63,11 +63,18 @@ static bool write_proc_file(pid_t pid, const char *name, const char *text) {
   return written > 0;
 }
 
-/* Maps the uid and gid to themselves, so that file ownership, the home directory and `id` are unchanged. */
-static bool map_ids(pid_t pid) {
+/*
+ * A new job has this process's user and group ID, so that file ownership, the home directory and `id` are unchanged. A
+ * restored job keeps its IDs, even if its account has others on this machine. The exception is a job of root's, which
+ * may need privileges that it would not have here.
+ */
+static bool map_ids(pid_t pid, const struct options *options) {
   char user[32], group[32];
-  snprintf(user, sizeof user, "%u %u 1", getuid(), getuid());
-  snprintf(group, sizeof group, "%u %u 1", getgid(), getgid());
+  uid_t job_user = getuid();
+  gid_t job_group = getgid();
+  image_read_ids(options->source, &job_user, &job_group);
+  snprintf(user, sizeof user, "%u %u 1", job_user ? job_user : getuid(), getuid());
+  snprintf(group, sizeof group, "%u %u 1", job_group, getgid());
   return write_proc_file(pid, "setgroups", "deny") && write_proc_file(pid, "uid_map", user) && write_proc_file(pid, "gid_map", group);
 }
 
@@ -163,7 +170,7 @@ static const char *locate_criu(const char *name) {
 }
 
 int main(int count, char **arguments) {
-  struct options options = {.criu = "criu", .guard = "mosd-guard", .is_root = geteuid() == 0, .probe_timeout_ms = 10000};
+  struct options options = {.criu = "criu", .guard = "mosd-guard", .is_root = geteuid() == 0, .host_user = getuid(), .probe_timeout_ms = 10000};
   bool is_probe = false;
   syscall(SYS_close_range, REPLY_FD + 1, ~0u, 0); /* leaked descriptors could not be checkpointed */
   layout_set(SANDBOX, NULL);
@@ -223,7 +230,7 @@ int main(int count, char **arguments) {
   }
   if (supervisor < 0) run_unmovable(&options, &old_mask, errno_message("cannot create namespaces on this node", errno));
   close(start_pipe[0]);
-  if (!options.is_root && !map_ids(supervisor)) {
+  if (!options.is_root && !map_ids(supervisor, &options)) {
     const char *reason = errno_message("cannot set up a user namespace on this node", errno);
     close(start_pipe[1]);
     waitpid(supervisor, NULL, 0);

@@ -43,10 +43,10 @@ static bool reopen_stream(int fd, bool is_input_file) {
 }
 
 /* CRIU caches its kernel feature checks, which take longer than a dump. The cache must be on a tmpfs. */
-static int open_criu_cache(void) {
+static int open_criu_cache(const struct options *options) {
   char path[64];
   struct stat info;
-  snprintf(path, sizeof path, HOST_CACHE_DIR, getuid());
+  snprintf(path, sizeof path, HOST_CACHE_DIR, options->host_user);
   mkdir(path, 0700);
   int cache = open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (cache < 0 || (fstat(cache, &info) == 0 && info.st_uid == getuid() && !(info.st_mode & 022))) return cache;
@@ -124,7 +124,7 @@ const char *namespace_set_up(const struct options *options, bool is_restore, con
   if (has_pid_namespace() && mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, "newinstance,ptmxmode=0666,mode=0620") == 0)
     bind_file("/dev/pts/ptmx", "/dev/ptmx");
   /* The cache is opened first, because a private /dev/shm hides it. */
-  int cache = open_criu_cache();
+  int cache = open_criu_cache(options);
   const char *reason = layout.kind == MIGRATED ? cover_host_directories(options) : NULL;
   if (layout.kind == PLAIN && is_restore) reason = restore_task_directory(options);
   if (layout.kind == PLAIN && !reason) reason = segments_prepare();

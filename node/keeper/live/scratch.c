@@ -76,7 +76,7 @@ static void list_roots(const struct options *options) {
   EACH(directory, options->portable_directories) ignore(*directory);
   ignore(getenv("HOME"));
   if (options->directory && strcmp(options->directory, TMP_DIR) != 0 && strcmp(options->directory, SHM_DIR) != 0) ignore(options->directory);
-  ignore(format(HOST_CACHE_DIR, getuid()));
+  ignore(format(HOST_CACHE_DIR, options->host_user));
   ignore_network_mounts();
   strings_add(&roots, TMP_DIR "/");
   strings_add(&roots, SHM_DIR "/");

@@ -86,7 +86,17 @@ class CheckpointExchangeIT {
         assertThat(amd.live("restore " + image).lines()).containsExactly(INTACT_REGISTERS, SUCCESS);
       }
       assertKeepsConfinedPrograms(amd);
+      assertResumesUnderAnotherAccount(amd);
     }
+  }
+
+  private static void assertResumesUnderAnotherAccount(VirtualMachine machine) throws IOException {
+    assertThat(machine.save("ids", "(" + WAIT + "; id -u; id -g)")).isEqualTo("saved");
+    String output =
+        machine.run(
+            "chown -R 999:998 /tmp/*; setpriv --reuid 999 --regid 998 --clear-groups live restore"
+                + " ids");
+    assertThat(output.lines()).containsExactly("1000", "1000", SUCCESS);
   }
 
   private static VirtualMachine bootAmd() throws IOException {

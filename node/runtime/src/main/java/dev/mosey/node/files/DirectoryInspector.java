@@ -24,6 +24,9 @@ import java.util.regex.Pattern;
 public final class DirectoryInspector {
   private static final Duration VERDICT_LIFETIME = Duration.ofMinutes(10);
 
+  private static final int OWNER_WRITE = 0200;
+  private static final int GROUP_WRITE = 0020;
+
   private static final Pattern NETWORK_FILE_SYSTEMS =
       Pattern.compile("nfs4?|cifs|smb3|ceph|lustre|gpfs|beegfs|afs|9p|virtiofs|fuse\\..*");
 
@@ -62,11 +65,13 @@ public final class DirectoryInspector {
    * @param verdict {@code UNKNOWN} if the evidence was not sufficient
    * @param id the directory's {@link DirectoryId} on the node that compared, or null
    * @param ability whether that node can mount the files of other nodes; null if not reported
+   * @param readOnly true if that node reports that the job's account cannot write there
    */
-  public record Finding(Verdict verdict, String id, ExportRules.MountCapability ability) {
+  public record Finding(
+      Verdict verdict, String id, ExportRules.MountCapability ability, boolean readOnly) {
     /** Creates a finding without mount capability information. */
     public Finding(Verdict verdict, String id) {
-      this(verdict, id, null);
+      this(verdict, id, /* ability= */ null, /* readOnly= */ false);
     }
   }
 
@@ -91,6 +96,24 @@ public final class DirectoryInspector {
   /** Returns the directory's id on this node, or null if the user cannot reach it. */
   public String idOf(String user, String path) throws IOException {
     return users.callAs(user, () -> ids.apply(UserPath.of(path)));
+  }
+
+  /** True if all jobs run under the daemon's account, and that cannot write in the directory. */
+  boolean isReadOnlyForJobs(String path) {
+    return users == Users.SINGLE_USER && !Files.isWritable(Path.of(path));
+  }
+
+  /**
+   * True if this node runs jobs under an account that cannot write in a directory where the
+   * submitter probably can, as its owner or through its group.
+   */
+  boolean wouldLoseWriteAccess(String path, long submitterUid) throws IOException {
+    if (!isReadOnlyForJobs(path)) {
+      return false;
+    }
+    Map<String, Object> status = Files.readAttributes(Path.of(path), "unix:uid,mode");
+    boolean isOwner = Integer.toUnsignedLong((int) status.get("uid")) == submitterUid;
+    return ((int) status.get("mode") & (isOwner ? OWNER_WRITE : GROUP_WRITE)) != 0;
   }
 
   /** Compares this node's directory with the evidence. */

@@ -6,6 +6,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -30,10 +31,10 @@ public final class DirectoryVerifier {
   private static final Duration SURVEY_LIFETIME = Duration.ofSeconds(10);
 
   /** A slower node does not delay the submit further. It is checked when a task arrives there. */
-  private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration PEER_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(2));
 
   /** Bounds the wait for a file system that hangs. */
-  private static final Duration HOST_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration HOST_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(30));
 
   private static final Finding UNDETERMINED = new Finding(Verdict.UNKNOWN, /* id= */ null);
 
@@ -65,6 +66,21 @@ public final class DirectoryVerifier {
       return inspector.idOf(user, path);
     } catch (IOException unreachable) {
       return null;
+    }
+  }
+
+  /** True if this node's account cannot write in the directory; blocks. */
+  public boolean isReadOnly(String path) {
+    return inspector.isReadOnlyForJobs(path);
+  }
+
+  /** True if a job could write in its shared directory only through a mount; blocks. */
+  boolean needsMountToWrite(DirectoryOrigin origin) {
+    try {
+      return origin.isExported()
+          && inspector.wouldLoseWriteAccess(origin.path(), origin.exports().uid());
+    } catch (IOException unreachable) {
+      return false;
     }
   }
 

@@ -15,7 +15,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/** Uses a job's directory where this node shares it, and otherwise mounts the job's exports. */
+/**
+ * Uses a job's directory where this node shares it, and otherwise mounts the job's exports. It also
+ * mounts a shared directory that only the submitter's account can write.
+ */
 public final class SubmitterFiles implements JobFiles {
   private record Key(String user, DirectoryOrigin origin) {}
 
@@ -66,6 +69,17 @@ public final class SubmitterFiles implements JobFiles {
   private CompletableFuture<Access> check(JobSpec spec, DirectoryOrigin origin) {
     return verifier
         .verdict(spec)
+        .thenComposeAsync(
+            verdict ->
+                verdict == Verdict.SAME && verifier.needsMountToWrite(origin)
+                    ? partners
+                        .get()
+                        .thenApplyAsync(
+                            config ->
+                                mountObstacle(origin, config) == null ? Verdict.DIFFERENT : verdict,
+                            blockingExecutor)
+                    : CompletableFuture.completedFuture(verdict),
+            blockingExecutor)
         .thenCompose(
             verdict ->
                 ExportRules.toMount(origin.exports(), verdict == Verdict.SAME).isEmpty()
@@ -82,14 +96,17 @@ public final class SubmitterFiles implements JobFiles {
             });
   }
 
-  private CompletableFuture<Access> mount(JobSpec spec, Verdict verdict, Partners partnerConfig) {
-    DirectoryOrigin origin = spec.origin();
+  private String mountObstacle(DirectoryOrigin origin, Partners partnerConfig) {
     boolean isPartner =
         !partnerConfig.clusterOf(self).equals(partnerConfig.clusterOf(origin.node()));
-    String mountFailure =
-        ExportRules.obstacle(
-            origin.exports(), service.mountCapability(), Op.PROTOCOL_VERSION, isPartner);
-    String failureReason = DirectoryRules.obstacle(verdict, origin, mountFailure);
+    return ExportRules.obstacle(
+        origin.exports(), service.mountCapability(), Op.PROTOCOL_VERSION, isPartner);
+  }
+
+  private CompletableFuture<Access> mount(JobSpec spec, Verdict verdict, Partners partnerConfig) {
+    DirectoryOrigin origin = spec.origin();
+    String failureReason =
+        DirectoryRules.obstacle(verdict, origin, mountObstacle(origin, partnerConfig));
     return failureReason != null
         ? CompletableFuture.completedFuture(Access.refused(failureReason))
         : service.mounts().acquire(spec, verdict == Verdict.SAME).thenApply(Access::mounted);

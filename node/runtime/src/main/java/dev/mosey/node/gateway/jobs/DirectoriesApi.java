@@ -15,6 +15,7 @@ import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.option.TimeFactor;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +29,7 @@ public final class DirectoriesApi implements DirectoryPeers {
   private static final String CHECK = "local/directories/check";
 
   /** Covers the two rounds of calls that the origin makes before it answers. */
-  private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration CHECK_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(5));
 
   private record CheckRequest(NodeName node, String user, String path) {}
 
@@ -73,7 +74,7 @@ public final class DirectoriesApi implements DirectoryPeers {
         Route.localPost(
             COMPARE,
             (request, captures) ->
-                respond(() -> verifier.compare(Json.parse(request.body(), Evidence.class)))));
+                respond(() -> compare(Json.parse(request.body(), Evidence.class)))));
     api.add(
         Route.localPost(
             CHECK,
@@ -86,9 +87,16 @@ public final class DirectoriesApi implements DirectoryPeers {
         () -> {
           Finding finding = isDeputy ? new Finding(Verdict.UNKNOWN, null) : findingSupplier.get();
           return ApiResponse.ok(
-              new Finding(finding.verdict(), finding.id(), mountCapability.get()));
+              new Finding(
+                  finding.verdict(), finding.id(), mountCapability.get(), finding.readOnly()));
         },
         blockingExecutor);
+  }
+
+  private Finding compare(Evidence evidence) {
+    Finding finding = verifier.compare(evidence);
+    boolean isReadOnly = finding.verdict() == Verdict.SAME && verifier.isReadOnly(evidence.path());
+    return new Finding(finding.verdict(), finding.id(), /* ability= */ null, isReadOnly);
   }
 
   private Finding check(CheckRequest request) {

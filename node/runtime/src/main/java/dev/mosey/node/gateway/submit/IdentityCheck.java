@@ -12,6 +12,7 @@ import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -29,10 +30,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Warns at submission if a job seems to need its user's ssh keys or supplementary groups. */
+/** Warns at submission if a job seems to need its user's ssh keys, groups or write access. */
 final class IdentityCheck {
   /** A path on a stalled mount does not delay the submission further. */
-  private static final long TIMEOUT_SECONDS = 3;
+  private static final long TIMEOUT_SECONDS = TimeFactor.scale(3);
 
   private static final int ENTRIES_MAX = 100;
   private static final int SETGID = 02000;
@@ -84,6 +85,14 @@ final class IdentityCheck {
                     + " may lose its group if the job replaces or copies it;"
                     + " give the target directory that group and 'chmod g+s'")
                 .replaceAll("\\p{Cntrl}", "?"));
+      }
+      List<NodeName> readOnlyHosts = directories.hostsThatCannotWrite(spec);
+      if (!readOnlyHosts.isEmpty()) {
+        warnings.add(
+            "on %s, the job runs under an account that cannot write in its directory; %s"
+                .formatted(
+                    readOnlyHosts.getFirst() + (readOnlyHosts.size() > 1 ? " and others" : ""),
+                    spec.slurm() == null ? "add --files ." : "submit with MOSEY_FILES=$PWD"));
       }
       return warnings.isEmpty() ? null : String.join("; ", warnings);
     } catch (IOException | InvalidPathException unusable) {

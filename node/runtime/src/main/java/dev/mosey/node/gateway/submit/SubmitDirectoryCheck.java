@@ -224,6 +224,21 @@ public final class SubmitDirectoryCheck {
             .allMatch(verdict -> verdict == Verdict.SAME || verdict == Verdict.UNKNOWN);
   }
 
+  /** Returns the hosts on which a job loses write access to its shared directory; blocks. */
+  List<NodeName> hostsThatCannotWrite(JobSpec spec) {
+    DirectoryOrigin origin = spec.origin();
+    if (origin == null || origin.sharedWith().isEmpty() || verifier.isReadOnly(origin.path())) {
+      return List.of();
+    }
+    return survey(spec.user(), origin.path()).entrySet().stream()
+        .filter(finding -> finding.getValue().readOnly())
+        .filter(finding -> !origin.isExported() || finding.getValue().ability().obstacle() != null)
+        .map(Map.Entry::getKey)
+        .filter(Eligibility.of(spec)::allowsName)
+        .sorted()
+        .toList();
+  }
+
   private static List<String> requestedExports(SubmitRequest request) {
     return request.exports() == null ? List.of() : request.exports();
   }

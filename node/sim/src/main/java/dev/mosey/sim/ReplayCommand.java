@@ -30,9 +30,10 @@ final class ReplayCommand {
       Option.value(
               "--machines",
               "GROUPS",
-              "Replay a job log on these machines: COUNTxCORES[@SPEED][:MEMORY],..., e.g."
-                  + " 8x16,2x64@1.5:256G. Repeat to compare clusters (default: equal machines with"
-                  + " the log's total cores).")
+              "Replay a job log on these machines: COUNTxCORES[/P[+E]][@SPEED][:MEMORY],..., e.g."
+                  + " 8x16,2x64@1.5:256G. With /P+E, the cores are hardware threads on P"
+                  + " performance and E efficiency cores. Repeat to compare clusters (default:"
+                  + " equal machines with the log's total cores).")
           .many();
   private static final Option LOAD =
       Option.value(

@@ -56,6 +56,9 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
   /** Marks nodes of version 0.3 or later. Works like a label, but is not displayed. */
   public static final String VERSION_0_3 = "node:snapshots";
 
+  /** Marks nodes that suspend guests for their owner. Works like a label, but is not displayed. */
+  public static final String HAS_OWNER = "node:owner";
+
   private static final String GPU_TYPE_PREFIX = GPU + ":";
 
   /** Names that users choose never contain a colon. */

@@ -3,7 +3,6 @@ package dev.mosey.policy.balance;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.load.LoadTable;
-import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
@@ -100,8 +99,9 @@ final class BalanceRound {
     boolean hasEnoughMemory = !MemoryThresholds.of(tunes).isShort(self);
     double differential = tunes.number(Tune.DIFFERENTIAL);
     return hasEnoughMemory
-        && !isFaster(loadTable.speedMax(), self.speed(), differential)
-        && self.load() < loadTable.minLoadAfter(self.name(), demand + differential) - 2 * EPSILON;
+        && !isFaster(loadTable.speedMax(), self.currentSpeed(), differential)
+        && self.effectiveLoad(self.load())
+            < loadTable.minLoadAfter(self.name(), demand + differential) - 2 * EPSILON;
   }
 
   /** The policy-specific estimate of a migration's benefit. */
@@ -433,12 +433,11 @@ final class BalanceRound {
    * difference in load, or noise would drive it from node to node.
    */
   private boolean crossesDifferential(Candidate candidate, NodeState target) {
-
     double loadAfter = candidate.loadOn(target);
-    return self.load() - loadAfter >= requiredDifference(candidate, target) - EPSILON
-            && self.load() > loadAfter
+    double difference = self.effectiveLoad(self.load()) - target.effectiveLoad(loadAfter);
+    return difference >= requiredDifference(candidate, target) - EPSILON && difference > 0
         || !isSleeping(candidate)
-            && isFaster(1 / Loads.slowdown(loadAfter, target.speed()), self.speed(), differential);
+            && isFaster(1 / target.slowdownAt(loadAfter), self.currentSpeed(), differential);
   }
 
   private double requiredDifference(Candidate candidate, NodeState target) {

@@ -91,7 +91,8 @@ record HerdAvoidance(int competitorCount, double quota, double averageLoad) {
   /** True if the node's tasks would run faster on the target, even though each has a core. */
   private static boolean hasSlowTasks(NodeState node, NodeState target, double differential) {
     return node.running() > 0
-        && BalanceRound.isFaster(1 / target.slowdownAfterArrival(), node.speed(), differential);
+        && BalanceRound.isFaster(
+            1 / target.slowdownAfterArrival(), node.currentSpeed(), differential);
   }
 
   private static double surplus(NodeState node, double averageLoad, boolean hasSlowTasks) {

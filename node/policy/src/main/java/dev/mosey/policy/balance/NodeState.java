@@ -2,6 +2,7 @@ package dev.mosey.policy.balance;
 
 import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.policy.load.Loads;
+import dev.mosey.policy.load.SpeedCurve;
 import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -266,13 +267,32 @@ public record NodeState(
   }
 
   /** Returns the time that one second of standard work takes here. */
-  double slowdown() {
-    return Loads.slowdown(load, speed);
+  public double slowdown() {
+    return slowdownAt(load);
+  }
+
+  /** Returns the {@link #slowdown} under another load. */
+  public double slowdownAt(double otherLoad) {
+    return Loads.slowdown(otherLoad, speed) / relativeSpeedAt(otherLoad);
+  }
+
+  /** Returns the mean speed of the busy cores, which falls with the load on unequal cores. */
+  double currentSpeed() {
+    return speed * relativeSpeedAt(load);
+  }
+
+  /** Converts a load, which assumes fast cores, to the speed that the cores have under it. */
+  double effectiveLoad(double nominalLoad) {
+    return nominalLoad / relativeSpeedAt(nominalLoad);
+  }
+
+  private double relativeSpeedAt(double otherLoad) {
+    return SpeedCurve.of(totalResources, cores).relativeSpeed(otherLoad * speed);
   }
 
   /** Returns the slowdown of one more typical task. */
   double slowdownAfterArrival() {
-    return Loads.slowdown(load + loadPerTask(), speed);
+    return slowdownAt(load + loadPerTask());
   }
 
   /** Returns a copy with the given load. */

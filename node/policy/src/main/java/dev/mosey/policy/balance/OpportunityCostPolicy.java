@@ -106,8 +106,8 @@ public record OpportunityCostPolicy(
   private static double cpuCost(NodeState node, double demand, double replacementRate) {
     double capacity = node.cores() * node.speed();
     double work = node.load() * capacity;
-    double slowdownBefore = Loads.slowdown(node.load(), node.speed());
-    double slowdownAfter = Loads.slowdown((work + demand) / capacity, node.speed());
+    double slowdownBefore = node.slowdown();
+    double slowdownAfter = node.slowdownAt((work + demand) / capacity);
     return demand * slowdownAfter + replacementRate * work * (slowdownAfter - slowdownBefore);
   }
 
@@ -140,9 +140,8 @@ public record OpportunityCostPolicy(
     if (targetCost >= sourceCost) {
       return 0;
     }
-    double sourceSlowdown = Loads.slowdown(self.load(), self.speed()) + sourceMemoryCost;
-    double targetSlowdown =
-        Loads.slowdown(candidate.loadOn(target), target.speed()) + targetMemoryCost;
+    double sourceSlowdown = self.slowdown() + sourceMemoryCost;
+    double targetSlowdown = target.slowdownAt(candidate.loadOn(target)) + targetMemoryCost;
     // The memory cost stands in for the slowdown from a memory shortage, which cannot be predicted.
     return 1 - targetSlowdown / sourceSlowdown;
   }

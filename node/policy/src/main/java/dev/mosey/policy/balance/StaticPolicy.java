@@ -2,7 +2,6 @@ package dev.mosey.policy.balance;
 
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.load.LoadTable;
-import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
@@ -20,7 +19,7 @@ import java.util.stream.Collectors;
 public record StaticPolicy(HostSelection hostSelection) implements BalancePolicy {
   @Override
   public double price(NodeState node, Resources request, PricingContext pricing) {
-    return Loads.slowdown(node.loadAfter(request), node.speed());
+    return node.slowdownAt(node.loadAfter(request));
   }
 
   @Override

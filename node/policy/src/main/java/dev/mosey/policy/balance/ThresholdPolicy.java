@@ -1,7 +1,6 @@
 package dev.mosey.policy.balance;
 
 import dev.mosey.policy.load.LoadTable;
-import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
@@ -30,7 +29,7 @@ import java.util.random.RandomGenerator;
 public record ThresholdPolicy(Tunes tunes) implements BalancePolicy {
   @Override
   public double price(NodeState node, Resources request, PricingContext pricing) {
-    return Loads.slowdown(node.loadAfter(request), node.speed());
+    return node.slowdownAt(node.loadAfter(request));
   }
 
   @Override
@@ -52,8 +51,6 @@ public record ThresholdPolicy(Tunes tunes) implements BalancePolicy {
   /** Returns the fraction of its remaining time that the task would save on the target. */
   static double gain(
       NodeState self, Candidate candidate, NodeState target, PricingContext pricing) {
-    double sourceSlowdown = Loads.slowdown(self.load(), self.speed());
-    double targetSlowdown = Loads.slowdown(candidate.loadOn(target), target.speed());
-    return 1 - targetSlowdown / sourceSlowdown;
+    return 1 - target.slowdownAt(candidate.loadOn(target)) / self.slowdown();
   }
 }

@@ -2,17 +2,19 @@ package dev.mosey.policy.balance;
 
 import dev.mosey.protocol.job.Resources;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Keeps large nodes available for wide jobs. A small task that migrates to a large node for its
  * faster cores gains little, but can delay every wide job there until the task finishes.
  *
- * @param widestCores the most cores per task that were recently reserved on any node
- * @param seenAtMillis when tasks of that size last ran
+ * @param seenAtMillisByCores when any node last had so many reserved cores per task
  */
-record WideJobGuard(double widestCores, long seenAtMillis) {
+record WideJobGuard(SortedMap<Integer, Long> seenAtMillisByCores) {
   /** A guard that has seen no tasks, and allows every migration. */
-  static final WideJobGuard NONE = new WideJobGuard(0, 0);
+  static final WideJobGuard NONE = new WideJobGuard(Collections.emptySortedMap());
 
   /** How long after a wide job another one is expected. */
   private static final long RETENTION_MILLIS = 3_600_000;
@@ -22,25 +24,25 @@ record WideJobGuard(double widestCores, long seenAtMillis) {
 
   /** Returns a copy updated with the current state of all nodes. */
   WideJobGuard withSample(Collection<NodeState> nodes, long nowMillis) {
-    double cores =
-        nodes.stream()
-            .filter(NodeState::open)
-            .mapToDouble(NodeState::reservedCoresPerTask)
-            .max()
-            .orElse(0);
-    return cores >= widestCores || nowMillis - seenAtMillis > RETENTION_MILLIS
-        ? new WideJobGuard(cores, nowMillis)
-        : this;
+    SortedMap<Integer, Long> sizes = new TreeMap<>(seenAtMillisByCores);
+    sizes.values().removeIf(seenAtMillis -> nowMillis - seenAtMillis > RETENTION_MILLIS);
+    for (NodeState node : nodes) {
+      if (node.open() && node.reservedCoresPerTask() > 1) {
+        sizes.put((int) Math.ceil(node.reservedCoresPerTask()), nowMillis);
+      }
+    }
+    return new WideJobGuard(sizes);
   }
 
   /**
-   * True if the task would free cores that the wide jobs cannot use, and reserve cores that they
+   * True if the task would free cores that some wide jobs cannot use, and reserve cores that they
    * can. Tasks may always leave an overloaded node.
    */
   boolean forbids(NodeState source, Resources request, NodeState target) {
+    SortedMap<Integer, Long> tooWide = seenAtMillisByCores.tailMap((int) source.offeredCores() + 1);
     return request.cores() > 0
-        && source.offeredCores() < widestCores
-        && widestCores <= target.offeredCores()
+        && !tooWide.isEmpty()
+        && tooWide.firstKey() <= target.offeredCores()
         && source.load() * source.speed() < OVERLOAD_MIN;
   }
 }

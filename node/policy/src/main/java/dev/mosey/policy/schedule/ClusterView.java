@@ -9,6 +9,7 @@ import dev.mosey.policy.gossip.ClusterUsage;
 import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.Loads;
+import dev.mosey.policy.load.SpeedCurve;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.NodeName;
@@ -246,7 +247,15 @@ public final class ClusterView {
 
   /** Returns all node states for migration. This node comes first, with its internal load. */
   public Map<NodeName, NodeState> migrationStates(long nowMillis) {
-    return states(loads == null ? null : loads.get().internalReport(), nowMillis);
+    Map<NodeName, NodeState> states =
+        states(loads == null ? null : loads.get().internalReport(), nowMillis);
+    // An older node would judge the loads differently, and send the tasks back.
+    if (!states.values().stream()
+        .allMatch(node -> SpeedCurve.isPublishedIn(node.totalResources()))) {
+      states.replaceAll(
+          (_, node) -> node.withTotalResources(SpeedCurve.flattened(node.totalResources())));
+    }
+    return states;
   }
 
   private Map<NodeName, NodeState> states(@Nullable LoadReport localReport, long nowMillis) {

@@ -63,6 +63,16 @@ class WideJobGuardTest {
   }
 
   @Test
+  void keepsMediumNodeFreeForMediumJobsBesideWiderOnes() {
+    NodeState workstation = machine("delta", 16, 1, 0, 0);
+    NodeState busyWorkstation = machine("epsilon", 16, 1, 1, 16);
+    assertThat(
+            decide(EIGHT_CORES, DESKTOP, SERVER_WITH_WIDE_JOB, busyWorkstation, workstation)
+                .departures())
+        .isEmpty();
+  }
+
+  @Test
   void usesLargeNodeIfAllTasksFitThisNode() {
     assertThat(
             decide(EIGHT_CORES, DESKTOP, IDLE_SERVER, machine("gamma", 32, 2, 4, 32)).departures())

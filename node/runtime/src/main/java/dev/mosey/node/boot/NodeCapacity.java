@@ -3,9 +3,12 @@ package dev.mosey.node.boot;
 import dev.mosey.node.config.LocalShare;
 import dev.mosey.node.config.MachineSettings;
 import dev.mosey.node.config.NodeSettings;
+import dev.mosey.node.load.CpuTopology;
 import dev.mosey.node.load.LinuxMachine;
 import dev.mosey.policy.host.Capacity;
+import dev.mosey.policy.load.SpeedCurve;
 import dev.mosey.protocol.job.Resources;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -41,8 +44,14 @@ final class NodeCapacity {
         slots == 0
             ? 0
             : settings.machine().resources().getOrDefault(Resources.CORES, (double) slots);
+    // A configured number of cores need not be the hardware's.
+    SpeedCurve curve =
+        settings.load().cores() > 0 ? SpeedCurve.FLAT : CpuTopology.speedCurve(Path.of("/sys"));
+    boolean hasOwner = !settings.schedule().admission().isAlwaysOpen();
     return settings
         .machine()
+        .withResources(curve.toResources())
+        .withResources(hasOwner ? Map.of(Resources.HAS_OWNER, Resources.PLENTY) : Map.of())
         .withResources(
             Map.of(
                 Resources.EXCLUSIVE,

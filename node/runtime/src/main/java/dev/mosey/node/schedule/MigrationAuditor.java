@@ -81,7 +81,7 @@ final class MigrationAuditor {
         migrations.values().stream().mapToDouble(TrackedMigration::demand).sum();
     double loadWithoutMigrations =
         Loads.afterArrival(self.load(), migratedDemand, self.cores(), self.speed());
-    double sourceSlowdown = Loads.slowdown(loadWithoutMigrations, self.speed());
+    double sourceSlowdown = self.slowdownAt(loadWithoutMigrations);
     for (Map.Entry<ProcessId, TrackedMigration> entry : List.copyOf(migrations.entrySet())) {
       TrackedMigration migration = entry.getValue();
       NodeState target = states.get(migration.target());
@@ -90,10 +90,7 @@ final class MigrationAuditor {
         continue;
       }
       MoveGain gain =
-          migration
-              .gain()
-              .withSample(
-                  sourceSlowdown, Loads.slowdown(target.load(), target.speed()), now.bootMillis());
+          migration.gain().withSample(sourceSlowdown, target.slowdown(), now.bootMillis());
       migrations.put(entry.getKey(), migration.withGain(gain));
       if (gain.isDue(now.bootMillis())) {
         recordEvaluation(entry.getKey(), gain.evaluateRunning(), now);

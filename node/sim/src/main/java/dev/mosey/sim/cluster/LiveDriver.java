@@ -336,7 +336,8 @@ final class LiveDriver implements Driver, StepClock.Listener {
 
   /** Returns the node's own state, with either its advertised load or its local load estimate. */
   private NodeState selfState(SimulatedNode node, boolean useLocalLoad) {
-    NodeState localState = NodeState.of(report(node), Long.MAX_VALUE / 2);
+    NodeState localState =
+        NodeState.of(report(node), Long.MAX_VALUE / 2).withTotalResources(node.totalResources);
     return useLocalLoad
         ? localState.withLoad(node.localLoad(cluster.load(node.machine)))
         : localState;

@@ -42,6 +42,9 @@ final class Machine {
   /** The runnable threads beyond one per task. Negative if tasks sleep. */
   int extraThreads;
 
+  /** The cores that the running tasks keep busy. A batch task uses all that it reserves. */
+  int busyCores;
+
   /** The measured demand of the running tasks beyond their requests. */
   double undeclaredDemand;
 
@@ -79,12 +82,16 @@ final class Machine {
     return tasks[index];
   }
 
+  double coreSpeed() {
+    return spec.coreSpeed(busyCores);
+  }
+
   /** Returns the standard CPU seconds that each task receives per second. */
   double serviceRate() {
     if (runningCount == 0) {
       return 0;
     }
-    double rate = spec.speed() * Math.min(1, spec.cores() / (double) (runningCount + extraThreads));
+    double rate = coreSpeed() * Math.min(1, spec.cores() / (double) (runningCount + extraThreads));
     return memoryMb > spec.memoryMb() ? rate / thrashingFactor : rate;
   }
 

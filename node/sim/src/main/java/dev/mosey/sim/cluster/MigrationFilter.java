@@ -15,6 +15,7 @@ final class MigrationFilter {
                 cluster.tasks.hasPrograms()
                     || machine.runningCount() > machine.spec.cores()
                     || machine.spec.speed() != speed
+                    || !machine.spec.curve().isFlat()
                     || isMemoryHalfUsed(machine));
   }
 
@@ -23,7 +24,7 @@ final class MigrationFilter {
     boolean mayLackMemory = isMemoryHalfUsed(source);
     for (Machine target : cluster.machines) {
       boolean isCandidate =
-          target != source && (mayLackMemory || target.spec.speed() > source.spec.speed());
+          target != source && (mayLackMemory || target.spec.speed() > source.coreSpeed());
       for (int i = 0; isCandidate && i < source.runningCount(); i++) {
         if (cluster.fits(source.taskAt(i), target)) {
           return true;

@@ -33,7 +33,8 @@ final class OracleDriver implements Driver {
 
   /** Returns the total slowdown of the given number of tasks with the given total memory. */
   static double cost(Machine machine, double thrashingFactor, int taskCount, long memoryMb) {
-    double slowdown = Math.max(1, taskCount / (double) machine.spec.cores()) / machine.spec.speed();
+    double slowdown =
+        Math.max(1, taskCount / (double) machine.spec.cores()) / machine.spec.coreSpeed(taskCount);
     return taskCount * slowdown * (memoryMb > machine.spec.memoryMb() ? thrashingFactor : 1);
   }
 

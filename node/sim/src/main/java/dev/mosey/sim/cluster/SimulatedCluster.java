@@ -255,7 +255,7 @@ final class SimulatedCluster {
 
   /** Samples the last second as a keeper does, and lets each task begin its next phase. */
   private void measure(Machine machine) {
-    double share = machine.serviceRate() / machine.spec.speed();
+    double share = machine.serviceRate() / machine.coreSpeed();
     for (int task : machine.runningTasks().toArray()) {
       remainingSeconds[task] = remove(task, machine);
       long cpuMillis = usage[task].cpuMillis() + Math.round(1_000 * share * runnableThreads[task]);
@@ -287,6 +287,7 @@ final class SimulatedCluster {
   private void count(int task, Machine host, int sign) {
     host.demandCores += sign * tasks.cores(task);
     host.extraThreads += sign * (runnableThreads(task) - 1);
+    host.busyCores += sign * (tasks.isBatch() ? tasks.cores(task) : runnableThreads(task));
     host.undeclaredDemand += sign * (usage(task).demand(Resources.NONE) - 1);
   }
 

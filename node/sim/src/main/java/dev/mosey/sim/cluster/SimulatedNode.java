@@ -23,6 +23,7 @@ final class SimulatedNode {
 
   final NodeName name;
   final Machine machine;
+  final Resources totalResources;
   final Map<Integer, Long> backoffDeadlines = new HashMap<>();
   final Map<NodeName, Double> measuredBandwidths = new HashMap<>();
 
@@ -49,6 +50,9 @@ final class SimulatedNode {
     this.home = home;
     this.name = name;
     this.machine = machine;
+    this.totalResources =
+        Resources.of(machine.spec.curve().toResources())
+            .with(Resources.VERSION_0_3, Resources.PLENTY);
     this.tableCapacity = tableCapacity;
     this.host = new HostId(name, 1);
     this.table = new LoadTable(tableCapacity, 8);

@@ -16,7 +16,6 @@ import dev.mosey.policy.schedule.PlacementLoop.Timer;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
-import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.NextJob;
 import dev.mosey.protocol.wire.RoomWish;
 import dev.mosey.protocol.wire.WireMessage;
@@ -31,9 +30,6 @@ import java.util.stream.Stream;
 
 /** Connects the daemon's {@link PlacementLoop} to one session of a simulated node. */
 final class SimulatedScheduler implements PlacementLoop.Environment {
-  private static final Resources FEATURES =
-      Resources.NONE.with(Resources.VERSION_0_3, Resources.PLENTY);
-
   final PlacementLoop loop;
   private final SimulatedNode node;
   private final SimulatedCluster cluster;
@@ -51,7 +47,13 @@ final class SimulatedScheduler implements PlacementLoop.Environment {
     this.cluster = cluster;
     this.driver = driver;
     this.network = network;
-    this.loop = new PlacementLoop(node.host, network.settings, _ -> FEATURES, driver.random, this);
+    this.loop =
+        new PlacementLoop(
+            node.host,
+            network.settings,
+            name -> driver.node(name).totalResources,
+            driver.random,
+            this);
     loop.cluster().setLoads(() -> network.loadsOf(node));
     loop.onMembersChanged(network.members, unreachable);
     publishGuests();

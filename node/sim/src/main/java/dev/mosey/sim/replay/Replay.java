@@ -57,7 +57,8 @@ public final class Replay {
     this.settings = settings;
     this.machineTypes = machines.machines().stream().distinct().toList();
     this.medianMachine = machines.median();
-    this.slowestSpeed = machineTypes.stream().mapToDouble(MachineSpec::speed).min().orElseThrow();
+    this.slowestSpeed =
+        machineTypes.stream().mapToDouble(type -> type.coreSpeed(type.cores())).min().orElseThrow();
     log.jobs().forEach(this::add);
     if (tasks.size() == 0) {
       throw Failure.usage(

@@ -1,6 +1,7 @@
 package dev.mosey.sim.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.mosey.sim.replay.MachineList;
@@ -40,6 +41,25 @@ class BatchSchedulingTest {
     return IntStream.range(0, tasks.size())
         .mapToObj(task -> String.valueOf((long) times.startSeconds(task)))
         .collect(Collectors.joining(" "));
+  }
+
+  @Test
+  void hyperthreadsSlowTasksDown() {
+    for (int i = 0; i < 8; i++) {
+      submit(0, 1, 100, 0);
+    }
+    assertThat(replay("1x8/4", "easy").times().finishSeconds(0)).isCloseTo(160, within(1.0));
+  }
+
+  @Test
+  void placesTasksOnSlowerIdleServerBeforeHyperthreads() {
+    for (int i = 0; i < 12; i++) {
+      submit(i, 1, 1_000, 0);
+    }
+    TaskTimes times = replay("1x16/8@1.2,1x8", "opportunity-cost").times();
+    // Twelve tasks on the desktop would need 1,111 s each.
+    assertThat(IntStream.range(0, 12).mapToDouble(times::finishSeconds).max().orElseThrow())
+        .isLessThan(1_020);
   }
 
   @ParameterizedTest

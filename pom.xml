@@ -42,7 +42,8 @@
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <!-- C2 settings for CPU-bound tests. With the default inlining and thresholds, compilation takes half of their time. -->
     <test.second.compiler>-XX:MaxInlineLevel=6 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=4000 -XX:Tier4CompileThreshold=80000 -XX:Tier4BackEdgeThreshold=200000</test.second.compiler>
-    <test.jvm>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC ${test.compiler}</test.jvm>
+    <test.options/>
+    <test.jvm>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC ${test.compiler} ${test.options}</test.jvm>
     <!-- JUnit tag expressions for unit and integration tests. The profiles extended and long select the other tests. -->
     <test.tags>!extended &amp; !long</test.tags>
     <it.tags>core &amp; !long</it.tags>
@@ -77,6 +78,7 @@
     <pekko-management.version>1.1.1</pekko-management.version>
     <jackson.version>2.21.6</jackson.version>
     <lz4.version>1.11.2</lz4.version>
+    <iced.version>1.21.0</iced.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <postgresql.version>42.7.13</postgresql.version>
     <hikari.version>5.1.0</hikari.version>
@@ -141,6 +143,7 @@
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-management-cluster-http_${scala.binary}</artifactId><version>${pekko-management.version}</version></dependency>
       <dependency><groupId>software.amazon.cryptools</groupId><artifactId>AmazonCorrettoCryptoProvider</artifactId><version>${accp.version}</version><classifier>${accp.platform}</classifier></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
+      <dependency><groupId>io.github.icedland.iced</groupId><artifactId>iced-x86</artifactId><version>${iced.version}</version></dependency>
       <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
       <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><version>${postgresql.version}</version>
         <exclusions><exclusion><groupId>org.checkerframework</groupId><artifactId>checker-qual</artifactId></exclusion></exclusions>

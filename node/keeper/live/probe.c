@@ -154,8 +154,19 @@ static unsigned xsave_bytes(void) {
   return __get_cpuid_count(XSAVE_LEAF, 0, &eax, &ebx, &ecx, &edx) && ebx ? ebx : FXSAVE_BYTES;
 }
 
+/* The instruction sets that /proc/cpuinfo does not list. Their bits in the two registers do not overlap. */
+static unsigned newer_sets(void) {
+  enum {
+    SHA512 = 1 << 0, SM3 = 1 << 1, SM4 = 1 << 2, CMPCCXADD = 1 << 7, AVX_IFMA = 1 << 23,     /* EAX */
+    AVX_VNNI_INT8 = 1 << 4, AVX_NE_CONVERT = 1 << 5, AVX_VNNI_INT16 = 1 << 10, APX = 1 << 21 /* EDX */
+  };
+  unsigned eax = 0, ebx, ecx, edx = 0;
+  __get_cpuid_count(7, 1, &eax, &ebx, &ecx, &edx);
+  return (eax & (SHA512 | SM3 | SM4 | CMPCCXADD | AVX_IFMA)) | (edx & (AVX_VNNI_INT8 | AVX_NE_CONVERT | AVX_VNNI_INT16 | APX));
+}
+
 static int report_supported(const char *version) {
-  printf("able\t%s\t%u\n", version, xsave_bytes());
+  printf("able\t%s\t%u\t%u\n", version, xsave_bytes(), newer_sets());
   return 0;
 }
 

@@ -6,6 +6,8 @@
  *   save PATH  Like save, but write only the changes since the base image at PATH.
  *   keep       Stop the job and write an image. Reply "kept", and resume the job once the reply has been read.
  *   carry      Include the system's libraries and programs in the next image, for a node that has other builds.
+ *   ask        Before the next dump, send "stopped SERIAL" while the job is stopped. The daemon checks the job's code,
+ *              and answers "dump SERIAL 1" to proceed or "dump SERIAL 0" to refuse.
  *   hold       Let the next save keep the job stopped instead of killing it, and reply "held". A job whose ports or
  *              named pipes the restored copy needs is still killed.
  *   resume     Continue a job that is held or staged.
@@ -48,6 +50,7 @@ enum {
   EXIT_GRACE_MS = 100,      /* as in the warden, for other processes to exit after the program */
   EXIT_GRACE_MS_MAX = 1000, /* while they are busy */
   INPUT_TIMEOUT_MS = 5000,
+  APPROVAL_TIMEOUT_MS = 30000,
   MIGRATION_OUTPUT_TIMEOUT_MS = 10000,
   OUTPUT_TIMEOUT_MS = 500, /* bounds the downtime while the home is not accepting output */
 };
@@ -182,6 +185,18 @@ static bool await_input_flushed(void) {
   return next_command(command, INPUT_TIMEOUT_MS) && strcmp(command, "all") == 0;
 }
 
+static const char *await_approval(void) {
+  static unsigned serial;
+  char answer[COMMAND_LINE_BYTES];
+  unsigned answered = 0, is_approved = 0;
+  reply("stopped %u", ++serial);
+  while (answered != serial) {
+    if (!next_command(answer, APPROVAL_TIMEOUT_MS)) return "timed out listing the job's code";
+    sscanf(answer, "dump %u %u", &answered, &is_approved);
+  }
+  return is_approved ? NULL : "the target cannot run the job's code";
+}
+
 /* Only pipes count. On a regular file, FIONREAD would report data that other processes have appended. */
 static int unread_bytes(int stream) {
   int unread = 0;
@@ -206,11 +221,12 @@ static void kill_all(void) {
   while (waitpid(-1, NULL, 0) > 0 || errno == EINTR) continue;
 }
 
-static void checkpoint_job(struct image_request request, bool may_hold) {
+static void checkpoint_job(struct image_request request, bool may_hold, bool needs_approval) {
   struct image image = {.started_ns = started_ns};
   struct snapshot snapshot = {0};
   memcpy(image.streams, stream_names, sizeof stream_names);
   const char *reason = prepare_checkpoint(options, guard_pid, request.includes_locks, &image, &snapshot);
+  if (!reason && needs_approval) reason = await_approval();
   bool holds = !reason && may_hold && request.kills_job && !has_exclusive_endpoint(&snapshot);
   if (holds) request.kills_job = false;
   if (!reason && !request.kills_job && !await_output_drained(holds ? MIGRATION_OUTPUT_TIMEOUT_MS : OUTPUT_TIMEOUT_MS))
@@ -244,17 +260,19 @@ static void signal_program(int number) {
 }
 
 static void handle_commands(void) {
-  static bool includes_libraries, includes_locks, may_hold;
+  static bool includes_libraries, includes_locks, may_hold, needs_approval;
   char command[COMMAND_LINE_BYTES];
   while (next_command(command, 0)) {
     take_signals(signal_program);
     bool saves = strncmp(command, "save", 4) == 0;
     if (strcmp(command, "carry") == 0) includes_libraries = true;
+    if (strcmp(command, "ask") == 0) needs_approval = true;
     if (strcmp(command, "hold") == 0) may_hold = true;
     if (strcmp(command, "locks") == 0) includes_locks = options->export;
     if (!saves && strcmp(command, "keep") != 0) continue;
-    checkpoint_job((struct image_request){saves, includes_libraries, saves && includes_locks, saves && command[4] == ' ' ? command + 5 : NULL}, may_hold);
-    includes_libraries = includes_locks = may_hold = false;
+    checkpoint_job((struct image_request){saves, includes_libraries, saves && includes_locks, saves && command[4] == ' ' ? command + 5 : NULL}, may_hold,
+                   needs_approval);
+    includes_libraries = includes_locks = may_hold = needs_approval = false;
   }
   take_signals(signal_program);
 }

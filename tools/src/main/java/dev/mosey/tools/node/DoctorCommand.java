@@ -3,6 +3,7 @@ package dev.mosey.tools.node;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
+import dev.mosey.protocol.option.TimeFactor;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
@@ -17,7 +18,7 @@ import java.util.stream.Stream;
 
 /** {@code mosctl doctor}: prints a node's diagnosis of the cluster. */
 final class DoctorCommand {
-  private static final Duration TIMEOUT = Duration.ofSeconds(45);
+  private static final Duration TIMEOUT = TimeFactor.scale(Duration.ofSeconds(45));
 
   private DoctorCommand() {}
 
@@ -25,10 +26,10 @@ final class DoctorCommand {
     return CommandContext.command("doctor", "Check the cluster and suggest fixes")
         .details(
             "Checks the ports between all pairs of nodes, clocks, versions, user accounts, network"
-                + " mounts, work directories, FUSE, CRIU, cgroups, GPUs, system settings, and"
-                + " whether tasks are saved before a machine sleeps. Apply each fix on the nodes"
-                + " that the problem names. If no node is reachable, checks this machine's"
-                + " configuration and service instead.",
+                + " mounts, work directories, FUSE, CRIU, CPU compatibility, cgroups, GPUs, system"
+                + " settings, and whether tasks are saved before a machine sleeps. Apply each fix"
+                + " on the nodes that the problem names. If no node is reachable, checks this"
+                + " machine's configuration and service instead.",
             "In a multi-user cluster, up to 200 accounts are compared: yours, those of recent"
                 + " users, and those in /etc/passwd on the node you are connected to.",
             "Errors, including unreachable nodes, give exit status 1; warnings do not. With -o"

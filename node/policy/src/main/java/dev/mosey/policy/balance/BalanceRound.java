@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
@@ -383,10 +384,26 @@ final class BalanceRound {
 
   private MoveOption bestWorthwhileOption(
       Candidate candidate, boolean batchOnly, NodeName requiredTarget) {
+    MoveOption best =
+        bestWorthwhileOption(
+            candidate,
+            target ->
+                (requiredTarget == null || requiredTarget.equals(target.name()))
+                    && (!batchOnly || acceptsBatch.get(target.name())));
+    if (best == null || !candidate.isOneWay().test(best.target())) {
+      return best;
+    }
+    MoveOption reversible = bestWorthwhileOption(candidate, candidate.isOneWay().negate());
+    if (reversible == null || reversible.netGain() < Candidate.NEARLY_AS_GOOD * best.netGain()) {
+      return best;
+    }
+    return batchOnly && !acceptsBatch.get(reversible.target().name()) ? null : reversible;
+  }
+
+  private MoveOption bestWorthwhileOption(Candidate candidate, Predicate<NodeState> isAllowed) {
     MoveOption best = null;
     for (NodeState target : targetsOf(candidate)) {
-      if (requiredTarget != null && !requiredTarget.equals(target.name())
-          || batchOnly && !acceptsBatch.get(target.name())
+      if (!isAllowed.test(target)
           || !crossesDifferential(candidate, target)
           || wideJobGuard.forbids(self, candidate.request(), target)
           || staysAsleep(candidate, target)) {

@@ -9,6 +9,7 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -30,6 +31,7 @@ import java.util.stream.Collectors;
  *     full image size if unknown
  * @param demand the cores with which the task counts as load
  * @param forced true if the task needs no free slot or cores on its target
+ * @param isOneWay true for a desktop from which the task could not come back
  */
 public record Candidate(
     ProcessId id,
@@ -46,9 +48,16 @@ public record Candidate(
     double busyCores,
     long dirtyBytes,
     double demand,
-    boolean forced) {
+    boolean forced,
+    Predicate<NodeState> isOneWay) {
   /** The CPU usage of a task that does not report any. */
   public static final double UNKNOWN = CpuUsage.UNKNOWN;
+
+  /** For a task that can come back from every node. */
+  public static final Predicate<NodeState> NEVER_ONE_WAY = _ -> false;
+
+  /** A target is nearly as good as a one-way target if it has this share of the benefit. */
+  static final double NEARLY_AS_GOOD = 0.75;
 
   static final int LISTED_NODES_MAX = 4;
 
@@ -85,7 +94,8 @@ public record Candidate(
         UNKNOWN,
         imageBytes,
         Loads.demand(request),
-        /* forced= */ false);
+        /* forced= */ false,
+        NEVER_ONE_WAY);
   }
 
   /** Returns the cores that the task uses beyond its request. */

@@ -95,9 +95,10 @@ public final class Evacuation {
             Comparator.<NodeState>comparingDouble(
                     target ->
                         policy.price(
-                            target,
-                            candidate.request().with(Resources.CORES, candidate.demand()),
-                            pricing))
+                                target,
+                                candidate.request().with(Resources.CORES, candidate.demand()),
+                                pricing)
+                            / (candidate.isOneWay().test(target) ? Candidate.NEARLY_AS_GOOD : 1))
                 .thenComparingDouble(target -> candidate.loadOn(target))
                 .thenComparing(NodeState::name))
         .orElse(null);

@@ -2,6 +2,7 @@ package dev.mosey.policy.doctor;
 
 import dev.mosey.policy.doctor.Finding.Check;
 import dev.mosey.policy.doctor.Finding.Severity;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -40,9 +41,13 @@ public record Diagnosis(List<String> nodes, List<Result> checks, List<Finding> i
    *
    * @param surveys all known nodes, beginning with the one that asked the others
    * @param joinProblems the problems that the first node's membership protocol has found
+   * @param machines the hosts that support live migration, by name
    */
   public static Diagnosis of(
-      List<NodeSurvey> surveys, List<Directory> directories, List<String> joinProblems) {
+      List<NodeSurvey> surveys,
+      List<Directory> directories,
+      List<String> joinProblems,
+      Map<String, MachineCompatibility> machines) {
     List<NodeSurvey> answered = surveys.stream().filter(node -> node.facts() != null).toList();
     List<Finding> findings = new ArrayList<>();
     NetworkChecks.contact(surveys, findings);
@@ -53,6 +58,7 @@ public record Diagnosis(List<String> nodes, List<Result> checks, List<Finding> i
     SharingChecks.networkPaths(answered, findings);
     directories.forEach(directory -> SharingChecks.directory(directory, answered, findings));
     answered.forEach(node -> MachineChecks.check(node, answered, findings));
+    CpuChecks.check(machines, findings);
     return new Diagnosis(
         surveys.stream().map(NodeSurvey::name).sorted().toList(),
         Arrays.stream(Check.values()).map(check -> result(check, surveys, findings)).toList(),

@@ -21,6 +21,7 @@ public record Finding(
     DIRECTORIES,
     FUSE,
     CRIU,
+    CPUS,
     CGROUPS,
     GPUS,
     SLEEP,

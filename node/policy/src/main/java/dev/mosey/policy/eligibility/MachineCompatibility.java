@@ -3,7 +3,6 @@ package dev.mosey.policy.eligibility;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * library. Nodes that support live migration publish these properties with their labels, and images
  * record them in their format string.
  *
- * @param features a bit mask of the {@link #FEATURES} that the CPU supports
+ * @param features the {@link CpuFeatures} that the CPU supports
  * @param library the C library's distribution and version, such as {@code debian-glibc-2.36}; empty
  *     in images of the first release
  * @param build identifies the build of the C library and related libraries; {@link #ANY_BUILD} for
@@ -30,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param xsaveBytes the size of the CPU's register save area; 0 for nodes and images of versions
  *     that do not report it. Such nodes cannot restore the images of this version.
  * @param imageVersion the version of Mosey's own files in an image, or the latest that a node reads
+ * @param newerSets the CPU's sets that count as {@link CpuFeatures#NEWER}, as bits of CPUID leaf 7
+ * @param code in a job's requirements, the instruction sets that the job can use
  */
 public record MachineCompatibility(
     long features,
@@ -37,7 +38,9 @@ public record MachineCompatibility(
     String build,
     int criuVersion,
     int xsaveBytes,
-    int imageVersion) {
+    int imageVersion,
+    int newerSets,
+    InstructionUse code) {
   /** The image version of this release; see {@code node/keeper/live/images.c}. */
   public static final int IMAGE_VERSION = 4;
 
@@ -49,22 +52,6 @@ public record MachineCompatibility(
 
   /** Matches any build of the C library. */
   public static final String ANY_BUILD = "any";
-
-  /**
-   * The Linux names of CPU features that programs use when available. The index is the bit
-   * position, so append new features at the end, up to 64 in all.
-   */
-  static final List<String> FEATURES =
-      List.of(
-          """
-          pni ssse3 sse4_1 sse4_2 popcnt cx16 lahf_lm movbe aes pclmulqdq xsave xsavec avx f16c \
-          fma rdrand abm bmi1 bmi2 avx2 adx rdseed fsgsbase rtm sha_ni clflushopt clwb avx512f \
-          avx512bw avx512vl avx512dq avx512cd avx512ifma avx512vbmi avx512_vbmi2 avx512_vnni \
-          avx512_bitalg avx512_vpopcntdq avx512_bf16 avx512_fp16 gfni vaes vpclmulqdq avx_vnni \
-          amx_tile amx_int8 amx_bf16 rdpid movdiri movdir64b serialize waitpkg sse4a xop fma4 tbm \
-          clzero rdtscp pku ospke xsaveopt xgetbv1 avx512_vp2intersect\
-          """
-              .split(" "));
 
   private static final String SNAPSHOT_LIBRARY = "snapshot";
   private static final String FORMAT_PREFIX = "live/2 ";
@@ -78,6 +65,8 @@ public record MachineCompatibility(
 
   /** Also sorts after the main resource, which starts with a hexadecimal digit. */
   private static final String IMAGE_RESOURCE = RESOURCE_PREFIX + "image:";
+
+  private static final String NEWER_SETS_RESOURCE = RESOURCE_PREFIX + "sets:";
 
   private static final Pattern RESOURCE_PATTERN =
       Pattern.compile(RESOURCE_PREFIX + "([0-9a-f]+):([^:]+):([^:]+)(?::([0-9]+))?");
@@ -94,21 +83,14 @@ public record MachineCompatibility(
   private static final Pattern VERSION = Pattern.compile("([0-9]{1,3})\\.([0-9]{1,3})");
   private static final int MAJOR_VERSION_FACTOR = 1_000;
 
-  /** The maximum number of missing CPU features to list in a message. */
-  private static final int LISTED_FEATURES_MAX = 3;
-
   /** Creates the properties that an older version reports, which lack the XSAVE size. */
   public MachineCompatibility(long features, String library, String build, int criuVersion) {
-    this(features, library, build, criuVersion, 0, SANDBOX_IMAGE_VERSION);
+    this(features, library, build, criuVersion, 0, SANDBOX_IMAGE_VERSION, 0, InstructionUse.ALL);
   }
 
   /** Creates the properties of a machine with the given CPU flags. Unknown flags are ignored. */
   public static MachineCompatibility of(Set<String> flags, String library, String build) {
-    long features = 0;
-    for (int bit = 0; bit < FEATURES.size(); bit++) {
-      features |= flags.contains(FEATURES.get(bit)) ? 1L << bit : 0;
-    }
-    return new MachineCompatibility(features, library, build, 0);
+    return new MachineCompatibility(CpuFeatures.ofFlags(flags), library, build, 0);
   }
 
   /** Returns a copy with the given CRIU version, such as {@code 4.1.1}; null means unknown. */
@@ -120,17 +102,36 @@ public record MachineCompatibility(
                 + Integer.parseInt(matcher.group(2))
             : 0;
     return new MachineCompatibility(
-        features, library, build, encodedVersion, xsaveBytes, imageVersion);
+        features, library, build, encodedVersion, xsaveBytes, imageVersion, newerSets, code);
   }
 
   /** Returns a copy with this size of the register save area. */
   public MachineCompatibility withXsaveBytes(int bytes) {
-    return new MachineCompatibility(features, library, build, criuVersion, bytes, imageVersion);
+    return new MachineCompatibility(
+        features, library, build, criuVersion, bytes, imageVersion, newerSets, code);
   }
 
   /** Returns a copy with this image version. */
   public MachineCompatibility withImageVersion(int version) {
-    return new MachineCompatibility(features, library, build, criuVersion, xsaveBytes, version);
+    return new MachineCompatibility(
+        features, library, build, criuVersion, xsaveBytes, version, newerSets, code);
+  }
+
+  /** Returns a copy with these newer instruction sets. */
+  public MachineCompatibility withNewerSets(int sets) {
+    return new MachineCompatibility(
+        features, library, build, criuVersion, xsaveBytes, imageVersion, sets, code);
+  }
+
+  /** Returns the requirements of a job that can use only these instruction sets. */
+  public MachineCompatibility withCode(InstructionUse use) {
+    return new MachineCompatibility(
+        features, library, build, criuVersion, xsaveBytes, imageVersion, newerSets, use);
+  }
+
+  /** True if the node compares a job's code with the target, instead of its whole CPU. */
+  public boolean scansCode() {
+    return imageVersion >= ADAPTING_IMAGE_VERSION;
   }
 
   /**
@@ -148,7 +149,12 @@ public record MachineCompatibility(
           fields[2],
           criuVersion,
           xsaveBytes,
-          fields.length > 5 ? Integer.parseInt(fields[5]) : SANDBOX_IMAGE_VERSION);
+          fields.length > 5 ? Integer.parseInt(fields[5]) : SANDBOX_IMAGE_VERSION,
+          fields.length > 6 ? Integer.parseInt(fields[6]) : 0,
+          fields.length > 8
+              ? InstructionUse.ofImage(
+                  Long.parseUnsignedLong(fields[7], 16), Long.parseUnsignedLong(fields[8], 16))
+              : InstructionUse.ALL);
     }
     if (format == null || !format.startsWith(V1_FORMAT_PREFIX)) {
       return null;
@@ -174,7 +180,9 @@ public record MachineCompatibility(
           matcher.group(3),
           criuVersion,
           numberIn(resources, XSAVE_RESOURCE, 0),
-          numberIn(resources, IMAGE_RESOURCE, SANDBOX_IMAGE_VERSION));
+          numberIn(resources, IMAGE_RESOURCE, SANDBOX_IMAGE_VERSION),
+          numberIn(resources, NEWER_SETS_RESOURCE, 0),
+          InstructionUse.ALL);
     }
     return null;
   }
@@ -196,11 +204,24 @@ public record MachineCompatibility(
     if (imageVersion > SANDBOX_IMAGE_VERSION) {
       resources.put(IMAGE_RESOURCE + imageVersion, Resources.PLENTY);
     }
+    if (newerSets != 0) {
+      resources.put(NEWER_SETS_RESOURCE + newerSets, Resources.PLENTY);
+    }
     return resources;
   }
 
-  /** Returns the format string for images created on this machine. */
+  /**
+   * Returns the format string for images created on this machine. Older nodes ignore the later
+   * fields, and so require the whole CPU.
+   */
   public String format() {
+    if (newerSets != 0 || !code.equals(InstructionUse.ALL)) {
+      return FORMAT_PREFIX
+          + joinFields(" ")
+          + " %s %s %s %x %x"
+              .formatted(
+                  xsaveBytes, imageVersion, newerSets, code.features(), code.lasting().features());
+    }
     if (imageVersion > SANDBOX_IMAGE_VERSION) {
       return FORMAT_PREFIX + joinFields(" ") + " " + xsaveBytes + " " + imageVersion;
     }
@@ -218,13 +239,20 @@ public record MachineCompatibility(
     return spec.options().snapshot() == null
         ? withImageVersion(version)
         : new MachineCompatibility(
-            features, SNAPSHOT_LIBRARY, ANY_BUILD, criuVersion, xsaveBytes, version);
+            features,
+            SNAPSHOT_LIBRARY,
+            ANY_BUILD,
+            criuVersion,
+            xsaveBytes,
+            version,
+            newerSets,
+            code);
   }
 
   /** Returns the requirements of an image that bundles its libraries. */
   public MachineCompatibility withBundledLibraries() {
     return new MachineCompatibility(
-        features, library, ANY_BUILD, criuVersion, xsaveBytes, imageVersion);
+        features, library, ANY_BUILD, criuVersion, xsaveBytes, imageVersion, newerSets, code);
   }
 
   /**
@@ -258,9 +286,9 @@ public record MachineCompatibility(
     if ((xsaveBytes > 0 && target.xsaveBytes == 0) || imageVersion > target.imageVersion) {
       return node + " runs an older Mosey, which cannot restore this version's checkpoints";
     }
-    long missingFeatures = features & ~target.features;
-    if (missingFeatures != 0) {
-      return node + "'s CPU lacks " + describeFeatures(missingFeatures);
+    String missingInstructions = findMissingInstructions(node, target);
+    if (missingInstructions != null) {
+      return missingInstructions;
     }
     if (!library.isEmpty()
         && !library.equals(SNAPSHOT_LIBRARY)
@@ -284,6 +312,36 @@ public record MachineCompatibility(
     return librariesMatch ? null : node + " has different builds of the system libraries";
   }
 
+  /** Returns the instruction sets that the job needs and the target lacks as a reason, or null. */
+  public @Nullable String findMissingInstructions(String node, MachineCompatibility target) {
+    InstructionUse use = target.scansCode() ? code : InstructionUse.ALL;
+    long missingFeatures = featuresMissingOn(target) & use.features();
+    return missingFeatures == 0 ? null : node + "'s CPU lacks " + use.describe(missingFeatures);
+  }
+
+  /** Returns the sets of this CPU that the target lacks. An older node reports no newer sets. */
+  public long featuresMissingOn(MachineCompatibility target) {
+    boolean lacksNewerSets = target.scansCode() && (newerSets & ~target.newerSets) != 0;
+    return (features & ~target.features) | (lacksNewerSets ? CpuFeatures.NEWER : 0);
+  }
+
+  /** Returns the sets that only one of the two CPUs has. */
+  public long differingFeatures(MachineCompatibility other) {
+    return featuresMissingOn(other) | other.featuresMissingOn(this);
+  }
+
+  /**
+   * True if the job would gain an instruction set on the target that keeps it from coming back, and
+   * the target's owner may need the machine.
+   */
+  public boolean isOneWayTrip(NodeProfile node) {
+    MachineCompatibility target =
+        node.totalResources().get(Resources.HAS_OWNER) > 0
+            ? fromResources(node.totalResources())
+            : null;
+    return target != null && (target.featuresMissingOn(this) & code.features()) != 0;
+  }
+
   /** The size alone does not tell, because protection keys lie behind AVX-512's registers. */
   private boolean savesRegistersUnlike(MachineCompatibility target) {
     return hasFeature("xsave")
@@ -293,20 +351,6 @@ public record MachineCompatibility(
   }
 
   private boolean hasFeature(String feature) {
-    return (features & 1L << FEATURES.indexOf(feature)) != 0;
-  }
-
-  private static String describeFeatures(long missingFeatures) {
-    Set<String> names = new LinkedHashSet<>();
-    boolean lacksAvx512 = (missingFeatures & 1L << FEATURES.indexOf("avx512f")) != 0;
-    for (int bit = 0; bit < FEATURES.size(); bit++) {
-      if ((missingFeatures & 1L << bit) != 0) {
-        String name = FEATURES.get(bit);
-        names.add(lacksAvx512 && name.startsWith("avx512") ? "avx512" : name);
-      }
-    }
-    List<String> listedNames =
-        new ArrayList<>(names).subList(0, Math.min(LISTED_FEATURES_MAX, names.size()));
-    return String.join(", ", listedNames) + (names.size() > LISTED_FEATURES_MAX ? " and more" : "");
+    return (features & CpuFeatures.of(feature)) != 0;
   }
 }

@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.eligibility.InstructionUse;
 import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
@@ -18,6 +19,7 @@ import dev.mosey.protocol.job.JobSpec;
  * @param dirtyBytes the bytes changed since the previous image; the full size if unknown
  * @param fileUse how the guest uses its home's files
  * @param forced true if the task was started regardless of free slots
+ * @param code the instruction sets that a live command was last seen to use
  */
 public record GuestView(
     ProcessId id,
@@ -30,7 +32,8 @@ public record GuestView(
     long imageBytes,
     long dirtyBytes,
     FileUse fileUse,
-    boolean forced) {
+    boolean forced,
+    InstructionUse code) {
   /** Creates a view of a guest whose rate of change is unknown. */
   public GuestView(
       ProcessId id,
@@ -52,7 +55,8 @@ public record GuestView(
         imageBytes,
         imageBytes,
         FileUse.ORDINARY,
-        /* forced= */ false);
+        /* forced= */ false,
+        InstructionUse.BASIC);
   }
 
   /** Returns the cores with which the guest counts as load. */

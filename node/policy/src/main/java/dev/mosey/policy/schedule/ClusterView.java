@@ -3,6 +3,7 @@ package dev.mosey.policy.schedule;
 import dev.mosey.policy.balance.InFlightLoad;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.InstructionUse;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.policy.gossip.ClusterUsage;
@@ -83,10 +84,18 @@ public final class ClusterView {
 
   /**
    * Returns the requirements for restoring a live checkpoint taken on the node, or null if unknown.
+   *
+   * @param code the instruction sets that the job can use
    */
-  public @Nullable MachineCompatibility restoreRequirements(NodeName node, JobSpec spec) {
+  public @Nullable MachineCompatibility restoreRequirements(
+      NodeName node, JobSpec spec, InstructionUse code) {
     MachineCompatibility compatibility = MachineCompatibility.fromResources(resourcesOf(node));
-    return compatibility == null ? null : compatibility.withBundledLibraries().forJob(spec);
+    return compatibility == null
+        ? null
+        : compatibility
+            .withCode(compatibility.scansCode() ? code : InstructionUse.ALL)
+            .withBundledLibraries()
+            .forJob(spec);
   }
 
   /** Sets the source of the load table. The simulator builds a snapshot only when it is read. */

@@ -13,6 +13,7 @@ import dev.mosey.protocol.job.Resources;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Factory methods for the inputs of balancing decisions. */
 final class BalanceFixtures {
@@ -166,6 +167,10 @@ final class BalanceFixtures {
         candidate, fields -> fields.eligibility = fields.eligibility.withCheckpoint(compatibility));
   }
 
+  static Candidate withOneWayTarget(Candidate candidate, NodeName desktop) {
+    return copyWith(candidate, fields -> fields.isOneWay = node -> node.name().equals(desktop));
+  }
+
   private static Candidate copyWith(Candidate candidate, Consumer<CandidateFields> change) {
     CandidateFields fields = new CandidateFields(candidate);
     change.accept(fields);
@@ -184,11 +189,13 @@ final class BalanceFixtures {
         fields.busyCores,
         fields.dirtyBytes,
         Loads.demand(fields.request) + fields.undeclaredDemand,
-        fields.forced);
+        fields.forced,
+        fields.isOneWay);
   }
 
   /** A mutable copy of the candidate fields that tests override. */
   private static final class CandidateFields {
+    Predicate<NodeState> isOneWay = Candidate.NEVER_ONE_WAY;
     private Resources request;
     private boolean isOnFirstHost;
     private boolean locked;

@@ -7,6 +7,7 @@ import dev.mosey.policy.doctor.NodeFacts.FailedConnection;
 import dev.mosey.policy.doctor.NodeFacts.PathState;
 import dev.mosey.policy.doctor.NodeSurvey.ClockOffset;
 import dev.mosey.policy.doctor.NodeSurvey.Contact;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.owner.InhibitorStatus;
 import dev.mosey.protocol.api.FeaturesView;
@@ -28,6 +29,8 @@ class DiagnosisTest {
   private final List<Diagnosis.Directory> directories = new ArrayList<>();
 
   private final List<String> joinProblems = new ArrayList<>();
+
+  private final Map<String, MachineCompatibility> cpus = new HashMap<>();
 
   /** A healthy machine, until a test breaks it. */
   private static final class Machine {
@@ -89,7 +92,7 @@ class DiagnosisTest {
 
   private Diagnosis diagnose() {
     return Diagnosis.of(
-        List.of(alpha.survey(), beta.survey(), gamma.survey()), directories, joinProblems);
+        List.of(alpha.survey(), beta.survey(), gamma.survey()), directories, joinProblems, cpus);
   }
 
   private void assertFindings(String... expected) {
@@ -97,6 +100,22 @@ class DiagnosisTest {
         .allMatch(finding -> !finding.fix().isBlank())
         .extracting(finding -> finding.severity() + " " + finding.check() + " " + finding.nodes())
         .containsExactly(expected);
+  }
+
+  @Test
+  void listsDirectionsThatInstructionSetsRestrict() {
+    cpus.put(
+        "alpha", MachineCompatibility.of(Set.of("avx2", "avx512f", "avx512bw", "gfni"), "", ""));
+    cpus.put("beta", MachineCompatibility.of(Set.of("avx2", "sha_ni"), "", ""));
+    cpus.put("gamma", MachineCompatibility.of(Set.of("sha_ni"), "", ""));
+
+    assertThat(diagnose().items())
+        .extracting(finding -> finding.nodes() + " " + finding.message())
+        .containsExactly(
+            "[gamma] the CPU lacks avx2, so no live job can migrate here from alpha, beta",
+            "[alpha] live jobs whose code contains sha_ni cannot migrate here from beta, gamma",
+            "[beta, gamma] live jobs whose code contains avx512, gfni cannot migrate here from"
+                + " alpha");
   }
 
   @Test

@@ -124,12 +124,12 @@ class MachineCompatibilityTest {
 
   @Test
   void everyCpuFeatureHasDistinctBit() {
-    assertThat(MachineCompatibility.FEATURES)
+    assertThat(CpuFeatures.NAMES)
         .doesNotHaveDuplicates()
         .hasSizeLessThan(64)
         .first()
         .isEqualTo("pni");
-    assertThat(MachineCompatibility.FEATURES).element(56).isEqualTo("clzero");
+    assertThat(CpuFeatures.NAMES).element(56).isEqualTo("clzero");
   }
 
   @ParameterizedTest

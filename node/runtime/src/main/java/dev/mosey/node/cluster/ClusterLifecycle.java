@@ -6,7 +6,6 @@ import dev.mosey.node.cluster.address.ListenAddress;
 import dev.mosey.node.cluster.address.PeerLocator;
 import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeAddress;
@@ -19,7 +18,6 @@ import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -244,18 +242,12 @@ public final class ClusterLifecycle {
         : node == null || !node.member() ? Resources.NONE : node.resources();
   }
 
-  /**
-   * Returns the migration compatibility of each other member, with null for a member that
-   * advertises none.
-   */
-  public List<MachineCompatibility> peerCompatibilities() {
-    List<MachineCompatibility> compatibilities = new ArrayList<>();
-    for (MembershipView.Node node : view.nodes().values()) {
-      if (node.member() && !node.name().equals(view.self())) {
-        compatibilities.add(MachineCompatibility.fromResources(node.resources()));
-      }
-    }
-    return compatibilities;
+  /** Returns all other known nodes, whether or not they are members now. */
+  public List<MembershipView.Node> otherNodes() {
+    MembershipView current = view;
+    return current.nodes().values().stream()
+        .filter(node -> !node.name().equals(current.self()))
+        .toList();
   }
 
   /** Returns the internal port on which Pekko remoting listens behind the shared cluster port. */

@@ -1,8 +1,10 @@
 package dev.mosey.node.host;
 
 import dev.mosey.node.host.checkpoint.ImageChangeRate;
+import dev.mosey.node.host.code.GuestCode;
 import dev.mosey.node.host.output.Outbox;
 import dev.mosey.node.host.output.Outboxes;
+import dev.mosey.policy.eligibility.InstructionUse;
 import dev.mosey.policy.host.FileUse;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.GuestActivity;
@@ -34,7 +36,8 @@ final class GuestViews {
       HostMachine machine,
       ImageChangeRate changeRate,
       boolean diskFull,
-      Function<Guest, FileUse> fileUse) {
+      Function<Guest, FileUse> fileUse,
+      GuestCode code) {
     List<GuestView> views = new ArrayList<>();
     for (Guest guest : machine.allGuests()) {
       boolean isSuspended =
@@ -46,7 +49,8 @@ final class GuestViews {
                 guest,
                 machine.isBlocked(guest) ? GuestActivity.BLOCKED : phase,
                 changeRate,
-                fileUse.apply(guest)));
+                fileUse.apply(guest),
+                code.useOf(guest.id())));
       }
     }
     machine.incomingMigrations().forEach(arrival -> views.add(view(arrival)));
@@ -74,7 +78,11 @@ final class GuestViews {
   }
 
   private static GuestView view(
-      Guest guest, GuestActivity phase, ImageChangeRate changeRate, FileUse fileUse) {
+      Guest guest,
+      GuestActivity phase,
+      ImageChangeRate changeRate,
+      FileUse fileUse,
+      InstructionUse code) {
     long imageBytes = imageBytes(guest);
     return new GuestView(
         guest.id(),
@@ -87,7 +95,8 @@ final class GuestViews {
         imageBytes,
         Math.min(imageBytes, changeRate.changedBytes(guest.id())),
         fileUse,
-        guest.forced());
+        guest.forced(),
+        code);
   }
 
   /** Returns the size of the latest image, else of the start image, else an upper estimate. */

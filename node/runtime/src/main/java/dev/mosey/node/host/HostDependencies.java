@@ -1,5 +1,6 @@
 package dev.mosey.node.host;
 
+import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.files.JobFiles;
@@ -15,7 +16,6 @@ import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.user.Users;
-import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.SafetyRules;
@@ -49,8 +49,7 @@ import java.util.function.Supplier;
  * @param rules the rules that keep a task from running twice at once: {@link SafetyRules#SAFE}
  * @param effectObserver called with each effect before it is executed
  * @param handoverState the state handed over by the previous daemon, or null
- * @param peerCompatibility supplies the compatibility of the other nodes, with null for a node that
- *     reports none
+ * @param peers supplies the other known nodes
  * @param users the users that tasks run as
  * @param jobFiles gives tasks the files of their submitters
  * @param software gives tasks their installed software
@@ -80,7 +79,7 @@ public record HostDependencies(
     SafetyRules rules,
     Consumer<Object> effectObserver,
     HostHandoverState handoverState,
-    Supplier<List<MachineCompatibility>> peerCompatibility,
+    Supplier<List<MembershipView.Node>> peers,
     Users users,
     JobFiles jobFiles,
     JobSoftware software,

@@ -2,6 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.files.daemon.TaskMount;
 import dev.mosey.node.host.checkpoint.ImageChangeRate;
+import dev.mosey.node.host.code.GuestCode;
 import dev.mosey.policy.host.FileUse;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.Guests;
@@ -15,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +25,7 @@ final class HostResources {
   private static final Logger LOG = LoggerFactory.getLogger(HostResources.class);
   private static final long OFFER_RETENTION_NANOS = Duration.ofMinutes(1).toNanos();
   private final ImageChangeRate changeRate;
+  private final GuestCode code;
   private final Runnable onChange;
 
   private final AtomicBoolean isCheckingDisk = new AtomicBoolean();
@@ -35,7 +38,8 @@ final class HostResources {
   private final Executor blockingExecutor = Executors.newVirtualThreadPerTaskExecutor();
 
   /** Calls {@code onChange}, on any thread, when the result of {@link #view} has changed. */
-  HostResources(HostDependencies dependencies, Runnable onChange) {
+  HostResources(HostDependencies dependencies, GuestCode code, Runnable onChange) {
+    this.code = code;
     this.dependencies = dependencies;
     this.onChange = onChange;
     this.changeRate = new ImageChangeRate(dependencies.blobs(), blockingExecutor, onChange);
@@ -63,7 +67,8 @@ final class HostResources {
                   !presentIds.contains(offer.getKey())
                       && System.nanoTime() - offer.getValue() > OFFER_RETENTION_NANOS);
     }
-    return GuestViews.of(machine, changeRate, diskFull, this::fileUse);
+    code.retain(machine.allGuests().stream().map(Guest::id).collect(Collectors.toSet())::contains);
+    return GuestViews.of(machine, changeRate, diskFull, this::fileUse, code);
   }
 
   private FileUse fileUse(Guest guest) {

@@ -269,7 +269,10 @@ public final class ProcessHost {
     this.dependencies = dependencies;
     this.workloadFactory = new WorkloadFactory(dependencies);
     this.resources =
-        new HostResources(dependencies, () -> context.getSelf().tell(new NotifyWatchers()));
+        new HostResources(
+            dependencies,
+            workloadFactory.code(),
+            () -> context.getSelf().tell(new NotifyWatchers()));
     this.receiver = new MigrationReceiver(dependencies, workloadFactory, resources);
     this.stagedRestores = new StagedRestores(workloadFactory);
     this.machine =

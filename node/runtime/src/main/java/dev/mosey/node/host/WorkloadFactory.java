@@ -2,6 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.files.daemon.HostMount;
 import dev.mosey.node.files.daemon.TaskMount;
+import dev.mosey.node.host.code.GuestCode;
 import dev.mosey.node.host.command.CommandWorkload;
 import dev.mosey.node.host.guest.ProcessCommand;
 import dev.mosey.node.host.java.InProcessWorkload;
@@ -83,7 +84,8 @@ public final class WorkloadFactory {
             dependencies.bootClock()::millis,
             dependencies.settings(),
             dependencies.attachments(),
-            dependencies.peerCompatibility(),
+            dependencies.peers(),
+            new GuestCode(dependencies.users(), dependencies.peers()),
             files,
             dependencies.rollback(),
             dependencies.nodeAddresses());
@@ -331,6 +333,10 @@ public final class WorkloadFactory {
       LOG.debug("event=no-idle-worker reason=\"{}\"", ErrorMessages.of(e));
       return CompletableFuture.completedFuture(null);
     }
+  }
+
+  GuestCode code() {
+    return services.code();
   }
 
   /** Returns why the image cannot be restored on this machine, or null. */

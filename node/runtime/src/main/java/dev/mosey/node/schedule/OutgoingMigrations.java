@@ -18,6 +18,7 @@ import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.Eligibility.Check;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.host.FileUse;
 import dev.mosey.policy.host.GuestActivity;
@@ -398,7 +399,7 @@ final class OutgoingMigrations {
   }
 
   private Candidate candidate(GuestView guest, ClusterView cluster, ClockReading now) {
-
+    MachineCompatibility requirements = requirements(guest, cluster);
     long residentMillis = Math.max(0, now.epochMillis() - guest.arrivedAtMillis());
     return new Candidate(
         guest.id(),
@@ -419,17 +420,22 @@ final class OutgoingMigrations {
         guest.rssBytes() == 0 ? Candidate.UNKNOWN : guest.cpuUsage().busyCores(),
         guest.dirtyBytes(),
         guest.demand(),
-        guest.forced());
+        guest.forced(),
+        requirements == null ? Candidate.NEVER_ONE_WAY : requirements::isOneWayTrip);
+  }
+
+  /** Returns null unless the guest is a live command. */
+  MachineCompatibility requirements(GuestView guest, ClusterView cluster) {
+    return guest.spec().movesAsItIs()
+        ? cluster.restoreRequirements(self, guest.spec(), guest.code())
+        : null;
   }
 
   private Eligibility eligibility(GuestView guest, ClusterView cluster) {
     Eligibility checks =
         cluster
             .eligibility(guest.id().home(), guest.spec())
-            .withCheckpoint(
-                guest.spec().movesAsItIs()
-                    ? cluster.restoreRequirements(self, guest.spec())
-                    : null);
+            .withCheckpoint(requirements(guest, cluster));
     return guest.forced() ? checks.without(Check.SIZE) : checks;
   }
 

@@ -6,6 +6,7 @@ import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.MoveEstimate;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.eligibility.Eligibility;
+import dev.mosey.policy.eligibility.InstructionUse;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.lease.ClockReading;
@@ -121,9 +122,26 @@ public record SchedulerView(
 
   /**
    * Returns the requirements for restoring a live checkpoint taken on the node, or null if unknown.
+   * Only that node knows the job's code; see {@link #missingInstructions}.
    */
   public MachineCompatibility restoreRequirements(NodeName node, JobSpec spec) {
-    return cluster.restoreRequirements(node, spec);
+    return cluster.restoreRequirements(node, spec, InstructionUse.BASIC);
+  }
+
+  /** Returns the reasons, by node, why other CPUs cannot run the code of a task on this node. */
+  public Map<String, String> missingInstructions(ProcessId id) {
+    Map<String, String> reasons = new TreeMap<>();
+    MachineCompatibility requirements =
+        guest(id).map(guest -> migrations.requirements(guest, cluster)).orElse(null);
+    for (NodeName host : cluster.hosts()) {
+      MachineCompatibility machine =
+          MachineCompatibility.fromResources(cluster.profileOf(host).totalResources());
+      if (requirements != null && machine != null) {
+        reasons.compute(
+            host.value(), (name, _) -> requirements.findMissingInstructions(name, machine));
+      }
+    }
+    return reasons;
   }
 
   /** Adds the specific reason why the candidate's node is closed, if the node reports one. */

@@ -48,11 +48,24 @@ final class UserFileProvider extends FileSystemProvider {
 
   private static <T> T withFallback(Users.FileOperation<T> direct, Users.FileOperation<T> fallback)
       throws IOException {
+    return withFallback(/* isInOtherNamespace= */ false, direct, fallback);
+  }
+
+  /** A path through a job's root can lead to a private mount that the daemon does not see. */
+  private static boolean isInOtherNamespace(Path path) {
+    return unwrap(path).startsWith("/proc")
+        && path.getNameCount() > 3
+        && path.getName(2).toString().equals("root");
+  }
+
+  private static <T> T withFallback(
+      boolean isInOtherNamespace, Users.FileOperation<T> direct, Users.FileOperation<T> fallback)
+      throws IOException {
     try {
       return direct.execute();
     } catch (AccessDeniedException e) {
       FileHelper helper = UserThreads.currentHelper();
-      if (helper == null || !helper.isNeeded()) {
+      if (helper == null || !(isInOtherNamespace || helper.isNeeded())) {
         throw e;
       }
       return fallback.execute();
@@ -129,6 +142,7 @@ final class UserFileProvider extends FileSystemProvider {
       Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
       throws IOException {
     return withFallback(
+        isInOtherNamespace(path),
         () -> plain.newFileChannel(unwrap(path), options, attributes),
         () ->
             new HelperChannel(UserThreads.currentHelper(), path, permissions(attributes), options));
@@ -222,6 +236,7 @@ final class UserFileProvider extends FileSystemProvider {
   public Map<String, Object> readAttributes(Path path, String names, LinkOption... options)
       throws IOException {
     return withFallback(
+        isInOtherNamespace(path),
         () -> plain.readAttributes(unwrap(path), names, options),
         () -> {
           Map<String, Object> values = status(path, options).values();

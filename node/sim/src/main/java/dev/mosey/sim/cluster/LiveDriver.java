@@ -418,7 +418,8 @@ final class LiveDriver implements Driver, StepClock.Listener {
         cluster.usage(task).busyCores(),
         bytes,
         cluster.usage(task).demand(request(task)),
-        cluster.tasks.program(task).isForced());
+        cluster.tasks.program(task).isForced(),
+        Candidate.NEVER_ONE_WAY);
   }
 
   Resources request(int task) {

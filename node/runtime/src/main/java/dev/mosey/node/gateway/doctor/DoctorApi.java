@@ -14,12 +14,14 @@ import dev.mosey.policy.doctor.NodeFacts;
 import dev.mosey.policy.doctor.NodeSurvey;
 import dev.mosey.policy.doctor.NodeSurvey.ClockOffset;
 import dev.mosey.policy.doctor.NodeSurvey.Contact;
+import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.right.Permission;
 import dev.mosey.protocol.api.FeaturesView.OfNode;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.option.TimeFactor;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -29,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -45,8 +48,8 @@ import java.util.stream.Stream;
 public final class DoctorApi {
   private static final String OVERVIEW = "local/doctor/overview";
   private static final String FACTS = "local/doctor/facts";
-  private static final Duration OVERVIEW_TIMEOUT = Duration.ofSeconds(3);
-  private static final Duration FACTS_TIMEOUT = Duration.ofSeconds(12);
+  private static final Duration OVERVIEW_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(3));
+  private static final Duration FACTS_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(12));
   private static final int CLOCK_SAMPLES = 3;
 
   /** Keeps a node's facts within the size limit of a call. */
@@ -146,7 +149,12 @@ public final class DoctorApi {
     // This comparison has a short timeout, so it comes after the nodes have cached the account.
     List<Diagnosis.Directory> directories =
         request.text("directory").map(path -> compare(request.user(), path)).stream().toList();
-    return Diagnosis.of(surveys, directories, clusterQueries.connectivityProblems());
+    Map<String, MachineCompatibility> machines = new TreeMap<>();
+    for (MembershipView.Node node : nodes) {
+      machines.compute(
+          node.name().value(), (_, _) -> MachineCompatibility.fromResources(node.resources()));
+    }
+    return Diagnosis.of(surveys, directories, clusterQueries.connectivityProblems(), machines);
   }
 
   private <T> List<NodeSurvey> inParallel(List<T> nodes, Function<T, NodeSurvey> step) {

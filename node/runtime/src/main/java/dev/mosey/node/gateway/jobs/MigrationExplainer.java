@@ -21,6 +21,8 @@ import dev.mosey.protocol.json.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -66,7 +68,11 @@ final class MigrationExplainer {
         .thenCombine(
             fetchStayReason(job),
             (entries, stayResponse) ->
-                TaskExplainer.withMigrationDetails(explanation, entries, stayResponse.orNull()));
+                TaskExplainer.withMigrationDetails(
+                    TaskExplainer.withIncompatibleNodes(
+                        explanation, stayResponse.missingInstructions()),
+                    entries,
+                    stayResponse.stays()));
   }
 
   /**
@@ -102,22 +108,26 @@ final class MigrationExplainer {
         .thenApply(ledgers -> ledgers.stream().flatMap(List::stream).toList());
   }
 
-  /** Wraps a nullable reason, so that the response is always a JSON object. */
-  record StayResponse(Stays stays) {
-    static final StayResponse NONE = new StayResponse(null);
+  /**
+   * The host's part of an explanation.
+   *
+   * @param stays why the task is not migrating, or null
+   * @param missingInstructions why nodes cannot run the task's code, by name
+   */
+  record StayResponse(Stays stays, Map<String, String> missingInstructions) {
+    static final StayResponse NONE = new StayResponse(/* stays= */ null, Map.of());
 
-    Stays orNull() {
-      return stays;
+    StayResponse {
+      missingInstructions = Objects.requireNonNullElse(missingInstructions, Map.of());
     }
   }
 
   private CompletableFuture<StayResponse> localStayReason(ProcessId id) {
     return queries.queryScheduler(
         view ->
-            view.stayDecision(id)
-                .map(MigrationExplainer::toView)
-                .map(StayResponse::new)
-                .orElse(StayResponse.NONE));
+            new StayResponse(
+                view.stayDecision(id).map(MigrationExplainer::toView).orElse(null),
+                view.missingInstructions(id)));
   }
 
   private static Stays toView(Stay stay) {
@@ -133,7 +143,7 @@ final class MigrationExplainer {
     if (job.options().liveObstacle() != null && (isRunning || "starting".equals(job.state()))) {
       // The host's balancer reports the same reason, but only after its next round.
       Stay stay = Stay.because(StayReason.CANNOT_MOVE, job.options().liveObstacle());
-      return CompletableFuture.completedFuture(new StayResponse(toView(stay)));
+      return CompletableFuture.completedFuture(new StayResponse(toView(stay), Map.of()));
     }
     if (!isRunning || job.host() == null || job.id() == null) {
       return CompletableFuture.completedFuture(StayResponse.NONE);

@@ -52,6 +52,8 @@ public final class TaskExplainer {
   /** The number of per-node results that fit into one response between nodes. */
   private static final int NODES_MAX = 200;
 
+  private static final int SIGILL_STATUS = 128 + 4;
+
   private static final int FAILED_RANGES_MAX = 10;
 
   /** Puts temporary obstacles first, and the nodes that the job itself excludes last. */
@@ -136,6 +138,39 @@ public final class TaskExplainer {
         explanation.recoverySeconds(),
         explanation.figures(),
         stayReason);
+  }
+
+  /**
+   * Rules out the nodes for which the task's host has a reason. A manual migration can override
+   * {@code --on}, so its reason does not hide that one.
+   */
+  public static WhyView withIncompatibleNodes(WhyView explanation, Map<String, String> reasons) {
+    if (reasons.isEmpty() || explanation.nodes() == null) {
+      return explanation;
+    }
+    List<Candidate> nodes = new ArrayList<>(explanation.nodes());
+    nodes.replaceAll(
+        node ->
+            !reasons.containsKey(node.node())
+                    || (node.lasting() && node.cause() != Cause.NODE_EXCLUDED)
+                ? node
+                : new Candidate(
+                    node.node(),
+                    /* could= */ false,
+                    (node.lasting() ? node.why() + "; " : "") + reasons.get(node.node()),
+                    /* lasting= */ true,
+                    /* keptFor= */ null,
+                    node.lasting() ? node.cause() : Cause.NODE_UNSUITABLE));
+    return new WhyView(
+        explanation.id(),
+        explanation.state(),
+        explanation.summary(),
+        explanation.reason(),
+        nodes,
+        explanation.moves(),
+        explanation.recoverySeconds(),
+        explanation.figures(),
+        explanation.stays());
   }
 
   /** Adds a row for each unreachable node, of which the scheduler knows nothing. */
@@ -367,10 +402,16 @@ public final class TaskExplainer {
   }
 
   private static String describeExit(Exit exit) {
-    if (exit != null && exit.code() != null) {
-      return " with exit code " + exit.code();
+    if (exit == null || (exit.code() == null && exit.signal() == null)) {
+      return "";
     }
-    return exit == null || exit.signal() == null ? "" : " with signal " + exit.signal();
+    return (exit.code() != null
+            ? " with exit code " + exit.code()
+            : " with signal " + exit.signal())
+        + (exit.shellStatus() == SIGILL_STATUS
+            ? " (illegal instruction: if the program was built for another CPU, choose its nodes"
+                + " with --on)"
+            : "");
   }
 
   private static String describeRecovery(JobView job, HomeView.HostLossImpact loss) {

@@ -290,5 +290,5 @@ public class Checkpointer {
   }
 
   /** Does the disk access that {@link #requestSave} needs. Blocks, and needs no lock. */
-  public void prepareSave() {}
+  public void prepareSave(long pid) {}
 }

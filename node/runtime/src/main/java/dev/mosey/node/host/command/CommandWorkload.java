@@ -186,7 +186,13 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
         streams.clientLead(),
         streams.stdoutBytes(),
         streams.stderrBytes(),
-        mountedFiles == null ? null : mountedFiles.mountId());
+        mountedFiles == null ? null : mountedFiles.mountId(),
+        lastingSets());
+  }
+
+  /** Returns the instruction sets of the job's own programs, if a migration depends on them. */
+  long lastingSets() {
+    return 0;
   }
 
   @Override
@@ -477,13 +483,13 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   }
 
   /** Retries until the request is sent, the program exits or the pause is cancelled. */
-  private void requestSaveWhenReady(int pauseId) {
+  final void requestSaveWhenReady(int pauseId) {
     SigtermMaskDetector detector = SigtermMaskDetector.NONE;
-    checkpointer.prepareSave();
+    checkpointer.prepareSave(pid());
     while (!tryRequestSave(pauseId, detector.isPermanent())) {
       LockSupport.parkNanos(SAVE_RETRY_NANOS);
       detector = detector.sample(pid());
-      checkpointer.prepareSave();
+      checkpointer.prepareSave(pid());
     }
   }
 

@@ -28,6 +28,9 @@ sealed interface HelperStatus {
   /** The program is paused, and the helper asks whether other processes use its shared memory. */
   record AwaitingSegmentUsers(String question) implements HelperStatus {}
 
+  /** The program is paused, and the helper asks whether its code permits the dump. */
+  record AwaitingApproval(String serial) implements HelperStatus {}
+
   /** The reply to the command {@code echo}. */
   record Echo(long number) implements HelperStatus {}
 
@@ -51,6 +54,7 @@ sealed interface HelperStatus {
       case "kept" -> new Checkpointed();
       case "input" -> new AwaitingInput();
       case "segments" -> new AwaitingSegmentUsers(argument);
+      case "stopped" -> new AwaitingApproval(argument);
       case "unable" -> new DumpFailed(argument);
       case "refused" -> fromErrno(argument);
       case "directory" ->

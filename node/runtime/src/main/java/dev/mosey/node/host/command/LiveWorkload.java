@@ -1,5 +1,6 @@
 package dev.mosey.node.host.command;
 
+import dev.mosey.node.host.code.JobCode;
 import dev.mosey.node.host.command.CommandSignals.Route;
 import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.workload.EarlierUsage;
@@ -78,6 +79,7 @@ public final class LiveWorkload extends CommandWorkload {
   @Override
   public synchronized String adopt(HostHandoverState.WorkloadState saved, long leaseBootMillis) {
     criu.onAdopted(saved.pid());
+    criu.code().addLastingSets(saved.lastingSets());
     return super.adopt(saved, leaseBootMillis);
   }
 
@@ -129,6 +131,9 @@ public final class LiveWorkload extends CommandWorkload {
   /** A program that is being dumped or restored gets SIGTERM once it runs again. */
   @Override
   public synchronized void terminate() {
+    if (pause.isPending() && !pause.expectsSave()) {
+      events.accept(new WorkloadEvent.PauseFailed(pause.answer(), "the task is being terminated"));
+    }
     if (signals.isHolding() && isUnderway()) {
       setSuspended(false);
       signals.terminate();
@@ -168,6 +173,11 @@ public final class LiveWorkload extends CommandWorkload {
   }
 
   @Override
+  long lastingSets() {
+    return criu.code().lastingSets();
+  }
+
+  @Override
   void requestCheckpoint() {
     criu.requestCheckpoint(processes());
   }
@@ -203,6 +213,10 @@ public final class LiveWorkload extends CommandWorkload {
       }
       case HelperStatus.AwaitingSegmentUsers(var question) ->
           services.blockingExecutor().execute(() -> reportSegmentUsers(workload, question));
+      case HelperStatus.AwaitingApproval(var serial) -> {
+        boolean isMigration = pause.expectsSave();
+        services.blockingExecutor().execute(() -> checkCode(workload, serial, isMigration));
+      }
       case HelperStatus.DumpFailed failure -> onDumpFailed(failure.reason());
       case HelperStatus.NotStarted failure -> onStartFailed(failure);
     }
@@ -213,6 +227,21 @@ public final class LiveWorkload extends CommandWorkload {
     synchronized (this) {
       CriuCheckpointer.sendCommand(workload, answer);
     }
+  }
+
+  private void checkCode(KeeperWorkload workload, String serial, boolean isMigration) {
+    boolean isApproved = criu.code().checkStopped(pid(), isMigration);
+    synchronized (this) {
+      CriuCheckpointer.sendCommand(workload, "dump " + serial + (isApproved ? " 1" : " 0"));
+    }
+  }
+
+  @Override
+  public synchronized void poll() {
+    if (hasActiveProgram() && !pause.isPending()) {
+      criu.sampleCode(pid());
+    }
+    super.poll();
   }
 
   private void onHeld() {
@@ -246,7 +275,15 @@ public final class LiveWorkload extends CommandWorkload {
     criu.onDumpFailed();
     signals.endSave();
     streams.ifAttached(client -> client.setInputHeld(false));
-    events.accept(new WorkloadEvent.PauseFailed(pause.answer(), reason));
+    JobCode.Refusal refusal = criu.code().refusal();
+    if (refusal != null && refusal.mayRetry() && pause.isPending()) {
+      pause.endSave();
+      int pauseId = pause.pendingId();
+      services.blockingExecutor().execute(() -> requestSaveWhenReady(pauseId));
+      return;
+    }
+    events.accept(
+        new WorkloadEvent.PauseFailed(pause.answer(), refusal == null ? reason : refusal.reason()));
     restoreSuspension();
   }
 

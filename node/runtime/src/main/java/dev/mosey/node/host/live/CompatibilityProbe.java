@@ -102,9 +102,11 @@ final class CompatibilityProbe {
         : "other";
   }
 
+  /** A simulated machine can have a CPU of its own. */
   private static Set<String> cpuFlags() {
-    try (Stream<String> lines =
-        Files.lines(Path.of("/proc/cpuinfo"), StandardCharsets.ISO_8859_1)) {
+    Path simulated = Path.of(System.getenv().getOrDefault("MOSEY_PROCFS", "/proc"), "cpuinfo");
+    Path file = Files.exists(simulated) ? simulated : Path.of("/proc/cpuinfo");
+    try (Stream<String> lines = Files.lines(file, StandardCharsets.ISO_8859_1)) {
       return lines
           .filter(line -> line.startsWith("flags"))
           .findFirst()

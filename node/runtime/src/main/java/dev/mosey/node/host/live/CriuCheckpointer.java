@@ -1,7 +1,9 @@
 package dev.mosey.node.host.live;
 
+import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.files.daemon.Resumption;
 import dev.mosey.node.host.checkpoint.Checkpointer;
+import dev.mosey.node.host.code.JobCode;
 import dev.mosey.node.host.workload.EarlierUsage;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.Leftovers;
@@ -16,6 +18,7 @@ import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.eligibility.InstructionUse;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.program.worker.CheckpointPace;
@@ -78,6 +81,7 @@ public final class CriuCheckpointer extends Checkpointer {
   private final CheckpointCycle cycle;
   private final Leftovers leftovers;
   private final DirectorySize privateFiles;
+  private final JobCode code;
 
   /** Migrates with the program, which sees it under the same path on every node. */
   private final Path privateDirectory;
@@ -96,7 +100,7 @@ public final class CriuCheckpointer extends Checkpointer {
   /** True if the running {@code mosd-live} is of this version. */
   private boolean isHelperCurrent;
 
-  private Phase phase = Phase.STARTING;
+  private volatile Phase phase = Phase.STARTING;
 
   /** True while a dump waits for all pending input to reach the program's stdin pipe. */
   private boolean awaitsInput;
@@ -158,6 +162,30 @@ public final class CriuCheckpointer extends Checkpointer {
     }
     if (request.image() != null) {
       baseTakenAtMillis = request.image().wholeAtMillis();
+    }
+    MachineCompatibility earlier =
+        request.image() == null ? null : MachineCompatibility.ofImage(request.image().format());
+    this.code =
+        new JobCode(
+            services.code(),
+            request.id(),
+            user(),
+            earlier == null ? InstructionUse.BASIC : earlier.code(),
+            this::compatibility);
+    if (LiveVariables.requiresWholeCpu(request.environment())) {
+      code.requireAllSets("a job with MOSEY_STRICT_CPU");
+    }
+  }
+
+  /** Returns the tracker of the job's instruction sets, which needs no lock. */
+  public JobCode code() {
+    return code;
+  }
+
+  /** Samples the job's code from time to time. */
+  public void sampleCode(long pid) {
+    if (phase == Phase.RUNNING) {
+      code.sampleIfDue(pid, services.blockingExecutor());
     }
   }
 
@@ -236,6 +264,7 @@ public final class CriuCheckpointer extends Checkpointer {
   public void setMigrationTarget(NodeName target, EarlierUsage usage) {
     departingUsage = target == null ? null : usage;
     holdsProgram = target != null;
+    code.setTarget(target);
     DirectoryOrigin origin = request.spec().origin();
     migratesLocks =
         target != null
@@ -358,7 +387,10 @@ public final class CriuCheckpointer extends Checkpointer {
   }
 
   @Override
-  public void prepareSave() {
+  public void prepareSave(long pid) {
+    if (phase == Phase.RUNNING) {
+      code.prepareMigration(pid);
+    }
     Blob base = baseImage;
     if (base != null && base.bytes() >= BASE_BYTES_MIN) {
       exposedBase = new ExposedBase(base, baseArgument(base));
@@ -368,7 +400,7 @@ public final class CriuCheckpointer extends Checkpointer {
   @Override
   public boolean requestSave(KeeperWorkload workload, long pid, boolean blocksSigterm) {
     // The program keeps running until the previous checkpoint has been archived.
-    if (!canDump()) {
+    if (!canDump() || !code.isPrepared()) {
       return false;
     }
     saveStartNanos = System.nanoTime();
@@ -453,10 +485,15 @@ public final class CriuCheckpointer extends Checkpointer {
     includesLibraries =
         forStorage
             || hasFailedMigration
-            || services.peerCompatibility().get().stream()
+            || services.peers().get().stream()
+                .filter(MembershipView.Node::member)
+                .map(node -> MachineCompatibility.fromResources(node.resources()))
                 .anyMatch(compatibility()::isOtherBuildOf);
     if (includesLibraries) {
       sendCommand(workload, "carry");
+    }
+    if (code.onDumpRequested()) {
+      sendCommand(workload, "ask");
     }
     sendCommand(workload, command);
   }
@@ -498,8 +535,9 @@ public final class CriuCheckpointer extends Checkpointer {
 
   @Override
   protected String format() {
+    MachineCompatibility requirements = compatibility().withCode(code.imageUse());
     String format =
-        (includesLibraries ? compatibility().withBundledLibraries() : compatibility()).format();
+        (includesLibraries ? requirements.withBundledLibraries() : requirements).format();
     // Nodes without incremental images read this format as a different C library and reject it.
     return isIncremental ? Image.building(format, baseTakenAtMillis) : format;
   }
@@ -557,6 +595,9 @@ public final class CriuCheckpointer extends Checkpointer {
       isHelperCurrent = Files.isSameFile(Path.of("/proc/" + pid + "/exe"), tools.launcher());
     } catch (IOException e) {
       isHelperCurrent = false;
+    }
+    if (!isHelperCurrent) {
+      code.requireAllSets("a job that another version has started");
     }
     onRunning();
   }

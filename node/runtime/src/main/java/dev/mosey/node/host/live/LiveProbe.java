@@ -6,6 +6,7 @@ import dev.mosey.node.host.workload.LiveTools;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.user.Account;
 import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -26,10 +27,12 @@ import org.slf4j.LoggerFactory;
  * @param fix a command with which an administrator can fix the problem, or null if none is known
  * @param criuVersion the CRIU version, or null if the test failed
  * @param xsaveBytes the size of the CPU's register save area, or 0 if the test failed
+ * @param newerSets see {@link MachineCompatibility#newerSets}
  */
-public record LiveProbe(String failure, String fix, String criuVersion, int xsaveBytes) {
+public record LiveProbe(
+    String failure, String fix, String criuVersion, int xsaveBytes, int newerSets) {
   private static final Logger LOG = LoggerFactory.getLogger(LiveProbe.class);
-  private static final Duration FIRST_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration FIRST_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(10));
   private static final int ATTEMPTS_MAX = 3;
 
   /** The test starts, saves and restores a program, and then asks for CRIU's version. */
@@ -49,7 +52,8 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
   }
 
   private static LiveProbe failed(String failure, String fix) {
-    return new LiveProbe(failure, fix, /* criuVersion= */ null, /* xsaveBytes= */ 0);
+    return new LiveProbe(
+        failure, fix, /* criuVersion= */ null, /* xsaveBytes= */ 0, /* newerSets= */ 0);
   }
 
   /** Returns the properties that determine which images this machine can restore. */
@@ -57,6 +61,7 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
     return CompatibilityProbe.localMachine()
         .withCriu(criuVersion)
         .withXsaveBytes(xsaveBytes)
+        .withNewerSets(newerSets)
         .withImageVersion(MachineCompatibility.IMAGE_VERSION);
   }
 
@@ -122,9 +127,13 @@ public record LiveProbe(String failure, String fix, String criuVersion, int xsav
       return TIMED_OUT;
     }
     if (parts[0].equals("able")) {
-      int xsaveBytes = parts.length < 3 ? 0 : Integer.parseInt(parts[2]);
+      String[] cpu = (parts.length < 3 ? "0" : parts[2]).split("\t", -1);
       return new LiveProbe(
-          /* failure= */ null, /* fix= */ null, parts.length < 2 ? null : parts[1], xsaveBytes);
+          /* failure= */ null,
+          /* fix= */ null,
+          parts.length < 2 ? null : parts[1],
+          Integer.parseInt(cpu[0]),
+          cpu.length < 2 ? 0 : Integer.parseInt(cpu[1]));
     }
     String fix = parts.length < 3 || parts[2].isBlank() ? null : parts[2];
     return failed(

@@ -1,6 +1,7 @@
 package dev.mosey.node.host.workload;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mosey.node.keeper.KeeperHandoverState;
 import dev.mosey.node.stream.StreamHandoverState;
@@ -79,6 +80,7 @@ public record HostHandoverState(
    * @param stdout bytes written to stdout; absent in the state of older versions
    * @param stderr the same for stderr
    * @param mount the ID of the mount of the home's files, or null
+   * @param lastingSets the instruction sets of a live job's own programs
    */
   public record WorkloadState(
       long body,
@@ -89,10 +91,11 @@ public record HostHandoverState(
       long clientAhead,
       long stdout,
       long stderr,
-      String mount) {
+      String mount,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long lastingSets) {
     /** Creates the state of a workload that has not exited. */
     public WorkloadState(long workload, long pid, long cpuMillis) {
-      this(workload, pid, cpuMillis, null, false, 0, 0, 0, null);
+      this(workload, pid, cpuMillis, null, false, 0, 0, 0, null, 0);
     }
   }
 

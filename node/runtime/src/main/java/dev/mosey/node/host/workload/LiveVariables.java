@@ -1,5 +1,6 @@
 package dev.mosey.node.host.workload;
 
+import dev.mosey.policy.eligibility.ProcessCode;
 import dev.mosey.protocol.job.JobSpec;
 import java.util.List;
 import java.util.Map;
@@ -15,11 +16,25 @@ public final class LiveVariables {
   private static final Pattern TASK_DIRECTORY =
       Pattern.compile("(/dev/shm/job|/tmp/mosey-task-\\w+)(/.*)?");
 
+  /** Julia and Node.js use libuv. Every live job has this variable. */
+  private static final String LIBUV = "UV_USE_IO_URING";
+
+  private static final String TUNABLES = "GLIBC_TUNABLES";
+
   private LiveVariables() {}
 
-  /** Keeps common libraries from using what cannot be checkpointed. */
+  /** True if the user lets the job migrate only to CPUs with every set of its current CPU. */
+  public static boolean requiresWholeCpu(Map<String, String> environment) {
+    return !List.of("", "0").contains(environment.getOrDefault("MOSEY_STRICT_CPU", ""));
+  }
+
+  /** Keeps common libraries from using features that prevent migration. */
   public static void addDefaults(Map<String, String> environment, JobSpec spec) {
-    environment.putIfAbsent("UV_USE_IO_URING", "0"); // for libuv, in Julia and Node.js
+    environment.putIfAbsent(LIBUV, "0");
+    String tunables = environment.getOrDefault(TUNABLES, "");
+    if (!requiresWholeCpu(environment) && !tunables.contains("glibc.cpu.hwcaps=")) {
+      environment.put(TUNABLES, (tunables.isEmpty() ? "" : tunables + ":") + ProcessCode.MASK);
+    }
     // These break MPI_Comm_spawn, so the user must have asked for migration.
     if (!spec.options().liveIfPossible()) {
       OPEN_MPI.forEach(environment::putIfAbsent);
@@ -34,6 +49,11 @@ public final class LiveVariables {
       }
     }
     submitted.remove("MOSEY_STEP_LIVE");
+    String tunables = submitted.getOrDefault(TUNABLES, "");
+    if (submitted.containsKey(LIBUV) && tunables.endsWith(ProcessCode.MASK)) {
+      int end = tunables.length() - ProcessCode.MASK.length() - 1;
+      submitted.compute(TUNABLES, (_, _) -> end <= 0 ? null : tunables.substring(0, end));
+    }
     if (submitted.containsKey("MOSEY_ID")
         && submitted.entrySet().containsAll(OPEN_MPI.entrySet())) {
       submitted.keySet().removeAll(OPEN_MPI.keySet());

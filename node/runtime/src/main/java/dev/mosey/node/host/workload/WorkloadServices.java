@@ -1,10 +1,11 @@
 package dev.mosey.node.host.workload;
 
+import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.files.daemon.Resumption;
+import dev.mosey.node.host.code.GuestCode;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.stream.Attachments;
-import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.protocol.id.NodeName;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,8 +24,8 @@ import java.util.function.Supplier;
  * @param bootMillis the clock for leases
  * @param settings the host's limits
  * @param attachments connects attached programs to their clients
- * @param peerCompatibility supplies the compatibility of the other nodes, with null for a node that
- *     reports none
+ * @param peers supplies the other known nodes
+ * @param code finds the instruction sets that live commands can use
  * @param files manages the guests' directories
  * @param rollback asks a task's home to roll its files back
  */
@@ -36,7 +37,8 @@ public record WorkloadServices(
     LongSupplier bootMillis,
     HostSettings settings,
     Attachments attachments,
-    Supplier<List<MachineCompatibility>> peerCompatibility,
+    Supplier<List<MembershipView.Node>> peers,
+    GuestCode code,
     GuestFiles files,
     Function<Resumption, CompletableFuture<Resumption.Answer>> rollback,
     Function<NodeName, String> nodeAddresses) {}

@@ -35,6 +35,18 @@ class TaskExplainerTest {
   }
 
   @Test
+  void explainsIllegalInstruction() {
+    String json = "{\"id\":\"alpha.5\",\"state\":\"failed\",\"exit\":{\"signal\":4}}";
+    JobView job = Json.parse(json.getBytes(StandardCharsets.UTF_8), JobView.class);
+
+    assertThat(
+            TaskExplainer.explain(
+                    job, Optional.empty(), Optional.empty(), List.of(), Optional.empty())
+                .summary())
+        .contains("signal 4 (illegal instruction", "--on");
+  }
+
+  @Test
   void taskOnHomeRestartsWhenHomeReturns() {
     assertThat(
             explainRunning(

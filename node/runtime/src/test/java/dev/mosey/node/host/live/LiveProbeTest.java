@@ -16,10 +16,11 @@ class LiveProbeTest {
     assertThat(LiveProbe.parse("able\n").isSupported()).isTrue();
     assertThat(LiveProbe.parse("able\t4.1.1\n").criuVersion()).isEqualTo("4.1.1");
     assertThat(LiveProbe.parse("able\t4.1.1\t832\n").compatibility().xsaveBytes()).isEqualTo(832);
+    assertThat(LiveProbe.parse("able\t4.1.1\t832\t17\n").compatibility().newerSets()).isEqualTo(17);
     assertThat(LiveProbe.parse("unable\tno namespaces\tsysctl -w x=1\n"))
-        .isEqualTo(new LiveProbe("no namespaces", "sysctl -w x=1", null, 0));
+        .isEqualTo(new LiveProbe("no namespaces", "sysctl -w x=1", null, 0, 0));
     assertThat(LiveProbe.parse("unable\tit stands still\t\n"))
-        .isEqualTo(new LiveProbe("it stands still", null, null, 0));
+        .isEqualTo(new LiveProbe("it stands still", null, null, 0, 0));
     assertThat(LiveProbe.parse("").isSupported()).isFalse();
   }
 

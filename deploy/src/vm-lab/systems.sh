@@ -78,7 +78,7 @@ configure() {
 # Creates a machine's disk. The package is installed before the first boot, which is much faster than under emulation.
 # Usage: make_disk MACHINE NUMBER RELEASE PACKAGE.
 make_disk() {
-  local root=$work/$1
+  local root=$work/$1 manager
   cp -a "$systems/$3" "$root"
   configure "$1" "$2" "$root"
   cp "$4" "$root/tmp/mosey.deb"
@@ -86,6 +86,9 @@ make_disk() {
   in_system "$root" systemctl -q disable mosd
   rm "$root/tmp/mosey.deb" "$root/usr/sbin/policy-rc.d"
   echo "MOSEY_TIME_FACTOR=$TIME_FACTOR" >>"$root/etc/environment"
+  for manager in system user; do
+    install -D -m 644 /dev/stdin "$root/etc/systemd/$manager/mosd.service.d/lab.conf" <<<$'[Service]\nTimeoutStartSec=20min'
+  done
   mkfs.ext4 -q -d "$root" "$root.disk" 8G
   rm -rf --one-file-system "$root"
 }

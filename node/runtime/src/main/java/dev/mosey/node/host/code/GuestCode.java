@@ -10,6 +10,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +21,10 @@ public final class GuestCode {
   private final Supplier<List<MembershipView.Node>> peers;
   private final Map<ProcessId, InstructionUse> uses = new ConcurrentHashMap<>();
   final CodeScanner scanner;
+
+  /** A virtual thread that waits for an absent home's mount would block its carrier thread. */
+  final Executor threads =
+      Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("job-code-", 1).factory());
 
   /** Takes the other nodes, including absent ones, on which a checkpoint may be restored later. */
   public GuestCode(Users users, Supplier<List<MembershipView.Node>> peers) {

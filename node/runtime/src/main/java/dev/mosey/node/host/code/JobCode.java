@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Executor;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -102,7 +102,7 @@ public final class JobCode {
    *
    * @param pid the outer {@code mosd-live} process
    */
-  public synchronized void sampleIfDue(long pid, Executor executor) {
+  public synchronized void sampleIfDue(long pid) {
     if (strictUse != null) {
       guests.publish(id, strictUse);
     } else if (!isSampling && System.nanoTime() - sampledAtNanos >= intervalNanos) {
@@ -110,7 +110,7 @@ public final class JobCode {
       intervalNanos = Math.min(2 * intervalNanos, INTERVAL_NANOS_MAX);
       isSampling = needsScans();
       if (isSampling) {
-        executor.execute(() -> sampleInBackground(pid));
+        guests.threads.execute(() -> sampleInBackground(pid));
       }
     }
   }
@@ -170,7 +170,7 @@ public final class JobCode {
       scan = preparation;
     }
     if (scan != null) {
-      scan.accept(pid);
+      CompletableFuture.runAsync(() -> scan.accept(pid), guests.threads).join();
       synchronized (this) {
         preparation = null;
       }
@@ -195,7 +195,7 @@ public final class JobCode {
     synchronized (this) {
       check = ++checks;
     }
-    CodeSurvey survey = survey(pid);
+    CodeSurvey survey = CompletableFuture.supplyAsync(() -> survey(pid), guests.threads).join();
     boolean hasUnscannedFiles = survey.hasUnscannedFiles();
     InstructionUse safeUse = survey.safeUse();
     InstructionUse knownUse = survey.knownUse();

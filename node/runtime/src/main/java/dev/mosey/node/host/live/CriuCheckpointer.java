@@ -182,10 +182,10 @@ public final class CriuCheckpointer extends Checkpointer {
     return code;
   }
 
-  /** Samples the job's code from time to time. */
+  /** Samples the job's code from time to time, unless that would block on mounted files. */
   public void sampleCode(long pid) {
-    if (phase == Phase.RUNNING) {
-      code.sampleIfDue(pid, services.blockingExecutor());
+    if (phase == Phase.RUNNING && services.attachments().isReachable(request.id().home())) {
+      code.sampleIfDue(pid);
     }
   }
 

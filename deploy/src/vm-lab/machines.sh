@@ -68,6 +68,6 @@ finish() {
   done
   pkill -KILL -P $$ || true
   for name in "$sockets"/*@*; do ssh -F none -q -O exit -S "$name" lab || true; done
-  wait
+  wait 2>/dev/null
   rm -rf --one-file-system "$work" "$sockets"
 }

@@ -9,7 +9,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -50,8 +49,11 @@ public final class JobCode {
   private @Nullable NodeName target;
   private int retries;
 
-  /** The scan that must precede the dump for a migration, or null. */
-  private @Nullable LongConsumer preparation;
+  /** False while a scan must precede the dump for a migration. */
+  private boolean isPrepared = true;
+
+  /** The code for which that dump was refused, and which may have exited since; or null. */
+  private @Nullable CodeSurvey refusedCode;
 
   /** Numbers the checks, so that a late one cannot replace the result of its successor. */
   private int checks;
@@ -155,25 +157,28 @@ public final class JobCode {
   public synchronized void setTarget(@Nullable NodeName node) {
     target = node;
     retries = 0;
-    preparation = findObstacle(InstructionUse.ALL) != null && needsScans() ? this::sample : null;
+    refusedCode = null;
+    isPrepared = findObstacle(InstructionUse.ALL) == null || !needsScans();
   }
 
   /** False while the next pause must wait for {@link #prepareMigration}. */
   public synchronized boolean isPrepared() {
-    return preparation == null;
+    return isPrepared;
   }
 
   /** Scans the code of the running job if the next pause needs that. Blocks. */
   public void prepareMigration(long pid) {
-    LongConsumer scan;
+    CodeSurvey refused;
     synchronized (this) {
-      scan = preparation;
-    }
-    if (scan != null) {
-      CompletableFuture.runAsync(() -> scan.accept(pid), guests.threads).join();
-      synchronized (this) {
-        preparation = null;
+      if (isPrepared) {
+        return;
       }
+      refused = refusedCode;
+    }
+    Runnable scan = refused == null ? () -> sample(pid) : refused::scan;
+    CompletableFuture.runAsync(scan, guests.threads).join();
+    synchronized (this) {
+      isPrepared = true;
     }
   }
 
@@ -212,7 +217,8 @@ public final class JobCode {
                 && findObstacle(knownUse.plus(lastingUse)) == null
                 && retries++ < RETRIES_MAX;
         refusal = new Refusal(obstacle, mayRetry);
-        preparation = mayRetry ? _ -> survey.scan() : null;
+        refusedCode = survey;
+        isPrepared = !mayRetry;
       }
       return obstacle == null;
     }

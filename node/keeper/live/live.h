@@ -208,7 +208,8 @@ const char *host_files_check(void);
 bool is_name_byte(char byte);
 void names_add(const char *path, bool is_in_current_directory);
 void names_add_variable(const char *variable, const char *path);
-void names_scan(const char *text, size_t size, void (*on_found)(const char *path));
+/* The first frame_bytes are stack frames, where saved vector registers hold cut-off copies such as "$DIR" of "$DIR/x". */
+void names_scan(const char *text, size_t size, size_t frame_bytes, void (*on_found)(const char *path));
 void names_clear(void);
 
 /* system_v.c */

@@ -94,7 +94,7 @@ static size_t lower_bound(const char *word, size_t size) {
   return low;
 }
 
-void names_scan(const char *text, size_t size, void (*on_found)(const char *path)) {
+void names_scan(const char *text, size_t size, size_t frame_bytes, void (*on_found)(const char *path)) {
   if (!names.count) return;
   if (!is_sorted) qsort(names.items, names.count, sizeof *names.items, compare_names);
   is_sorted = true;
@@ -105,6 +105,7 @@ void names_scan(const char *text, size_t size, void (*on_found)(const char *path
     for (size_t i = lower_bound(word, length); length && i < names.count; i++) {
       struct name *name = &names.items[i];
       if (strncmp(name->word, word, length) != 0 || name->word[length]) break;
+      if (name->context == AS_VARIABLE && (size_t)(word - text) < frame_bytes) continue;
       if (name->is_found || !has_context(name, text, word, word + length, end)) continue;
       name->is_found = true;
       on_found(name->path);

@@ -176,9 +176,9 @@ static bool continues_path(const char *text, const char *slash) {
   return start < slash && start > text && start[-1] == '/';
 }
 
-static void scan_text(const char *text, size_t size) {
+static void scan_text(const char *text, size_t size, size_t frame_bytes) {
   const char *end = text + size;
-  names_scan(text, size, check_path);
+  names_scan(text, size, frame_bytes, check_path);
   for (const char *cursor = text; (cursor = memchr(cursor, '/', (size_t)(end - cursor))) && cursor + 1 < end; cursor++) {
     EACH(root, roots) {
       if (cursor[1] == (*root)[1] && strlen(*root) < (size_t)(end - cursor) && memcmp(cursor, *root, strlen(*root)) == 0 && !continues_path(text, cursor))
@@ -187,10 +187,21 @@ static void scan_text(const char *text, size_t size) {
   }
 }
 
+/* On the main stack, the frames lie below the arguments and the environment. Returns 0 for other mappings. */
+static uint64_t end_of_frames(const struct mapping *mapping) {
+  enum { ARG_START_FIELD = 48, NAME_FIELD = 2 };
+  char text[1024];
+  if (strcmp(mapping->path, "[stack]") != 0) return 0;
+  read_proc_file(mapping->pid, "stat", text, sizeof text);
+  const char *field = strrchr(text, ')');
+  for (int number = NAME_FIELD; field && number < ARG_START_FIELD; number++) field = strchr(field + 1, ' ');
+  return field ? strtoull(field, NULL, 10) : 0;
+}
+
 /* Reads only pages that are in use. Touching the others would add them to the image. */
 static size_t scan_mapping(const struct mapping *mapping, int pagemap) {
   static char text[CHUNK_PAGES * PAGE];
-  uint64_t entries[CHUNK_PAGES];
+  uint64_t entries[CHUNK_PAGES], frames_end = end_of_frames(mapping);
   size_t scanned = 0;
   for (uint64_t chunk = mapping->from; chunk < mapping->to; chunk += sizeof text) {
     size_t pages = mapping->to - chunk < sizeof text ? (mapping->to - chunk) / PAGE : CHUNK_PAGES;
@@ -198,7 +209,8 @@ static size_t scan_mapping(const struct mapping *mapping, int pagemap) {
     for (size_t first = 0, last; first < pages; first = last + 1) {
       for (last = first; last < pages && entries[last] & PRESENT_OR_SWAPPED;) last++;
       size_t size = (last - first) * PAGE;
-      if (size && read_memory(mapping->pid, chunk + first * PAGE, text, size)) scan_text(text, size);
+      uint64_t start = chunk + first * PAGE;
+      if (size && read_memory(mapping->pid, start, text, size)) scan_text(text, size, frames_end > start ? frames_end - start : 0);
       scanned += size;
     }
   }

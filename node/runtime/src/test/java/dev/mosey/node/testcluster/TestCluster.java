@@ -5,6 +5,7 @@ import dev.mosey.machines.Machine;
 import dev.mosey.machines.Testbed;
 import dev.mosey.machines.VirtualNetwork;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -127,6 +128,21 @@ public final class TestCluster implements AutoCloseable {
       node(name).awaitMembers(runningNames);
     }
     return this;
+  }
+
+  /**
+   * Turns off automatic migration. Waits for every running node, because each balances its own
+   * guests, and a new task can migrate at once.
+   */
+  public void disableBalancing() {
+    List<TestNode> runningNodes = runningNodesExcept();
+    runningNodes.getFirst().jobs().tune("policy", "static");
+    for (TestNode node : runningNodes) {
+      Await.until(
+          Duration.ofSeconds(30),
+          node.name() + " has the tune",
+          () -> node.jobs().tuneValue("policy").equals("static"));
+    }
   }
 
   public TestNode node(String name) {

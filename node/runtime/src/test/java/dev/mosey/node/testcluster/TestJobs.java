@@ -136,6 +136,18 @@ public final class TestJobs {
     return page.path("items").valueStream().map(item -> item.path("id").asText()).toList();
   }
 
+  /** Returns the value that a tune has on this node. */
+  public String tuneValue(String name) {
+    return list("/tunes")
+        .path("items")
+        .valueStream()
+        .filter(tune -> tune.path("name").asText().equals(name))
+        .findFirst()
+        .orElseThrow()
+        .path("value")
+        .asText();
+  }
+
   /** Sets a tune for the whole cluster. */
   public void tune(String name, String value) {
     String json = "{\"" + name + "\":\"" + value + "\"}";

@@ -52,7 +52,7 @@ final class HomeAbsenceIT {
     log = new ExecutionLog(cluster);
     home = cluster.node("alpha");
     jobs = home.jobs();
-    jobs.tune("policy", "static");
+    cluster.disableBalancing();
     // On a busy machine, the first task of new daemons can take longer to start than these leases.
     jobs.awaitFinished(jobs.submit(log.countingJob(1, 0.1).move("never").on("beta")));
     jobs.tune("lease.never", "3");

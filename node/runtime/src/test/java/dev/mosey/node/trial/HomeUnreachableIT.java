@@ -54,8 +54,7 @@ final class HomeUnreachableIT {
   @BeforeEach
   void awaitUp() {
     cluster.awaitUp(3);
-    // Disable automatic migration.
-    jobs.tune("policy", "static");
+    cluster.disableBalancing();
   }
 
   @Test

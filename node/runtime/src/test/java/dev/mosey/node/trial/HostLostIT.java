@@ -63,8 +63,7 @@ final class HostLostIT {
   @BeforeEach
   void awaitUp() {
     cluster.awaitUp(3);
-    // Disable automatic migration.
-    alpha.tune("policy", "static");
+    cluster.disableBalancing();
   }
 
   @Test
@@ -171,11 +170,12 @@ final class HostLostIT {
   @Test
   void resumesFromCheckpointAfterKeeperIsKilled() {
     String id = submit(executionLog.committingJob(60, 0.1, 5, "keeper"));
-    TestNode host = cluster.node(alpha.awaitRunning(id));
-    ExecutionLog.Event commitEvent = executionLog.await(id, "committed", 3);
+    executionLog.await(id, "committed", 3);
     awaitTwoCheckpoints(id);
     int storedCount = storedCheckpoints(id).getLast().count();
-    host.killKeeper9();
+    // On a busy machine, the short lease can have moved the task since its start.
+    ExecutionLog.Event commitEvent = executionLog.events(id, "committed").getLast();
+    cluster.node(commitEvent.host()).killKeeper9();
     ExecutionLog.Event secondStart = executionLog.awaitStartAfter(id, commitEvent.incarnation());
     assertThat(commitEvent.isAlive()).isFalse();
     assertThat(secondStart.count()).isGreaterThanOrEqualTo(storedCount);

@@ -68,7 +68,7 @@ final class NetworkPartitionIT {
   void recoversPartitionedTasksAndAcceptsJobsOnBothSides() {
     cluster.awaitUp(3);
     TestJobs alpha = cluster.node("alpha").jobs();
-    alpha.tune("policy", "static");
+    cluster.disableBalancing();
     String id =
         alpha.submit(
             executionLog
@@ -167,7 +167,7 @@ final class NetworkPartitionIT {
     assertThat(gamma.awaitExit()).isZero();
     List<TestNode> nodes = cluster.runningNodesExcept("gamma");
     nodes.forEach(node -> node.awaitMembers(Set.of("alpha", "beta")));
-    nodes.getFirst().jobs().tune("policy", "static");
+    cluster.disableBalancing();
     List<String> remoteJobs = nodes.stream().map(NetworkPartitionIT::startRemoteJob).toList();
 
     try {

@@ -50,7 +50,7 @@ final class TakeoverIT {
             .start();
     executionLog = new ExecutionLog(cluster);
     cluster.awaitUp(3);
-    cluster.node("beta").jobs().tune("policy", "static");
+    cluster.disableBalancing();
   }
 
   @AfterAll

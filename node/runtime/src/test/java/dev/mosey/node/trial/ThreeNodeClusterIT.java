@@ -383,13 +383,7 @@ final class ThreeNodeClusterIT {
   private static void prepareStaticCluster() {
     cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(TestNode::start);
     cluster.awaitUp(3);
-    alpha.tune("policy", "static");
-    for (TestNode node : cluster.nodes()) {
-      Await.until(
-          Duration.ofSeconds(20),
-          node.name() + " has the tune",
-          () -> node.jobs().list("/tunes").toString().contains("\"static\""));
-    }
+    cluster.disableBalancing();
   }
 
   private static List<String> remainingIds(JsonNode response) {

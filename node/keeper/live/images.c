@@ -27,10 +27,13 @@
 
 enum {
   ARGUMENTS_MAX = 32,
-  VERSION = 4,
+  VERSION = 5, /* chained images */
+  PLAIN_VERSION = 4,
   SANDBOX_VERSION = 3, /* earlier releases can restore a sandbox */
   DUMPS_MAX = 4,
 };
+
+const char TOO_LARGE[] = "the checkpoint is too large";
 
 static const char *join_path(const char *directory, const char *name) { return format("%s/%s", directory, name); }
 
@@ -94,8 +97,9 @@ static bool write_notes(const struct options *options, const char *directory, co
                         struct image_request request) {
   FILE *file = fopen(join_path(directory, "live"), "we");
   if (!file) return false;
-  fprintf(file, "version %d\nlast-pid %d\nmonotonic-ns %ld\nboottime-ns %ld\nstarted-ns %ld\n", layout.kind == SANDBOX ? SANDBOX_VERSION : VERSION,
-          image->last_pid, image->monotonic_ns, image->boottime_ns, image->started_ns);
+  int version = request.base_image && request.is_chained ? VERSION : layout.kind == SANDBOX ? SANDBOX_VERSION : PLAIN_VERSION;
+  fprintf(file, "version %d\nlast-pid %d\nmonotonic-ns %ld\nboottime-ns %ld\nstarted-ns %ld\n", version, image->last_pid,
+          image->monotonic_ns, image->boottime_ns, image->started_ns);
   fprintf(file, "ids %u %u\nhighest-pid %d\n", getuid(), getgid(), pids_highest());
   if (layout.kind != SANDBOX) fprintf(file, "layout %d %s\n", layout.kind, layout.task_dir);
   if (layout.kind == PLAIN) fprintf(file, "node %s\n", options->node);
@@ -209,9 +213,10 @@ const char *image_write(const struct options *options, pid_t root, struct image 
   /* Timers ran until CRIU read their remaining time. With an earlier clock reading, they would expire early. */
   clocks_save(image);
   image->last_pid = pids_last();
-  if (request.base_image && (reason || !memory_write(staging, request.base_image, skipped))) {
+  if (request.base_image && (reason || !memory_write(staging, &request, skipped))) {
     request.base_image = NULL;
-    return image_write(options, root, image, snapshot, request, input);
+    if (request.may_be_full) return image_write(options, root, image, snapshot, request, input);
+    if (!reason) reason = TOO_LARGE;
   }
   if (!reason) reason = save_tree(options, layout.root, staging, "shm", true);
   if (!reason && layout.kind != SANDBOX) reason = save_tree(options, TMP_DIR, staging, "tmp", true);

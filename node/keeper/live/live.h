@@ -138,6 +138,7 @@ void resume_all(struct stopped *stopped);
 
 struct descriptor;
 struct image;
+struct image_request;
 struct snapshot;
 
 /* pids.c */
@@ -348,20 +349,29 @@ const char *tree_write_manifest(const char *root, const char *manifest);
 void tree_reduce(const char *root, const char *manifest);
 const char *tree_rebuild(const char *root, const char *manifest);
 
-/* memory.c: saves and restores large memory regions without CRIU */
+/* size.c */
+
+struct image_size {
+  int64_t memory; /* private pages, which an incremental image can omit */
+  int64_t other;  /* shared memory and files */
+};
+
+struct image_size size_estimate(const struct options *options);
+
+/* memory.c: saves and restores memory without CRIU */
 
 /* Before a dump: redirects CRIU's per-process page files to /dev/null. Returns their number, or -1. */
 int memory_skip_pages(const char *images);
 /* After the dump: writes the pages that differ from the base image. */
-bool memory_write(const char *images, const char *base_image, int skipped);
+bool memory_write(const char *images, const struct image_request *request, int skipped);
 /* Before a restore: reduces CRIU's files to the pages that CRIU must restore itself. */
 bool memory_prepare(const char *images);
 /* After the restore, while the job is still stopped: writes the other pages into its processes. */
 bool memory_fill(void);
 
-/* Returns the offset of a library in the base image of the last memory_write, or -1. */
+/* Returns the offset of a library in the full base image of the last memory_write, or -1. */
 int64_t base_image_offset(const char *name);
-/* The base image's descriptor, valid between memory_prepare and memory_fill. */
+/* The full base image's descriptor, valid between memory_prepare and memory_fill. */
 int base_image_descriptor(void);
 
 /* images.c: an image is a directory with CRIU's files and Mosey's own */
@@ -378,11 +388,17 @@ struct image {
 
 /* A checkpoint request from the daemon. */
 struct image_request {
-  bool kills_job;          /* the job is killed afterwards */
-  bool includes_libraries; /* the image must also work with other builds of the system's libraries */
-  bool includes_locks;     /* the next host mounts the home's files too */
-  const char *base_image;  /* the path of the base for an incremental image, or NULL */
+  bool kills_job;            /* the job is killed afterwards */
+  bool includes_libraries;   /* the image must also work with other builds of the system's libraries */
+  bool includes_locks;       /* the next host mounts the home's files too */
+  const char *base_image;    /* the path of the base for an incremental image, or NULL */
+  bool is_chained;           /* base_image is instead a file that lists the base and its own bases */
+  bool may_be_full;          /* there is space for a full image, in case an incremental one fails */
+  int64_t changes_bytes_max; /* the space for the pages of an incremental image */
 };
+
+/* The reason if the image needs more space than the request allows. */
+extern const char TOO_LARGE[];
 
 bool image_exists(const char *directory);
 /* Reads the IDs that the job has. Leaves them unchanged if there is no image, or it does not name them. */

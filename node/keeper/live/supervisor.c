@@ -5,6 +5,10 @@
  *   save       Stop the job, write an image and kill the job. Reply "saved" and exit with status 85.
  *   save PATH  Like save, but write only the changes since the base image at PATH.
  *   keep       Stop the job and write an image. Reply "kept", and resume the job once the reply has been read.
+ *   keep LIST  Like keep, but write only the changes since the first image in the file LIST, which also names its bases.
+ *   limit N    Let the next image have at most N bytes. Otherwise the reply is "oversized BYTES", with the size of a full
+ *              image. The job is not stopped for that.
+ *   try        Stop the job for the next incremental image even if a full one would exceed the limit.
  *   carry      Include the system's libraries and programs in the next image, for a node that has other builds.
  *   ask        Before the next dump, send "stopped SERIAL" while the job is stopped. The daemon checks the job's code,
  *              and answers "dump SERIAL 1" to proceed or "dump SERIAL 0" to refuse.
@@ -41,6 +45,7 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -221,13 +226,37 @@ static void kill_all(void) {
   while (waitpid(-1, NULL, 0) > 0 || errno == EINTR) continue;
 }
 
-static void checkpoint_job(struct image_request request, bool may_hold, bool needs_approval) {
+/* The daemon checks the disk of its store, and the job's directory can be on another one. */
+static bool has_disk_space(int64_t bytes) {
+  struct statvfs disk;
+  return statvfs(options->images, &disk) < 0 || disk.f_blocks == 0 || (uint64_t)bytes <= disk.f_bavail * disk.f_frsize / 2;
+}
+
+/* The commands that precede a save or keep. */
+struct conditions {
+  int64_t bytes_max;
+  bool tries_changes, may_hold, needs_approval;
+};
+
+static void checkpoint_job(struct image_request request, struct conditions conditions) {
   struct image image = {.started_ns = started_ns};
   struct snapshot snapshot = {0};
+  struct image_size size = size_estimate(options);
+  int64_t full_bytes = size.memory + size.other, bytes_max = conditions.bytes_max;
+  request.may_be_full = full_bytes <= bytes_max;
+  request.changes_bytes_max = request.may_be_full ? INT64_MAX : bytes_max - size.other;
+  if (!request.may_be_full && !(conditions.tries_changes && request.base_image && request.changes_bytes_max > 0)) {
+    reply("oversized %ld", full_bytes);
+    return;
+  }
+  if (!has_disk_space(request.may_be_full ? full_bytes : bytes_max)) {
+    reply("unable the checkpoint needs %ld MiB, which is more than half of the free space in %s", (full_bytes >> 20) + 1, options->images);
+    return;
+  }
   memcpy(image.streams, stream_names, sizeof stream_names);
   const char *reason = prepare_checkpoint(options, guard_pid, request.includes_locks, &image, &snapshot);
-  if (!reason && needs_approval) reason = await_approval();
-  bool holds = !reason && may_hold && request.kills_job && !has_exclusive_endpoint(&snapshot);
+  if (!reason && conditions.needs_approval) reason = await_approval();
+  bool holds = !reason && conditions.may_hold && request.kills_job && !has_exclusive_endpoint(&snapshot);
   if (holds) request.kills_job = false;
   if (!reason && !request.kills_job && !await_output_drained(holds ? MIGRATION_OUTPUT_TIMEOUT_MS : OUTPUT_TIMEOUT_MS))
     reason = "the home node is not accepting the job's output right now";
@@ -240,7 +269,9 @@ static void checkpoint_job(struct image_request request, bool may_hold, bool nee
     reply(reason ? "lost %s" : "saved", reason);
     report_and_exit(reason ? STATUS_FAILED : STATUS_SAVED);
   }
-  if (reason) {
+  if (reason == TOO_LARGE) {
+    reply("oversized %ld", full_bytes);
+  } else if (reason) {
     reply("unable %s", reason);
   } else if (holds) {
     reply("held");
@@ -260,19 +291,27 @@ static void signal_program(int number) {
 }
 
 static void handle_commands(void) {
-  static bool includes_libraries, includes_locks, may_hold, needs_approval;
+  static bool includes_libraries, includes_locks;
+  static struct conditions conditions = {.bytes_max = INT64_MAX};
   char command[COMMAND_LINE_BYTES];
   while (next_command(command, 0)) {
     take_signals(signal_program);
-    bool saves = strncmp(command, "save", 4) == 0;
+    bool saves = starts_with(command, "save"), keeps = starts_with(command, "keep");
+    if (starts_with(command, "limit ")) conditions.bytes_max = atoll(command + strlen("limit "));
+    if (strcmp(command, "try") == 0) conditions.tries_changes = true;
     if (strcmp(command, "carry") == 0) includes_libraries = true;
-    if (strcmp(command, "ask") == 0) needs_approval = true;
-    if (strcmp(command, "hold") == 0) may_hold = true;
+    if (strcmp(command, "ask") == 0) conditions.needs_approval = true;
+    if (strcmp(command, "hold") == 0) conditions.may_hold = true;
     if (strcmp(command, "locks") == 0) includes_locks = options->export;
-    if (!saves && strcmp(command, "keep") != 0) continue;
-    checkpoint_job((struct image_request){saves, includes_libraries, saves && includes_locks, saves && command[4] == ' ' ? command + 5 : NULL}, may_hold,
-                   needs_approval);
-    includes_libraries = includes_locks = may_hold = needs_approval = false;
+    if (!saves && !keeps) continue;
+    struct image_request request = {.kills_job = saves,
+                                    .includes_libraries = includes_libraries,
+                                    .includes_locks = saves && includes_locks,
+                                    .base_image = command[4] == ' ' ? command + 5 : NULL,
+                                    .is_chained = keeps};
+    checkpoint_job(request, conditions);
+    conditions = (struct conditions){.bytes_max = INT64_MAX};
+    includes_libraries = includes_locks = false;
   }
   take_signals(signal_program);
 }

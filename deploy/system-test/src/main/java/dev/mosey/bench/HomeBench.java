@@ -11,6 +11,7 @@ import dev.mosey.node.home.Home;
 import dev.mosey.node.home.HomeDependencies;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.StoreBench;
+import dev.mosey.node.store.blob.BlobReferences;
 import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.node.store.journal.StoreSetup;
 import dev.mosey.node.user.Users;
@@ -136,7 +137,8 @@ final class HomeBench {
     HomeDependencies dependencies =
         new HomeDependencies(
             noopTransport,
-            HomeDependencies.Storage.of(store, store.output(), Set::of),
+            HomeDependencies.Storage.of(
+                store, store.output(), () -> new BlobReferences(Set.of(), Set.of())),
             new HomeDependencies.Peers(
                 (from, blob) -> CompletableFuture.failedFuture(new IOException("no other node")),
                 job -> CompletableFuture.completedFuture(Optional.empty()),

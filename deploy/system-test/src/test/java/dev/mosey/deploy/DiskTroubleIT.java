@@ -1,6 +1,7 @@
 package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mosey.deploy.Installation.CommandResult;
 import dev.mosey.testkit.Prerequisites;
@@ -102,6 +103,25 @@ class DiskTroubleIT {
     shell("touch thawed");
     ids.forEach(DiskTroubleIT::assertRanOnce);
     assertThat(errors).contains("alpha has not saved it");
+  }
+
+  @Test
+  void checkpointThatWouldFillTheDiskDoesNotStopTheJob() {
+    assumeTrue(shell("features alpha").contains("any program moves here"), "needs CRIU");
+    // A stop of the job sends SIGCHLD to the parent.
+    String program =
+        """
+        $child = fork or exec qw(sleep 600); $SIG{CHLD} = sub { print qq(stopped\\n) }; $| = 1;
+        $m = q(x); $m x= 190 << 20; print qq(ready\\n); sleep 1 until -e q(checked);
+        $SIG{CHLD} = q(IGNORE); kill 9, $child
+        """;
+    String id = shell("mosq submit --move live --on alpha -A 2s -- perl -e '" + program + "'");
+    mosey.await(
+        "two refusals",
+        () -> shell("mosq why -o json " + id),
+        why -> why.contains("checkpoints failed") && why.contains("free disk space of alpha"));
+    shell("touch checked; mosq wait " + id);
+    assertThat(mosey.run("mosq", "logs", id).out()).endsWith("ready\n");
   }
 
   @Test

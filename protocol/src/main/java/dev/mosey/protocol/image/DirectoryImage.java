@@ -377,9 +377,9 @@ public final class DirectoryImage {
       head.readUnsignedShort();
       int size = Math.clamp(head.readLong(), 0, BASE_REFERENCE_BYTES_MAX);
       String[] fields = new String(head.readNBytes(size), StandardCharsets.US_ASCII).split(" ");
-      return new Blob(fields[0], Long.parseLong(fields[1]));
-    } catch (EOFException e) {
-      return null;
+      return fields.length == 2 ? new Blob(fields[0], Long.parseLong(fields[1])) : null;
+    } catch (IOException | IllegalArgumentException e) {
+      return null; // A job's input can have a file of this name.
     }
   }
 

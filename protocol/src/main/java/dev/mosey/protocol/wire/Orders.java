@@ -29,14 +29,37 @@ import java.util.Objects;
  *     Leases count from that report's send time; 0 means no report, and grants no lease
  * @param orders one order per affected task
  * @param specs the specifications of the jobs in {@code Start} orders, by job number
+ * @param checkpoints the home's space for checkpoints; null from older versions
  */
 public record Orders(
-    BooksId books, long seq, HostId to, long answers, List<Order> orders, Map<Long, JobSpec> specs)
+    BooksId books,
+    long seq,
+    HostId to,
+    long answers,
+    List<Order> orders,
+    Map<Long, JobSpec> specs,
+    @JsonInclude(JsonInclude.Include.NON_NULL) CheckpointAllowance checkpoints)
     implements WireMessage {
   /** Copies the collections, dropping orders of types that this version does not know. */
   public Orders {
     orders = orders.stream().filter(Objects::nonNull).toList();
     specs = Map.copyOf(specs);
+  }
+
+  /** Creates orders that do not state the home's space for checkpoints. */
+  public Orders(
+      BooksId books,
+      long seq,
+      HostId to,
+      long answers,
+      List<Order> orders,
+      Map<Long, JobSpec> specs) {
+    this(books, seq, to, answers, orders, specs, /* checkpoints= */ null);
+  }
+
+  /** Returns a copy that states the home's space for checkpoints. */
+  public Orders with(CheckpointAllowance allowance) {
+    return new Orders(books, seq, to, answers, orders, specs, allowance);
   }
 
   /** An instruction about one attempt of one task. */

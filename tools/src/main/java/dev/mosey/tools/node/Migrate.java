@@ -162,15 +162,28 @@ public final class Migrate {
   private static JsonValue requestMigration(CommandContext context, String id, String target) {
     boolean shouldWait = !context.arguments().has(NO_WAIT);
     JsonValue body = new JsonValue.Members().put("target", target).put("wait", shouldWait);
-    Response response =
-        context
-            .client()
-            .execute(
-                Request.json("POST", "/processes/" + id + "/migrate", body)
-                    .withExtraTimeout(TIMEOUT));
+    Request request =
+        Request.json("POST", "/processes/" + id + "/migrate", body).withExtraTimeout(TIMEOUT);
+    Instant deadline = Instant.now().plus(TIMEOUT);
+    Response response = context.client().execute(request);
+    while (isStillFreezing(context, id, target, response) && Instant.now().isBefore(deadline)) {
+      response = context.client().execute(request);
+    }
     return !response.isOk() && response.failure().code().equals("still_migrating")
         ? awaitLedgerEntry(context, id, response.failure())
         : response.json();
+  }
+
+  /** True if the dump of a large live command has outlasted the minute for which the node waits. */
+  private static boolean isStillFreezing(
+      CommandContext context, String id, String target, Response response) {
+    if (response.isOk()
+        || !response.failure().code().equals("not_settled")
+        || !List.of("freeze", "chkstop", "chkexit").contains(target)) {
+      return false;
+    }
+    JsonValue job = context.client().execute(Request.get("/jobs/" + id)).json();
+    return "live".equals(job.text(JobKey.MOVE)) && !job.has(JobKey.CLASS_NAME);
   }
 
   /** Follows a migration that has outlasted the minute for which the node waits. */

@@ -111,10 +111,23 @@ final class ShowCommand {
         Double.isNaN(rssBytes) ? null : Units.formatSize(rssBytes / 1024 / 1024));
     printField(context, "restarts", json.text(JobKey.RESTARTS));
     printField(context, "move", json.text(JobKey.MOVE));
-    printField(
-        context, "checkpoint", context.localizeTimes(json.get(JobKey.CHECKPOINT).text("taken")));
+    printCheckpoint(context, json);
     printAttempts(context, json.get(JobKey.ATTEMPTS).items());
     printMigrations(context, json.get(JobKey.MOVES).items());
+  }
+
+  private static void printCheckpoint(CommandContext context, JsonValue json) {
+    printField(
+        context, "checkpoint", context.localizeTimes(json.get(JobKey.CHECKPOINT).text("taken")));
+    boolean isUnprotected =
+        "running".equals(json.text(JobKey.STATE))
+            && "live".equals(json.text(JobKey.MOVE))
+            && json.has(JobKey.HOST)
+            && !json.has(JobKey.CHECKPOINT);
+    printField(
+        context,
+        "recovery",
+        isUnprotected ? "no usable checkpoint: a failure of its host loses its progress" : null);
   }
 
   private static void printConstraints(CommandContext context, JsonValue json) {

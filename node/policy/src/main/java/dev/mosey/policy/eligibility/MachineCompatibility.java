@@ -42,7 +42,13 @@ public record MachineCompatibility(
     int newerSets,
     InstructionUse code) {
   /** The image version of this release; see {@code node/keeper/live/images.c}. */
-  public static final int IMAGE_VERSION = 4;
+  public static final int IMAGE_VERSION = 5;
+
+  /** The version of an image whose base can be incremental too. */
+  public static final int CHAINED_IMAGE_VERSION = 5;
+
+  /** The version of the other images of a job that starts plain. */
+  private static final int PLAIN_IMAGE_VERSION = 4;
 
   /** The version of a sandbox's images, and of the nodes and images that state none. */
   private static final int SANDBOX_IMAGE_VERSION = 3;
@@ -235,7 +241,10 @@ public record MachineCompatibility(
 
   /** Returns the requirements of a job. One that runs in a snapshot brings its own C library. */
   public MachineCompatibility forJob(JobSpec spec) {
-    int version = spec.options().startsPlain() ? imageVersion : SANDBOX_IMAGE_VERSION;
+    int version =
+        spec.options().startsPlain()
+            ? Math.min(imageVersion, PLAIN_IMAGE_VERSION)
+            : SANDBOX_IMAGE_VERSION;
     return spec.options().snapshot() == null
         ? withImageVersion(version)
         : new MachineCompatibility(

@@ -510,6 +510,22 @@ public final class BooksView {
     }
   }
 
+  /** Returns the task's last checkpoint that its host or this home has failed to store, or null. */
+  public Report.CheckpointFailure checkpointFailure(Job job, int position) {
+    Report.Guest guest = guest(job, position);
+    Report.CheckpointFailure onHost = guest == null ? null : guest.checkpointFailure();
+    HomeLinks.Fetch fetch = links.fetchState(new TaskKey(job.number(), position));
+    if (fetch == null
+        || fetch.failures() < books.limits().fetchAttempts()
+        || (onHost != null && onHost.atMillis() > fetch.image().takenAtMillis())) {
+      return onHost;
+    }
+    return new Report.CheckpointFailure(
+        onHost == null ? 1 : onHost.count() + 1,
+        fetch.image().takenAtMillis(),
+        "the home node cannot store the checkpoint: " + fetch.failure());
+  }
+
   /** Returns the host's latest report on the task's current attempt, or null. */
   public Report.Guest guest(Job job, int position) {
     TaskState task = job.taskState(position);

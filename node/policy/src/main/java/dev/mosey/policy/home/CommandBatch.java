@@ -170,10 +170,10 @@ final class CommandBatch {
         }
       }
       case BooksCommand.ImageStored stored ->
-          fetches.onFetchFinished(stored.process(), stored.incarnation(), /* succeeded= */ true);
+          fetches.onFetchFinished(stored.process(), stored.incarnation(), /* failure= */ null);
       case BooksCommand.ImageFetchFailed fetchFailed ->
           fetches.onFetchFinished(
-              fetchFailed.process(), fetchFailed.incarnation(), /* succeeded= */ false);
+              fetchFailed.process(), fetchFailed.incarnation(), fetchFailed.reason());
       case BooksCommand.InputLost inputLost -> {
         Job job = books.job(inputLost.job());
         if (job != null && !job.isEnded() && !links.lostInputs().contains(job.number())) {

@@ -102,7 +102,7 @@ public final class HomeLinks {
   public record Refusal(RefusalCode code, String reason, long untilMillis) {}
 
   /** The state of an image transfer to this home. */
-  record Fetch(int incarnation, Image image, int failures, boolean inProgress) {}
+  record Fetch(int incarnation, Image image, int failures, boolean inProgress, String failure) {}
 
   /**
    * The hosts that failed to fetch an image, or the job's inputs if {@code image} is null. See

@@ -1,11 +1,13 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.checkpoint.CheckpointRules;
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import java.util.ArrayList;
@@ -37,7 +39,10 @@ final class ImageFetches {
         if (HomeCommands.needsImage(taskState, guest.incarnation(), image)
             && taskState.incarnation() >= guest.incarnation()
             && tryStart(task, guest.incarnation(), image)) {
-          fetches.add(new HomeEffect.FetchImage(id, guest.incarnation(), image));
+          JobSpec spec = books.job(task.job()).spec();
+          boolean isBudgeted =
+              guest.state() instanceof GuestState.Running && CheckpointRules.isBudgeted(spec);
+          fetches.add(new HomeEffect.FetchImage(id, guest.incarnation(), image, isBudgeted));
         }
       }
     }
@@ -66,18 +71,23 @@ final class ImageFetches {
     if (previous != null && previous.inProgress() || failures >= books.limits().fetchAttempts()) {
       return false;
     }
-    links.putFetch(task, new HomeLinks.Fetch(incarnation, image, failures, /* inProgress= */ true));
+    links.putFetch(
+        task,
+        new HomeLinks.Fetch(
+            incarnation, image, failures, /* inProgress= */ true, /* failure= */ null));
     return true;
   }
 
-  /** Records the success or failure of a fetch. */
-  void onFetchFinished(ProcessId id, int incarnation, boolean succeeded) {
+  /** Records the end of a fetch. The failure is null if it has succeeded. */
+  void onFetchFinished(ProcessId id, int incarnation, String failure) {
     TaskKey task = books.taskOf(id);
     HomeLinks.Fetch fetch = task == null ? null : links.fetchState(task);
     if (fetch != null && fetch.incarnation() == incarnation) {
-      int failures = succeeded ? 0 : fetch.failures() + 1;
+      int failures = failure == null ? 0 : fetch.failures() + 1;
       links.putFetch(
-          task, new HomeLinks.Fetch(incarnation, fetch.image(), failures, /* inProgress= */ false));
+          task,
+          new HomeLinks.Fetch(
+              incarnation, fetch.image(), failures, /* inProgress= */ false, failure));
     }
   }
 }

@@ -134,6 +134,15 @@ public record Guest(
         && !lease.isValidAt(bootMillis);
   }
 
+  /**
+   * True if the guest pauses only to store a checkpoint on its home. One that must leave this host
+   * can also resume from an image that stays here.
+   */
+  @JsonIgnore
+  public boolean isPausingForHome() {
+    return move == null && leaving == null && (frozen == null || frozen == FrozenBy.HAND);
+  }
+
   /** True if a user has cancelled the task here, without its home. */
   @JsonIgnore
   public boolean isCancelledOnHost() {
@@ -221,8 +230,10 @@ public record Guest(
    * @param gainSeconds the predicted time saved
    * @param until when the migration is aborted unless its commit has been requested, in boot-time
    *     milliseconds
-   * @param pausedAtMillis when the workload paused, in epoch milliseconds, or 0
-   * @param pausedMillis how long it had been paused when the commit was requested; null before that
+   * @param pausedAtMillis when the workload paused, in epoch milliseconds, or 0. It is moved back
+   *     by the pauses for pre-copy checkpoints, so that the downtime includes them
+   * @param pausedMillis the sum of the pauses until the commit was requested. Before that, only
+   *     those for pre-copy checkpoints, or null
    */
   public record Move(
       int number,
@@ -241,6 +252,22 @@ public record Guest(
     Move withPauseTime(long epochMillis, long deadlineMillis) {
       return new Move(
           number, node, target, reason, gainSeconds, deadlineMillis, epochMillis, pausedMillis);
+    }
+
+    long earlierPauseMillis() {
+      return pausedMillis == null ? 0 : pausedMillis;
+    }
+
+    Move withEarlierPause(long millis) {
+      return new Move(
+          number,
+          node,
+          target,
+          reason,
+          gainSeconds,
+          until,
+          pausedAtMillis,
+          earlierPauseMillis() + millis);
     }
 
     Move withCommitRequest(long epochMillis, long deadlineMillis) {

@@ -10,6 +10,8 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
  * cannot be checkpointed is suspended in place.
  */
 final class GuestFreezing {
+  private static final long RETRY_MILLIS = 1_000;
+
   private final HostTransition transition;
 
   GuestFreezing(HostTransition transition) {
@@ -47,11 +49,18 @@ final class GuestFreezing {
     if (guest == null) {
       return;
     }
-    if (shouldFreeze) {
-      freeze(guest, FrozenBy.HAND);
-    } else {
+    if (!shouldFreeze) {
       thaw(guest);
+    } else if (!hasJustFailedToCheckpoint(guest)) {
+      freeze(guest, FrozenBy.HAND);
     }
+  }
+
+  /** Each failure is reported, and the reply repeats the order, which would make a busy loop. */
+  private boolean hasJustFailedToCheckpoint(Guest guest) {
+    return guest.checkpointFailure() != null
+        && Math.abs(transition.now.epochMillis() - guest.checkpointFailure().atMillis())
+            < RETRY_MILLIS;
   }
 
   /**

@@ -94,9 +94,10 @@ final class GuestMigrations {
         : table.settings.reportIntervalMillis();
   }
 
-  /** Sends the offer if it was waiting for this checkpoint. */
+  /** Sends the offer if it was waiting for this checkpoint. A periodic increment is no base. */
   void onCheckpointed(Guest guest) {
-    if (guest.phase() == Guest.Phase.OFFERING) {
+    boolean isFull = guest.image().wholeAtMillis() == guest.image().takenAtMillis();
+    if (guest.phase() == Guest.Phase.OFFERING && isFull) {
       sendOffer(guest);
     }
   }
@@ -245,7 +246,7 @@ final class GuestMigrations {
         guest
             .move()
             .withPauseTime(
-                epochMillis,
+                epochMillis - guest.move().earlierPauseMillis(),
                 transition.now.bootMillis()
                     + table.settings.transferTimeoutMillis(builder.image())));
     table.put(builder.build());
@@ -296,7 +297,9 @@ final class GuestMigrations {
         table.remove(existing);
       }
       long expiresAtMillis =
-          transition.now.bootMillis() + table.settings.reservationMillis(offer.spec());
+          transition.now.bootMillis()
+              + table.settings.reservationMillis(offer.spec())
+              + HostPolicySettings.preCopyMillis(offer.imageBytes());
       table.put(IncomingMigration.reserved(offer, input.source(), expiresAtMillis));
       transition.markChanged();
     }

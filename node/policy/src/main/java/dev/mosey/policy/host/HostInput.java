@@ -96,8 +96,18 @@ public sealed interface HostInput {
   /** A checkpoint failed, and the workload is still running. */
   record CheckpointFailed(ProcessId id, int incarnation, String reason) implements HostInput {}
 
-  /** The workload has committed a checkpoint and is still running. The image is synced locally. */
-  record WorkloadCheckpointed(ProcessId id, int incarnation, Image image) implements HostInput {}
+  /**
+   * The workload has committed a checkpoint and is still running. The image is synced locally.
+   *
+   * @param pausedMillis how long the checkpoint has paused the workload
+   */
+  record WorkloadCheckpointed(ProcessId id, int incarnation, Image image, long pausedMillis)
+      implements HostInput {
+    /** Creates the input for a checkpoint that the workload has taken by itself. */
+    public WorkloadCheckpointed(ProcessId id, int incarnation, Image image) {
+      this(id, incarnation, image, /* pausedMillis= */ 0);
+    }
+  }
 
   /**
    * The workload and all its child processes have exited. Sent exactly once per started workload,

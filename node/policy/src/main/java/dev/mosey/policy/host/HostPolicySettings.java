@@ -79,7 +79,7 @@ public record HostPolicySettings(
     return image == null || image.blob() == null ? 0 : image.blob().bytes() / BYTES_PER_MILLI;
   }
 
-  /** Returns how much longer an offer may take while a base image of this size is copied. */
+  /** Returns how much longer a step may take that writes or copies an image of this size. */
   public static long preCopyMillis(long bytes) {
     return bytes / (10 * BYTES_PER_MILLI);
   }

@@ -121,6 +121,9 @@ final class WorkloadEventHandler {
     switch (guest.phase()) {
       case STARTING, RUNNING, OFFERING, PAUSING, STOPPING -> {
         GuestBuilder builder = guest.toBuilder().image(event.image());
+        if (guest.move() != null) {
+          builder.move(guest.move().withEarlierPause(event.pausedMillis()));
+        }
         new GuestMigrations(transition).onCheckpointed(transition.put(builder));
       }
       // A paused workload already has a newer image, and a finished one needs none.

@@ -1,10 +1,10 @@
 package dev.mosey.policy.software;
 
+import dev.mosey.policy.text.Sizes;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -57,11 +57,11 @@ public final class StorePolicy {
     return neededBytes <= availableBytes
         ? null
         : "it needs "
-            + formatSize(neededBytes)
+            + Sizes.format(neededBytes)
             + ", but "
             + (quotaLeftBytes <= spareBytes ? "mosd.system.quota" : "the disk")
             + " leaves only "
-            + formatSize(availableBytes);
+            + Sizes.format(availableBytes);
   }
 
   /** Returns the directory under which a file counts in {@link #nameLargest}. */
@@ -80,13 +80,7 @@ public final class StorePolicy {
     return bytesByDirectory.entrySet().stream()
         .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
         .limit(NAMED_DIRECTORIES)
-        .map(entry -> entry.getKey() + " (" + formatSize(entry.getValue()) + ")")
+        .map(entry -> entry.getKey() + " (" + Sizes.format(entry.getValue()) + ")")
         .collect(Collectors.joining(", "));
-  }
-
-  private static String formatSize(long bytes) {
-    return bytes < 1 << 30
-        ? Math.ceilDiv(bytes, 1 << 20) + " MiB"
-        : String.format(Locale.ROOT, "%.1f GiB", bytes / (double) (1 << 30));
   }
 }

@@ -8,6 +8,7 @@ import static dev.mosey.policy.home.JobFixtures.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.HomeEffect;
@@ -166,6 +167,29 @@ class CheckpointFallbackTest {
   }
 
   @Test
+  void releasesStartImageOnceTheAttemptHasCheckpoints() {
+    runAndCheckpoint(1);
+    expireLease();
+    runAndCheckpoint(2, 3);
+    assertThat(task().image()).isEqualTo(storedImage(1));
+    assertThat(home.machine().books().referencedBlobs()).doesNotContain(storedImage(1).blob());
+    assertThat(home.machine().books().currentImages()).containsExactly(storedImage(3).blob());
+  }
+
+  @Test
+  void reportsCheckpointThatTheHomeCannotStore() {
+    home.place(jobNumber, BETA, 0);
+    GuestState.Running running = new GuestState.Running(1, JobFixtures.image(1, BETA.node()));
+    Job job = home.machine().books().job(jobNumber);
+    for (int i = 0; i < home.machine().books().limits().fetchAttempts(); i++) {
+      assertThat(home.machine().view().checkpointFailure(job, 0)).isNull();
+      home.report(BETA, guest(jobNumber, 1, running));
+      home.run(new BooksCommand.ImageFetchFailed(id(jobNumber), 1, "no space"));
+    }
+    assertThat(home.machine().view().checkpointFailure(job, 0).why()).endsWith("no space");
+  }
+
+  @Test
   void fallsBackFromCorruptCheckpointWithReason() {
     runAndCheckpoint(1, 2);
     expireLease();
@@ -302,7 +326,10 @@ class CheckpointFallbackTest {
     assertThat(home.effects())
         .contains(
             new HomeEffect.FetchImage(
-                id(jobNumber), incarnation, JobFixtures.image(2, BETA.node())));
+                id(jobNumber),
+                incarnation,
+                JobFixtures.image(2, BETA.node()),
+                /* isBudgeted= */ false));
   }
 
   @Test

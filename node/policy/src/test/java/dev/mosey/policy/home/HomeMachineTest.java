@@ -330,7 +330,8 @@ class HomeMachineTest {
     home.report(GAMMA, guest(jobNumber, 2, running()));
     home.report(BETA, guest(jobNumber, 1, leftHost(image)));
     assertThat(home.orders(BETA)).isEmpty();
-    assertThat(home.effects()).contains(new HomeEffect.FetchImage(id(jobNumber), 1, image));
+    assertThat(home.effects())
+        .contains(new HomeEffect.FetchImage(id(jobNumber), 1, image, /* isBudgeted= */ false));
 
     home.run(new BooksCommand.ImageStored(id(jobNumber), 1, JobFixtures.image(1, HOME)));
     home.report(BETA, guest(jobNumber, 1, leftHost(image)));

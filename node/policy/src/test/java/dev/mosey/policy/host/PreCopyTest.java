@@ -131,6 +131,32 @@ class PreCopyTest {
   }
 
   @Test
+  void periodicIncrementDoesNotEndTheWaitForABase() {
+    requestMigration();
+    Image last = image(1, epochMillis());
+    String format = Image.building(last.format(), 1);
+    handle(
+        new HostInput.WorkloadCheckpointed(
+            ID, 1, new Image(last.blob(), format, last.at(), 0, 0, last.takenAtMillis())));
+    assertThat(sentMessage(Offer.class)).isNull();
+  }
+
+  @Test
+  void downtimeIncludesThePauseForTheBase() {
+    handle(new HostInput.WorkloadCheckpointed(ID, 1, image(1, 1), /* pausedMillis= */ 77));
+    requestMigration();
+    handle(new HostInput.WorkloadCheckpointed(ID, 1, image(2, epochMillis()), 4_000));
+    nowMillis += 2_000;
+    handle(new HostInput.OfferAnswerReceived(new OfferAnswer(ID, 1, 1, GAMMA, null)));
+    handle(
+        new HostInput.WorkloadPaused(
+            ID, 1, image(3, epochMillis()), OutputEnds.NONE, epochMillis()));
+    nowMillis += 500;
+    acknowledgeImage();
+    assertThat(((GuestState.AsksToMove) reportedState()).pausedMillis()).isEqualTo(4_500);
+  }
+
+  @Test
   void offersWithoutBaseWhenCheckpointTimesOut() {
     nowMillis += HostPolicySettings.DEFAULTS.reportIntervalMillis();
     requestMigration();

@@ -87,7 +87,8 @@ final class NodeFeatures {
     SortedMap<String, Long> limits = new TreeMap<>();
     limits.put("slots", (long) NodeCapacity.from(settings).slots());
     limits.put("processes_of_a_job", (long) host.processesMax());
-    limits.put("checkpoint_bytes", host.checkpointBytesMax());
+    long storeBytes = store.blobs().bytesMax(settings.data().toFile().getTotalSpace());
+    limits.put("checkpoint_bytes", Math.min(host.checkpointBytesMax(), storeBytes));
     limits.put("checkpoint_files", (long) host.checkpointFilesMax());
     limits.put("output_bytes_of_a_stream", store.output().streamBytesMax());
     int localNodes = LocalShare.of(settings).count();

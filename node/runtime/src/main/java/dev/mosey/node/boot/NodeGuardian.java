@@ -32,6 +32,7 @@ import dev.mosey.node.schedule.SchedulerDependencies;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.software.TaskSoftware;
 import dev.mosey.node.store.NodeStore;
+import dev.mosey.node.store.blob.BlobReferences;
 import dev.mosey.node.store.disk.DataDirectory;
 import dev.mosey.node.stream.BlobFetcher;
 import dev.mosey.node.stream.BlobServer;
@@ -47,7 +48,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -325,8 +325,8 @@ final class NodeGuardian {
         (usage, userLoads) -> home.tell(new Home.SharesChanged(usage, userLoads)));
   }
 
-  private Set<String> guestBlobsInUse() {
-    return AskPattern.<ProcessHost.Command, Set<String>>ask(
+  private BlobReferences guestBlobsInUse() {
+    return AskPattern.<ProcessHost.Command, BlobReferences>ask(
             host, ProcessHost.BlobsInUse::new, QUERY_TIMEOUT, context.getSystem().scheduler())
         .toCompletableFuture()
         .join();

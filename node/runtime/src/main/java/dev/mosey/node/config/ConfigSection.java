@@ -217,7 +217,10 @@ public final class ConfigSection {
     long value =
         read(
             key,
-            source -> source.getBytes(fullPath(key)),
+            source ->
+                isAutoDefault(source, key)
+                    ? range(key).min(Config::getBytes)
+                    : source.getBytes(fullPath(key)),
             parsed -> bytesRangeError(key, parsed),
             "a size such as 64K, 512M or 2G");
     warnIfSizeLacksUnit(key, value);

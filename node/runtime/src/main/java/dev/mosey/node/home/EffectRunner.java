@@ -1,6 +1,7 @@
 package dev.mosey.node.home;
 
 import dev.mosey.node.home.history.JobHistory;
+import dev.mosey.node.store.blob.CheckpointSpace;
 import dev.mosey.node.store.disk.DiskThread;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.home.message.BooksCommand;
@@ -13,6 +14,7 @@ import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.wire.CheckpointAllowance;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
 import java.util.ArrayList;
@@ -23,9 +25,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -39,7 +43,8 @@ import org.slf4j.LoggerFactory;
 final class EffectRunner {
   private static final Logger LOG = LoggerFactory.getLogger(EffectRunner.class);
 
-  private record ImageFetch(ProcessId processId, int incarnation, Image image) {}
+  private static final Executor AFTER_PAUSE =
+      CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS);
 
   private record JobInput(long job, Blob blob) {}
 
@@ -48,7 +53,7 @@ final class EffectRunner {
   private final HomeOutput output;
   private final TaskEntries taskEntries;
   private final JobHistory history;
-  private final Set<ImageFetch> fetchesInFlight = ConcurrentHashMap.newKeySet();
+  private final Set<HomeEffect.FetchImage> fetchesInFlight = ConcurrentHashMap.newKeySet();
   private final Set<JobInput> checksInFlight = ConcurrentHashMap.newKeySet();
   private final Set<JobId> unresolvedJobs = ConcurrentHashMap.newKeySet();
   private final Set<JobId> queriesInFlight = ConcurrentHashMap.newKeySet();
@@ -93,8 +98,11 @@ final class EffectRunner {
       case HomeEffect.SendOrders send -> sendOrders(send);
       case HomeEffect.AskWitness(var witness, var request) ->
           dependencies.transport().send(witness, request);
-      case HomeEffect.FetchImage fetch ->
-          fetch(new ImageFetch(fetch.process(), fetch.incarnation(), fetch.image()));
+      case HomeEffect.FetchImage fetch -> {
+        if (fetchesInFlight.add(fetch)) {
+          fetch(fetch);
+        }
+      }
       case HomeEffect.Deliver delivery -> output.deliver(delivery, commandSink);
       case HomeEffect.CheckImage(var processId, var image) ->
           verifyBlob(
@@ -165,27 +173,53 @@ final class EffectRunner {
     }
   }
 
-  private void fetch(ImageFetch fetch) {
-    if (!fetchesInFlight.add(fetch)) {
-      return;
+  private void fetch(HomeEffect.FetchImage fetch) {
+    store(fetch).whenComplete((_, failure) -> onFetched(fetch, failure));
+  }
+
+  /**
+   * A lack of space may be temporary. It does not count as a failure while other checkpoints are
+   * being written, and is otherwise reported late, so that the attempts outlast a sweep.
+   */
+  private void onFetched(HomeEffect.FetchImage fetch, Throwable thrown) {
+    Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+    if (!(failure instanceof StoreException)) {
+      reportFetch(fetch, failure);
+    } else if (dependencies.blobs().checkpointSpace().hasReservations()) {
+      AFTER_PAUSE.execute(() -> fetch(fetch));
+    } else {
+      AFTER_PAUSE.execute(() -> reportFetch(fetch, failure));
     }
-    Image image = fetch.image;
-    dependencies
-        .peers()
-        .fetcher()
-        .fetch(List.of(image.at()), image.blob())
-        .whenComplete(
-            (blob, failure) -> {
-              fetchesInFlight.remove(fetch);
-              commandSink.accept(
-                  failure == null
-                      ? new BooksCommand.ImageStored(
-                          fetch.processId, fetch.incarnation, localImage(image))
-                      : new BooksCommand.ImageFetchFailed(
-                          fetch.processId,
-                          fetch.incarnation,
-                          String.valueOf(failure.getMessage())));
-            });
+  }
+
+  private void reportFetch(HomeEffect.FetchImage fetch, Throwable failure) {
+    fetchesInFlight.remove(fetch);
+    commandSink.accept(
+        failure == null
+            ? new BooksCommand.ImageStored(
+                fetch.process(), fetch.incarnation(), localImage(fetch.image()))
+            : new BooksCommand.ImageFetchFailed(
+                fetch.process(), fetch.incarnation(), String.valueOf(failure.getMessage())));
+  }
+
+  /** Fetches an image if it fits. The host has already accounted for an image on this disk. */
+  private CompletionStage<Blob> store(HomeEffect.FetchImage fetch) {
+    Image image = fetch.image();
+    CheckpointSpace space = dependencies.blobs().checkpointSpace();
+    boolean isLocal = image.at().equals(dependencies.name());
+    long bytes =
+        isLocal || dependencies.blobs().has(image.blob().sha256()) ? 0 : image.blob().bytes();
+    try {
+      CheckpointSpace.Reservation reservation = space.admit(bytes);
+      space.charge(fetch.isBudgeted() ? bytes : 0);
+      return dependencies
+          .peers()
+          .fetcher()
+          .fetch(List.of(image.at()), image.blob())
+          .whenComplete((_, _) -> reservation.close());
+    } catch (StoreException e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   private void checkInputs(long job, List<Blob> blobs) {
@@ -202,7 +236,7 @@ final class EffectRunner {
   }
 
   /**
-   * Verifies a blob in the background and deletes it if it is corrupt.
+   * Verifies a blob and its base images in the background, and deletes one that is corrupt.
    *
    * @param event the log event for a corrupt blob
    * @param lossCommand turns the error message into the command that reports the loss
@@ -211,12 +245,15 @@ final class EffectRunner {
       Blob blob, String event, Function<String, BooksCommand> lossCommand) {
     return CompletableFuture.runAsync(
         () -> {
-          String corruption = findCorruption(blob);
-          if (corruption != null) {
-            LOG.warn("event={} why=\"{}\"", event, corruption);
-            // Otherwise a new upload with the same hash would be skipped as a duplicate.
-            dependencies.blobs().delete(blob.sha256());
-            commandSink.accept(lossCommand.apply(corruption));
+          for (Blob link : dependencies.blobs().chainOf(blob)) {
+            String corruption = findCorruption(link);
+            if (corruption != null) {
+              LOG.warn("event={} why=\"{}\"", event, corruption);
+              // Otherwise a new upload with the same hash would be skipped as a duplicate.
+              dependencies.blobs().delete(link.sha256());
+              commandSink.accept(lossCommand.apply(corruption));
+              return;
+            }
           }
         });
   }
@@ -243,8 +280,9 @@ final class EffectRunner {
 
   private void sendOrders(HomeEffect.SendOrders send) {
     int bytesMax = dependencies.rules().limits().ordersBytesMax();
+    CheckpointAllowance allowance = dependencies.blobs().checkpointSpace().allowance();
     for (Orders page : OrderPages.split(send.orders(), bytesMax, () -> ++ordersSent)) {
-      dependencies.transport().send(send.host(), page);
+      dependencies.transport().send(send.host(), page.with(allowance));
     }
   }
 

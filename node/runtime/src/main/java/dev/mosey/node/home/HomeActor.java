@@ -445,6 +445,8 @@ final class HomeActor {
     if (isSweepRequested && lifecycle.isOpen()) {
       isSweepRequested = false;
       sweeper.sweep(LiveReferences.of(state));
+    } else if (lifecycle.isOpen() && sweeper.areImagesDue()) {
+      sweeper.sweepImages(state);
     }
     if (lifecycle.isOpen() && isOutOfSpace()) {
       return; // The write would wait, and the tasks that it changes would get no leases meanwhile.

@@ -6,6 +6,7 @@ import dev.mosey.node.config.HomeSettings;
 import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.store.HomeStore;
 import dev.mosey.node.store.NodeStore;
+import dev.mosey.node.store.blob.BlobReferences;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.store.disk.DiskSpaceMonitor;
 import dev.mosey.node.store.output.OutputStore;
@@ -20,7 +21,6 @@ import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.NodeName;
 import java.time.InstantSource;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -65,10 +65,10 @@ public record HomeDependencies(
       OutputStore output,
       Supplier<HistoryStore> history,
       DiskSpaceMonitor diskSpace,
-      Supplier<Set<String>> pinnedBlobs) {
+      Supplier<BlobReferences> pinnedBlobs) {
     /** Returns the stores of the node's own home, with task output going to {@code output}. */
     public static Storage of(
-        NodeStore node, OutputStore output, Supplier<Set<String>> pinnedBlobs) {
+        NodeStore node, OutputStore output, Supplier<BlobReferences> pinnedBlobs) {
       return new Storage(
           node.home(),
           "mosey.journal",

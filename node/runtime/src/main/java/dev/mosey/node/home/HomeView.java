@@ -132,12 +132,11 @@ public final class HomeView {
     return jobNumber == 0 ? Optional.empty() : Optional.of(new JobId(books.home(), jobNumber));
   }
 
-  /** Returns the last failed checkpoint of a task that is running. */
+  /** Returns the last failed checkpoint of an unfinished task. */
   public Optional<Report.CheckpointFailure> checkpointFailure(long jobNumber, int taskIndex) {
     Job job = books.job(jobNumber);
     int position = job == null ? -1 : taskIndex == ProcessId.SINGLE ? 0 : job.positionOf(taskIndex);
-    return Optional.ofNullable(position < 0 ? null : view.guest(job, position))
-        .map(Report.Guest::checkpointFailure);
+    return Optional.ofNullable(position < 0 ? null : view.checkpointFailure(job, position));
   }
 
   /** Returns the job's spec, or empty if the job is not in the job records. */
@@ -327,12 +326,16 @@ public final class HomeView {
     }
     NodeName host = books.taskState(view.leasedShare(job, position, now)).host().node();
     Report.Guest guest = view.guest(job, position);
+    // The image of a migration protects the task only if the home can store it.
+    boolean resumes =
+        task.checkpoint() != null
+            || (task.resumeFrom() != null && view.checkpointFailure(job, position) == null);
     return Optional.of(
         new HostLossImpact(
             host.value(),
             host.equals(books.home()),
             job.spec().restartsWhenLost(),
-            task.resumeFrom() != null,
+            resumes,
             view.recoveryMillis(job, position, now) / MILLIS_PER_SECOND,
             view.waitsForLostHost(job, position, now),
             guest == null ? null : guest.restoreFailure()));

@@ -3,11 +3,15 @@ package dev.mosey.node.home;
 import dev.mosey.node.home.history.HistoryRow;
 import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.home.journal.LiveReferences;
+import dev.mosey.node.home.journal.PersistentHomeState;
+import dev.mosey.node.store.blob.BlobReferences;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.store.table.HistoryStore;
+import dev.mosey.policy.checkpoint.CheckpointRules;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.wire.CheckpointAllowance;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -43,6 +47,15 @@ final class StorageSweeper implements AutoCloseable {
 
   private static final int SWEEPS_PER_GRACE_PERIOD = 2;
 
+  /** In a store with less content, superseded checkpoints wait for a sweep unless it is filling. */
+  private static final long IMAGE_SWEEP_BYTES_MIN = 64 << 20;
+
+  private static final double IMAGE_SWEEP_FRACTION_MIN = 0.25;
+  private static final long IMAGE_SWEEP_INTERVAL_MILLIS = 3_000;
+
+  /** Listing the references of a long queue takes the actor's time, so it happens less often. */
+  private static final int PAUSE_PER_LISTING_TIME = 100;
+
   private record GenerationMark(long atMillis, long generation) {}
 
   private final HomeDependencies dependencies;
@@ -51,10 +64,13 @@ final class StorageSweeper implements AutoCloseable {
       Executors.newSingleThreadExecutor(Thread.ofPlatform().name("mosey-sweep").daemon().factory());
 
   private final AtomicBoolean isSweeping = new AtomicBoolean();
+  private final ImageSweep imageSweep;
   private long sweptAtMillis;
+  private long imagesDueMillis;
 
   StorageSweeper(HomeDependencies dependencies) {
     this.dependencies = dependencies;
+    this.imageSweep = new ImageSweep(dependencies.blobs());
     recordGeneration();
   }
 
@@ -78,6 +94,58 @@ final class StorageSweeper implements AutoCloseable {
         && dependencies.bootClock().millis() - sweptAtMillis >= intervalMillis;
   }
 
+  boolean areImagesDue() {
+    return !isSweeping.get()
+        && dependencies.bootClock().millis() >= imagesDueMillis
+        && (dependencies.blobs().bytes() > IMAGE_SWEEP_BYTES_MIN
+            || dependencies.blobs().usedFraction() > IMAGE_SWEEP_FRACTION_MIN);
+  }
+
+  /** Deletes only superseded checkpoints, in the background. */
+  void sweepImages(PersistentHomeState state) {
+    long startMillis = dependencies.bootClock().millis();
+    LiveReferences references = LiveReferences.of(state);
+    long listingMillis = dependencies.bootClock().millis() - startMillis;
+    imagesDueMillis =
+        startMillis
+            + Math.clamp(
+                PAUSE_PER_LISTING_TIME * listingMillis,
+                IMAGE_SWEEP_INTERVAL_MILLIS,
+                10 * IMAGE_SWEEP_INTERVAL_MILLIS);
+    isSweeping.set(true);
+    executor.execute(() -> runSweep(() -> deleteImages(references)));
+  }
+
+  private void deleteImages(LiveReferences references) {
+    BlobReferences pinned = dependencies.storage().pinnedBlobs().get();
+    Set<String> images = union(references.images(), pinned.images());
+    Set<String> otherBlobs = union(references.blobs(), pinned.all());
+    CheckpointAllowance space = dependencies.blobs().checkpointSpace().allowance();
+    if (CheckpointRules.keepsPreviousCheckpoint(space)) {
+      images.addAll(references.fallbacks());
+    } else {
+      otherBlobs.removeAll(references.fallbacks());
+      imageSweep.release(references.fallbacks());
+    }
+    imageSweep.run(images, otherBlobs);
+  }
+
+  private static Set<String> union(Set<String> first, Set<String> second) {
+    Set<String> hashes = new HashSet<>(first);
+    hashes.addAll(second);
+    return hashes;
+  }
+
+  private void runSweep(Runnable sweep) {
+    try {
+      sweep.run();
+    } catch (RuntimeException e) {
+      LOG.warn("event=sweep-failed why=\"{}\"", e.getMessage(), e);
+    } finally {
+      isSweeping.set(false);
+    }
+  }
+
   private void recordGeneration() {
     sweptAtMillis = dependencies.bootClock().millis();
     marks.addLast(new GenerationMark(sweptAtMillis, dependencies.blobs().generation()));
@@ -93,26 +161,20 @@ final class StorageSweeper implements AutoCloseable {
     recordGeneration();
     long generation = expiredMark == null ? -1 : expiredMark.generation;
     isSweeping.set(true);
-    executor.execute(() -> sweep(references, generation));
+    executor.execute(() -> runSweep(() -> sweep(references, generation)));
   }
 
   private void sweep(LiveReferences references, long generation) {
-    try {
-      long freedBytes = 0;
-      if (generation >= 0) {
-        Set<String> retainedBlobs = new HashSet<>(references.blobs());
-        retainedBlobs.addAll(dependencies.storage().pinnedBlobs().get());
-        retainedBlobs.addAll(expireAndListResultBlobs());
-        freedBytes = dependencies.blobs().sweep(retainedBlobs, generation);
-      }
-      freedBytes += deleteOutput(findOrphanedOutput(references));
-      freedBytes += deleteOutput(selectOutputToEvict(references));
-      LOG.debug("event=swept bytes={}", freedBytes);
-    } catch (RuntimeException e) {
-      LOG.warn("event=sweep-failed why=\"{}\"", e.getMessage(), e);
-    } finally {
-      isSweeping.set(false);
+    long freedBytes = 0;
+    if (generation >= 0) {
+      Set<String> retainedBlobs =
+          union(references.blobs(), dependencies.storage().pinnedBlobs().get().all());
+      retainedBlobs.addAll(expireAndListResultBlobs());
+      freedBytes = dependencies.blobs().sweep(retainedBlobs, generation);
     }
+    freedBytes += deleteOutput(findOrphanedOutput(references));
+    freedBytes += deleteOutput(selectOutputToEvict(references));
+    LOG.debug("event=swept bytes={}", freedBytes);
   }
 
   private long deleteOutput(List<ProcessId> tasks) {

@@ -63,7 +63,7 @@ final class GuestBlobs {
       return;
     }
     try {
-      verify(blob);
+      verifyAlone(blob);
       markVerified(blob);
     } catch (StoreException e) {
       if (store.has(blob.sha256())) {
@@ -91,9 +91,21 @@ final class GuestBlobs {
   }
 
   /**
-   * Verifies a local blob's checksum. A corrupt blob is deleted before the exception is rethrown.
+   * Verifies a local blob and its base images. A corrupt blob is deleted before the exception is
+   * rethrown.
    */
   void verify(Blob blob) {
+    store.chainOf(blob).forEach(this::verifyAlone);
+  }
+
+  /** Replaces those bases of a fetched image that were already here, and are corrupt. */
+  CompletionStage<Blob> repairBases(NodeName sourceNode, Blob image) {
+    List<Blob> chain = store.chainOf(image);
+    chain.subList(1, chain.size()).forEach(this::verifyIfChanged);
+    return source.fetch(List.of(sourceNode), image);
+  }
+
+  private void verifyAlone(Blob blob) {
     try {
       store.verify(blob.sha256());
     } catch (StoreException e) {

@@ -4,6 +4,7 @@ import dev.mosey.node.host.checkpoint.ImageChangeRate;
 import dev.mosey.node.host.code.GuestCode;
 import dev.mosey.node.host.output.Outbox;
 import dev.mosey.node.host.output.Outboxes;
+import dev.mosey.node.store.blob.BlobReferences;
 import dev.mosey.policy.eligibility.InstructionUse;
 import dev.mosey.policy.host.FileUse;
 import dev.mosey.policy.host.Guest;
@@ -171,20 +172,24 @@ final class GuestViews {
     return stream == 1 ? ends.stdout() : ends.stderr();
   }
 
-  /** Returns the hashes of all blobs that guests and incoming migrations need. */
-  static Set<String> blobsInUse(HostMachine machine) {
-    Set<String> hashes = new HashSet<>();
+  /** Returns the blobs that guests and incoming migrations need, and these others. */
+  static BlobReferences blobsInUse(HostMachine machine, Set<String> others) {
+    Set<String> hashes = new HashSet<>(others);
+    Set<String> images = new HashSet<>();
     for (Guest guest : machine.allGuests()) {
       addBlobs(hashes, guest.spec());
-      addBlobs(hashes, guest.image());
-      addBlobs(hashes, guest.startImage());
+      // The image of a guest that has exited holds its result files.
+      addBlobs(
+          guest.exit() == null ? images : hashes,
+          guest.image() == null ? guest.startImage() : guest.image());
     }
     for (IncomingMigration arrival : machine.incomingMigrations()) {
       addBlobs(hashes, arrival.spec());
-      addBlobs(hashes, arrival.image());
-      addBlobs(hashes, arrival.sourceImage());
+      addBlobs(images, arrival.image());
+      addBlobs(images, arrival.sourceImage());
     }
-    return hashes;
+    hashes.addAll(images);
+    return new BlobReferences(hashes, images);
   }
 
   private static void addBlobs(Set<String> hashes, JobSpec spec) {

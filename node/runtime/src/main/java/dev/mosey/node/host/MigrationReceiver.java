@@ -5,6 +5,7 @@ import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.stream.BaseCopy;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.checkpoint.CheckpointLimit;
 import dev.mosey.policy.host.HostEffect;
 import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.HostPolicySettings;
@@ -66,12 +67,29 @@ final class MigrationReceiver {
     };
   }
 
+  /** Returns why this node cannot store the offered base image, or null. */
+  private String missingSpaceReason(Blob base) {
+    if (base == null || dependencies.blobs().has(base.sha256())) {
+      return null;
+    }
+    CheckpointLimit limit =
+        dependencies
+            .blobs()
+            .checkpointSpace()
+            .limit(dependencies.transport().self().node(), /* copies= */ 1);
+    return base.bytes() <= limit.bytes() ? null : limit.refusal(base.bytes());
+  }
+
   /**
    * Mounts the job's files if necessary, and completes with the reason if the job cannot run on
    * this node.
    */
-  private CompletableFuture<Optional<String>> findObstacle(JobSpec spec) {
+  private CompletableFuture<Optional<String>> findObstacle(Offer offer) {
+    JobSpec spec = offer.spec();
     String refusalReason = refusalReason(spec);
+    if (refusalReason == null) {
+      refusalReason = missingSpaceReason(offer.base());
+    }
     if (refusalReason != null) {
       return CompletableFuture.completedFuture(Optional.of(refusalReason));
     }
@@ -89,7 +107,7 @@ final class MigrationReceiver {
             ? HostPolicySettings.preCopyMillis(offer.imageBytes()) * 3 / 4
             : 0;
     CompletableFuture<Optional<String>> check =
-        CompletableFuture.completedFuture(offer.spec())
+        CompletableFuture.completedFuture(offer)
             .thenComposeAsync(this::findObstacle, blockingExecutor);
     return check
         .thenComposeAsync(
@@ -135,9 +153,9 @@ final class MigrationReceiver {
   }
 
   /** Fetches the base of the incremental image that will follow. */
-  private CompletionStage<Blob> fetchBaseImage(NodeName source, Blob baseImage) {
+  private CompletionStage<Void> fetchBaseImage(NodeName source, Blob baseImage) {
     return CompletableFuture.runAsync(() -> blobs.verifyIfChanged(baseImage), blockingExecutor)
-        .thenCompose(ignored -> dependencies.blobSource().fetch(List.of(source), baseImage));
+        .thenCompose(ignored -> blobs.fetchAll(source, List.of(baseImage)));
   }
 
   /**
@@ -204,7 +222,11 @@ final class MigrationReceiver {
           base == null
               ? dependencies.blobSource().fetch(List.of(sourceNode), image.blob())
               : dependencies.blobSource().fetch(List.of(sourceNode), image.blob(), base);
-      return fetched.thenApply(blob -> wasLocal ? blob : blobs.markFresh(blob));
+      return wasLocal
+          ? fetched
+          : fetched
+              .thenComposeAsync(blob -> blobs.repairBases(sourceNode, blob), blockingExecutor)
+              .thenApply(blobs::markFresh);
     }
     return CompletableFuture.supplyAsync(
             () -> {
@@ -216,6 +238,6 @@ final class MigrationReceiver {
                   "the received checkpoint does not match its checksum");
             },
             blockingExecutor)
-        .thenCompose(stored -> dependencies.blobSource().fetch(List.of(sourceNode), stored));
+        .thenComposeAsync(stored -> blobs.repairBases(sourceNode, stored), blockingExecutor);
   }
 }

@@ -64,10 +64,10 @@ final class OutgoingMessages {
     return message instanceof Offer offer && offer.base() != null ? withFullBase(offer) : message;
   }
 
-  /** An incremental image cannot serve as a base, so this offers its own base image instead. */
+  /** An incremental image cannot serve as a base, so this offers its full image instead. */
   private Offer withFullBase(Offer offer) {
-    Blob fullImage = dependencies.blobs().baseImage(offer.base().sha256());
-    return fullImage == null
+    Blob fullImage = dependencies.blobs().chainOf(offer.base()).getLast();
+    return fullImage.equals(offer.base())
         ? offer
         : new Offer(
             offer.id(),

@@ -10,6 +10,7 @@ import dev.mosey.node.host.output.OutputBufferPool;
 import dev.mosey.node.host.state.DeferredSpool;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.HostHandoverState;
+import dev.mosey.node.store.blob.BlobReferences;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.Guests;
@@ -90,7 +91,7 @@ public final class ProcessHost {
   public record Watch(ActorRef<Guests> watcher) implements Command {}
 
   /** Requests the hashes of the blobs that this host needs, which a sweep must not delete. */
-  public record BlobsInUse(ActorRef<Set<String>> replyTo) implements Command {}
+  public record BlobsInUse(ActorRef<BlobReferences> replyTo) implements Command {}
 
   /** Requests all guests of these homes, including finished ones that the home has not recorded. */
   public record ListGuests(Set<NodeName> homes, ActorRef<List<GuestStatus>> replyTo)
@@ -212,6 +213,7 @@ public final class ProcessHost {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
 
   private static final int TICKS_PER_USAGE = 4;
+  private static final int TICKS_PER_SWEEP = 40;
 
   private record MachineInput(HostInput input) implements Internal {}
 
@@ -477,7 +479,10 @@ public final class ProcessHost {
     switch (envelope.message()) {
       case OutputTaken ack ->
           sendToGuest(ack.id(), ack.incarnation(), new ProcessCommand.OutputAcked(ack));
-      case Orders orders -> handle(new HostInput.OrdersReceived(orders));
+      case Orders orders -> {
+        workloadFactory.homeAllowances().update(orders.books().home(), orders.checkpoints());
+        handle(new HostInput.OrdersReceived(orders));
+      }
       case WitnessRequest request -> handle(new HostInput.WitnessRequestReceived(request));
       case WitnessReply reply -> handle(new HostInput.WitnessReplyReceived(reply));
       case Offer offer -> onOffer(source, offer);
@@ -587,7 +592,12 @@ public final class ProcessHost {
   private ProcessCommand.Pause toPauseCommand(HostEffect.PauseWorkload pause) {
     Guest guest = machine.guest(pause.id(), pause.incarnation());
     boolean isMoving = guest != null && guest.move() != null;
-    return new ProcessCommand.Pause(isMoving, isMoving ? guest.move().node() : null);
+    return isMoving
+        ? new ProcessCommand.Pause(/* forMigration= */ true, guest.move().node())
+        : new ProcessCommand.Pause(
+            /* forMigration= */ false,
+            /* target= */ null,
+            guest != null && guest.isPausingForHome());
   }
 
   private boolean hasLeft(Key key) {
@@ -658,6 +668,9 @@ public final class ProcessHost {
       resources.updateSharedCpuWeight(
           machine.allGuests().stream().filter(Guest::bodyThere).count());
     }
+    if (ticks % TICKS_PER_SWEEP == 0) {
+      workloadFactory.releaseExposedBlobs();
+    }
     resources.checkDiskSpace();
     handle(new HostInput.Tick());
     outboxes.retain((id, incarnation) -> machine.guest(id, incarnation) != null);
@@ -726,10 +739,8 @@ public final class ProcessHost {
     completeShutdownIfIdle();
   }
 
-  private Set<String> blobsInUse() {
-    Set<String> hashes = GuestViews.blobsInUse(machine);
-    hashes.addAll(dependencies.stateStore().blobs());
-    return hashes;
+  private BlobReferences blobsInUse() {
+    return GuestViews.blobsInUse(machine, dependencies.stateStore().blobs());
   }
 
   private void shutDown(Capacity capacity, ActorRef<Integer> replyTo) {

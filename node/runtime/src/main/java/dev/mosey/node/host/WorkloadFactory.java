@@ -12,6 +12,7 @@ import dev.mosey.node.host.live.LiveProbe;
 import dev.mosey.node.host.step.StepSocket;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.GuestFiles;
+import dev.mosey.node.host.workload.HomeAllowances;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.host.workload.MountedFiles;
@@ -85,6 +86,7 @@ public final class WorkloadFactory {
             dependencies.settings(),
             dependencies.attachments(),
             dependencies.peers(),
+            new HomeAllowances(),
             new GuestCode(dependencies.users(), dependencies.peers()),
             files,
             dependencies.rollback(),
@@ -148,6 +150,15 @@ public final class WorkloadFactory {
               }
             },
             blockingExecutor);
+  }
+
+  HomeAllowances homeAllowances() {
+    return services.homeAllowances();
+  }
+
+  /** Frees the space of deleted blobs that were exposed to users, in the background. */
+  void releaseExposedBlobs() {
+    blockingExecutor.execute(files::releaseExposed);
   }
 
   private void fetchAndCreate(

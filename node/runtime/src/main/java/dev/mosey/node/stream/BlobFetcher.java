@@ -2,6 +2,7 @@ package dev.mosey.node.stream;
 
 import dev.mosey.node.cluster.StreamEndpoint;
 import dev.mosey.node.store.blob.BlobStore;
+import dev.mosey.node.store.blob.CheckpointSpace;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.Sha256;
@@ -80,7 +81,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   public CompletionStage<Blob> fetch(List<NodeName> sources, Blob blob) {
     return fetchOnce(blob, () -> fetchFromAny(sources, blob))
         .thenComposeAsync(
-            storedBlob -> fetchBaseIfNeeded(sources, storedBlob), Thread::startVirtualThread);
+            storedBlob -> fetchBases(sources, storedBlob), Thread::startVirtualThread);
   }
 
   @Override
@@ -96,15 +97,27 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
     return fetched
         .whenComplete((ignored, failure) -> base.close())
         .thenComposeAsync(
-            storedBlob -> fetchBaseIfNeeded(sources, storedBlob), Thread::startVirtualThread);
+            storedBlob -> fetchBases(sources, storedBlob), Thread::startVirtualThread);
   }
 
-  /** Also fetches the base of an incremental image, which cannot be restored without it. */
-  private CompletionStage<Blob> fetchBaseIfNeeded(List<NodeName> sources, Blob image) {
-    Blob base = blobs.baseImage(image.sha256());
-    return base == null || blobs.has(base.sha256())
-        ? CompletableFuture.completedFuture(image)
-        : fetch(sources, base).thenApply(storedBlob -> image);
+  /**
+   * Also fetches the bases of an incremental image, which cannot be restored without them. Each
+   * step checks the whole chain, because a sweep can delete the unreferenced part during a long
+   * transfer.
+   */
+  private CompletionStage<Blob> fetchBases(List<NodeName> sources, Blob image) {
+    Blob oldest = blobs.chainOf(image).getLast();
+    if (blobs.has(oldest.sha256())) {
+      return CompletableFuture.completedFuture(image);
+    }
+    return fetchOnce(
+            oldest,
+            () -> {
+              try (CheckpointSpace.Reservation _ = blobs.checkpointSpace().admit(oldest.bytes())) {
+                fetchFromAny(sources, oldest);
+              }
+            })
+        .thenComposeAsync(_ -> fetchBases(sources, image), Thread::startVirtualThread);
   }
 
   @Override

@@ -98,7 +98,8 @@ const Facts = ({ job }) => dl({ class: "facts" },
   fact("CPU time", job.cpu_seconds !== undefined && duration(job.cpu_seconds)),
   fact(isOver(job) ? "Peak memory" : "Memory", job.rss_bytes > 0 && bytes(job.rss_bytes)),
   fact("Restarts", job.restarts > 0 && job.restarts.toLocaleString("en")),
-  fact("Checkpoint", job.checkpoint !== undefined && bytes(job.checkpoint.bytes) + ", " + since(job.checkpoint.taken) + " ago"),
+  fact("Checkpoint", job.checkpoint !== undefined ? bytes(job.checkpoint.bytes) + ", " + since(job.checkpoint.taken) + " ago"
+    : job.state === "running" && job.move === "live" && job.host && "none usable: a failure of its host loses its progress"),
   fact("Progress", !/^\d+%$/.test(job.progress) && job.progress),
   fact("Note", local(job.note)));
 

@@ -8,6 +8,7 @@ import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.store.HomeStore;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.StoreFixtures;
+import dev.mosey.node.store.blob.BlobReferences;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.journal.StoreSetup;
 import dev.mosey.node.store.table.BooksStore;
@@ -222,7 +223,7 @@ public final class TestHome implements AutoCloseable {
             store.output(),
             store::reopenHistory,
             store.directory().space(),
-            Set::of),
+            () -> new BlobReferences(Set.of(), Set.of())),
         new HomeDependencies.Peers(
             (sources, blob) ->
                 store.blobs().has(blob.sha256())

@@ -1,5 +1,6 @@
 package dev.mosey.node.stream;
 
+import static dev.mosey.node.store.blob.TestImages.putIncrement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -245,6 +246,17 @@ class BlobFetcherTest {
       assertThat(await(fetcher.fetch(ALPHA, imageBlob))).isEqualTo(imageBlob);
     }
     assertThat(localBlobs.has(baseBlob.sha256())).isTrue();
+  }
+
+  @Test
+  void completesChainWhoseMiddleIsAlreadyHere() throws Exception {
+    Blob full = remoteBlobs.put(randomBytes(300_000, 1));
+    Blob middle = putIncrement(remoteBlobs, directory, full);
+    putIncrement(localBlobs, directory, full);
+    Blob image = putIncrement(remoteBlobs, directory, middle);
+    assertThat(localBlobs.has(middle.sha256())).isTrue();
+    assertThat(await(fetcher.fetch(ALPHA, image))).isEqualTo(image);
+    assertThat(localBlobs.has(full.sha256())).isTrue();
   }
 
   @Test

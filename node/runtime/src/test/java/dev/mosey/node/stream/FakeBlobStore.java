@@ -83,6 +83,11 @@ public final class FakeBlobStore implements BlobStore {
   }
 
   @Override
+  public void deleteOlder(Set<String> hashes, long maxGeneration) {
+    hashes.forEach(this::delete);
+  }
+
+  @Override
   public boolean has(String sha256) {
     return Files.exists(path(sha256));
   }

@@ -9,7 +9,6 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Image;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
@@ -22,6 +21,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -575,17 +575,33 @@ public final class Books {
    * Returns the blobs that known jobs and their images refer to. These blobs must not be deleted.
    */
   public Set<Blob> referencedBlobs() {
-    Set<Blob> result = new HashSet<>();
+    Set<Blob> result = currentImages();
+    result.addAll(previousCheckpoints());
     for (Job job : jobs.values()) {
       result.addAll(job.spec().blobs());
       result.add(job.spec().entries());
-      for (TaskState task : job.taskStates()) {
-        for (Image image : Arrays.asList(task.image(), task.checkpoint(), task.earlier())) {
-          result.add(image == null ? null : image.blob());
-        }
-      }
     }
     result.remove(null);
+    return result;
+  }
+
+  /** Returns the images from which tasks can resume. */
+  public Set<Blob> currentImages() {
+    return images(TaskState::currentImages);
+  }
+
+  /** Returns the fallbacks for corrupt checkpoints. A home that is short of space deletes them. */
+  public Set<Blob> previousCheckpoints() {
+    return images(task -> Stream.ofNullable(task.earlier()));
+  }
+
+  private Set<Blob> images(Function<TaskState, Stream<Image>> imagesOfTask) {
+    Set<Blob> result = new HashSet<>();
+    for (Job job : jobs.values()) {
+      for (TaskState task : job.taskStates()) {
+        imagesOfTask.apply(task).forEach(image -> result.add(image.blob()));
+      }
+    }
     return result;
   }
 

@@ -18,7 +18,9 @@ import dev.mosey.protocol.job.Witnesses;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The immutable, individual state of a task that is or has been placed.
@@ -591,6 +593,13 @@ public record TaskState(
       return checkpoint;
     }
     return image;
+  }
+
+  /**
+   * Returns the images from which the task can resume. A running attempt outgrows its start image.
+   */
+  Stream<Image> currentImages() {
+    return Stream.of(isPlaced() ? resumeFrom() : image, checkpoint).filter(Objects::nonNull);
   }
 
   private TaskStateBuilder toBuilder() {

@@ -30,8 +30,10 @@ public sealed interface HomeEffect {
    * reported as {@link BooksCommand.ImageStored} or {@link BooksCommand.ImageFetchFailed}.
    *
    * @param incarnation the attempt that created the image
+   * @param isBudgeted true if the image counts against the disk's budget for periodic checkpoints
    */
-  record FetchImage(ProcessId process, int incarnation, Image image) implements HomeEffect {}
+  record FetchImage(ProcessId process, int incarnation, Image image, boolean isBudgeted)
+      implements HomeEffect {}
 
   /**
    * Verifies a locally stored image that a host could not load. A corrupt image is deleted and

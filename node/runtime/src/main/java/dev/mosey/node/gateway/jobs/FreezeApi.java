@@ -251,8 +251,8 @@ final class FreezeApi {
               if (!isFrozen(job)) {
                 throw notSettled(
                     request,
-                    "has not reached a safe point to checkpoint yet",
-                    "the job will be frozen when it reaches one; run 'migrate "
+                    describeDelay(job),
+                    "the job will be frozen once it is checkpointed; run 'migrate "
                         + request.idText()
                         + " continue' to cancel the request");
               }
@@ -280,8 +280,8 @@ final class FreezeApi {
               if (!request.isNew(job.checkpoint())) {
                 throw notSettled(
                     request,
-                    "has not reached a safe point to checkpoint yet",
-                    "the checkpoint will be taken when the job reaches one");
+                    describeDelay(job),
+                    "the request stays in effect; run 'mosq show " + request.idText() + "' later");
               }
               return checkpointResult(request, job, "was checkpointed");
             });
@@ -351,6 +351,13 @@ final class FreezeApi {
         "ended",
         request.idText() + " has already finished (state: " + job.state() + ")",
         "run 'mosq show " + request.idText() + "' for details");
+  }
+
+  /** Mosey can dump a live command at any time, but a large one takes minutes. */
+  private static String describeDelay(JobView job) {
+    return "live".equals(job.move()) && job.className() == null
+        ? "is still being checkpointed"
+        : "has not reached a safe point to checkpoint yet";
   }
 
   private static ApiException notSettled(ActionRequest request, String description, String hint) {

@@ -421,7 +421,10 @@ public final class TaskExplainer {
           + ", and may restart from the beginning because "
           + loss.restoreFailure();
     }
-    return describeRecovery(job, loss, loss.resumes() ? "resumes from its checkpoint" : "restarts");
+    String recovery =
+        describeRecovery(job, loss, loss.resumes() ? "resumes from its checkpoint" : "restarts");
+    boolean isUnprotected = !loss.resumes() && loss.restarts() && "live".equals(job.move());
+    return isUnprotected ? "it has no usable checkpoint, so " + recovery : recovery;
   }
 
   private static String describeRecovery(

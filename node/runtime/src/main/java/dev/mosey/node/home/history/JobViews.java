@@ -142,7 +142,7 @@ public final class JobViews {
       endMillis = taskState == null ? job.endedAt() : taskState.sinceMillis();
     }
     builder.started(startMillis).ended(endMillis).taskState(taskState).guest(guest);
-    builder.note(RecoveryNotes.of(job.spec(), taskState, guest));
+    builder.note(RecoveryNotes.of(job.spec(), taskState, view.checkpointFailure(job, position)));
     if (recordedExit != null) {
       builder.exit(recordedExit.exit(), recordedExit.incarnation());
     } else if (startMillis > 0) {
@@ -221,7 +221,10 @@ public final class JobViews {
         .runMillis(event.endMillis() - event.startedAt())
         .files(event.files())
         .note(
-            RecoveryNotes.join(ExitNotes.of(event), RecoveryNotes.of(job.spec(), taskState, guest)))
+            RecoveryNotes.join(
+                ExitNotes.of(event),
+                RecoveryNotes.of(
+                    job.spec(), taskState, guest == null ? null : guest.checkpointFailure())))
         .exit(event.exit(), event.incarnation())
         .build();
   }

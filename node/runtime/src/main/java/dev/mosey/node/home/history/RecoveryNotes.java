@@ -21,11 +21,9 @@ import java.util.stream.Stream;
 final class RecoveryNotes {
   private RecoveryNotes() {}
 
-  /** Returns the note of a task, or null. The task and the guest may be null. */
-  static String of(JobSpec spec, TaskState task, Report.Guest guest) {
-    return join(
-        task == null ? null : repeatedWorkNote(spec, task),
-        guest == null ? null : checkpointFailureNote(guest.checkpointFailure()));
+  /** Returns the note of a task, or null. The task and the failure may be null. */
+  static String of(JobSpec spec, TaskState task, Report.CheckpointFailure failure) {
+    return join(task == null ? null : repeatedWorkNote(spec, task), checkpointFailureNote(failure));
   }
 
   /** Returns the note of an array in which a task has repeated work, or null. */

@@ -136,6 +136,16 @@ public final class CheckpointDirectory {
         user, () -> Files.exists(path.resolve(Checkpointer.COMMIT_DIRECTORY).resolve(name)));
   }
 
+  /** Adds a file to the detached commit. */
+  public void addToDetached(String name, byte[] content) throws IOException {
+    users.callAs(user, () -> Files.write(detachedPath.resolve(name), content));
+  }
+
+  /** Returns true if the detached commit contains the file. */
+  public boolean detachedContains(String name) throws IOException {
+    return users.callAs(user, () -> Files.exists(detachedPath.resolve(name)));
+  }
+
   /** Reads and deletes a file of the unpacked image; returns null if it does not exist. */
   public byte[] takeFile(String name) throws IOException {
     return users.callAs(

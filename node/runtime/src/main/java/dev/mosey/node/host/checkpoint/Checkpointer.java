@@ -147,7 +147,7 @@ public class Checkpointer {
   /** Takes a checkpoint of the running program, if one is available or due. */
   public void poll(KeeperWorkload workload) {
     if (!isArchiving) {
-      archiveCommitAsync(-1, -1);
+      archiveCommitAsync(-1, -1, /* pausedMillis= */ 0);
     }
   }
 
@@ -157,41 +157,43 @@ public class Checkpointer {
    *
    * @param stdout bytes written to stdout at the checkpoint, or -1 for all output reported so far
    * @param stderr the same for stderr
+   * @param pausedMillis how long the checkpoint has paused the program
    */
-  protected final void archiveCommitAsync(long stdout, long stderr) {
+  protected final void archiveCommitAsync(long stdout, long stderr, long pausedMillis) {
     isArchiving = true;
-    services.blockingExecutor().execute(() -> tryArchiveCommit(stdout, stderr));
+    services.blockingExecutor().execute(() -> tryArchiveCommit(stdout, stderr, pausedMillis));
   }
 
-  private void tryArchiveCommit(long stdout, long stderr) {
+  private void tryArchiveCommit(long stdout, long stderr, long pausedMillis) {
+    boolean hasSucceeded = false;
     try {
-      archiveCommit(stdout, stderr);
+      archiveCommit(stdout, stderr, pausedMillis);
+      hasSucceeded = true;
     } catch (IOException | RuntimeException e) {
       LOG.warn("event=checkpoint-not-taken id={} reason=\"{}\"", request.id(), ErrorMessages.of(e));
-      reportArchiveFailure(ErrorMessages.of(e));
+      events.accept(new WorkloadEvent.CheckpointFailed(ErrorMessages.of(e)));
     } finally {
-      onArchivingFinished();
+      onArchivingFinished(hasSucceeded);
     }
   }
 
-  private void archiveCommit(long stdout, long stderr) throws IOException {
+  private void archiveCommit(long stdout, long stderr, long pausedMillis) throws IOException {
     // The next commit must not replace the detached directory while it is being archived.
     synchronized (checkpoints) {
       if (!checkpoints.detachCommit()) {
         return;
       }
-      StoredImage checkpoint = checkpoints.archive(/* isDetached= */ true, readableBlob -> {});
-      events.accept(
-          new WorkloadEvent.Checkpointed(
-              new StoredImage(checkpoint.blob(), format(), stdout, stderr)));
-      checkpoints.deleteDetached();
-      onArchived(checkpoint.blob());
+      try {
+        beforeArchivingDetached();
+        Blob blob = checkpoints.archive(/* isDetached= */ true, readableBlob -> {}).blob();
+        events.accept(
+            new WorkloadEvent.Checkpointed(
+                new StoredImage(blob, format(), stdout, stderr), pausedMillis));
+        onArchived(blob);
+      } finally {
+        checkpoints.deleteDetached();
+      }
     }
-  }
-
-  /** Reports a committed checkpoint that could not be archived. Called on any thread. */
-  private void reportArchiveFailure(String reason) {
-    events.accept(new WorkloadEvent.CheckpointFailed(reason));
   }
 
   /** Adds the variables that this kind of checkpoint needs to the program's environment. */
@@ -200,7 +202,7 @@ public class Checkpointer {
   /**
    * Notifies the checkpointer that the next image will be stored, and may be restored much later.
    */
-  public void prepareForStorage() {}
+  public void prepareForStorage(boolean isForHome) {}
 
   /** Called on any thread after a checkpoint of the running program has been archived. */
   protected void onArchived(Blob image) {}
@@ -209,6 +211,12 @@ public class Checkpointer {
    * Lets a subclass add files to the checkpoint of an exited program just before it is archived.
    */
   protected void beforeArchive() throws IOException {}
+
+  /** Lets a subclass add files to the checkpoint of a running program. */
+  protected void beforeArchivingDetached() throws IOException {}
+
+  /** Called on any thread with the image of a save, or with null if it cannot be stored. */
+  protected void onSaveArchived(Blob image) {}
 
   /** Returns the image format, which determines the nodes that can restore the image. */
   protected String format() {
@@ -221,7 +229,7 @@ public class Checkpointer {
   }
 
   /** Called on any thread when background archiving finishes, successfully or not. */
-  protected void onArchivingFinished() {
+  protected void onArchivingFinished(boolean hasSucceeded) {
     isArchiving = false;
   }
 
@@ -261,8 +269,10 @@ public class Checkpointer {
                   readableBlob -> events.accept(imageReadableEvent(pauseId, readableBlob)))
               .blob();
       StoredImage checkpoint = new StoredImage(blob, format(), -1, -1);
+      onSaveArchived(blob);
       events.accept(new WorkloadEvent.Paused(pauseId, checkpoint, pausedMillis()));
     } catch (IOException | RuntimeException e) {
+      onSaveArchived(/* image= */ null);
       // The program has exited, so restart it on this node from the files in its directory.
       if (hasCommit) {
         reattachCommit();
@@ -271,6 +281,17 @@ public class Checkpointer {
           new WorkloadEvent.PauseFailed(
               pauseId, "cannot store the checkpoint: " + ErrorMessages.of(e)));
       restart.run();
+      return;
+    }
+    deleteArchivedCommit();
+  }
+
+  /** A program that stays on this node would otherwise keep the dump's space. */
+  private void deleteArchivedCommit() {
+    try {
+      checkpoints.deleteDetached();
+    } catch (IOException e) {
+      LOG.debug("event=dump-not-deleted id={} reason=\"{}\"", request.id(), ErrorMessages.of(e));
     }
   }
 

@@ -74,8 +74,12 @@ public final class ImageChangeRate {
 
   /** Synchronized so that this background work runs one comparison at a time. */
   private synchronized void compare(ProcessId id, Blob newer, Blob older) {
-    // An incremental image contains only changes and cannot be compared.
-    if (blobs.baseImage(newer.sha256()) != null || blobs.baseImage(older.sha256()) != null) {
+    // An incremental image contains only changes, and cannot be compared.
+    if (blobs.baseImage(newer.sha256()) != null) {
+      record(id, newer.bytes());
+      return;
+    }
+    if (blobs.baseImage(older.sha256()) != null) {
       return;
     }
     try (FileChannel newerFile = blobs.read(newer.sha256());
@@ -83,12 +87,15 @@ public final class ImageChangeRate {
       if (newerFile == null || olderFile == null) {
         return;
       }
-      Long bytes = BlockDelta.estimateChangedBytes(newerFile, olderFile, BLOCKS_MAX);
-      if (!bytes.equals(changedBytes.put(id, bytes))) {
-        onChange.run();
-      }
+      record(id, BlockDelta.estimateChangedBytes(newerFile, olderFile, BLOCKS_MAX));
     } catch (IOException | StoreException e) {
       LOG.debug("event=images-not-compared id={} reason=\"{}\"", id, ErrorMessages.of(e));
+    }
+  }
+
+  private void record(ProcessId id, Long bytes) {
+    if (!bytes.equals(changedBytes.put(id, bytes))) {
+      onChange.run();
     }
   }
 

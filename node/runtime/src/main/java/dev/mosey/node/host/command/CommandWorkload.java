@@ -411,9 +411,9 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   }
 
   @Override
-  public synchronized void prepareForStorage() {
+  public synchronized void prepareForStorage(boolean isForHome) {
     if (checkpointer != null) {
-      checkpointer.prepareForStorage();
+      checkpointer.prepareForStorage(isForHome);
     }
   }
 
@@ -585,8 +585,13 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     }
   }
 
-  private synchronized void handleExit(WorkloadExit exit) {
+  /** Called with the lock when a spawn has ended in any way. */
+  void onProcessesGone() {
     processesGone.complete(null);
+  }
+
+  private synchronized void handleExit(WorkloadExit exit) {
+    onProcessesGone();
     keeperWorkload = null;
     signals.disconnect();
     previousCpuMillis += (exit.userMicros() + exit.systemMicros()) / 1000;
@@ -794,7 +799,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     @Override
     public void onRefused(KeeperWorkload workload, StartFailure failure) {
       synchronized (CommandWorkload.this) {
-        processesGone.complete(null);
+        onProcessesGone();
       }
       events.accept(launcher.explain(WorkloadEvent.Refused.of(failure)));
     }
@@ -803,7 +808,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     public void onLost(KeeperWorkload workload, String reason) {
       streams.ifAttached(Attachment::close);
       synchronized (CommandWorkload.this) {
-        processesGone.complete(null);
+        onProcessesGone();
         events.accept(
             disposition == ExitDisposition.REPORT_LEASE_EXPIRY
                 ? WorkloadEvent.Lost.leaseExpired(previousCpuMillis)

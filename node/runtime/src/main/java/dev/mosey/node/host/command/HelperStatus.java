@@ -37,6 +37,9 @@ sealed interface HelperStatus {
   /** The dump failed, and the program keeps running. */
   record DumpFailed(String reason) implements HelperStatus {}
 
+  /** The dump was refused because it would exceed its limit, and the program keeps running. */
+  record Oversized(long bytes) implements HelperStatus {}
+
   /** The program could not be started or restored. */
   record NotStarted(RefusalCode code, String reason) implements HelperStatus {}
 
@@ -50,7 +53,8 @@ sealed interface HelperStatus {
       case "saved" -> new Saved();
       case "held" -> new Held();
       case "staged" -> new Staged();
-      case "echo" -> new Echo(argument.matches("\\d{1,18}") ? Long.parseLong(argument) : 0);
+      case "echo" -> new Echo(number(argument));
+      case "oversized" -> new Oversized(number(argument));
       case "kept" -> new Checkpointed();
       case "input" -> new AwaitingInput();
       case "segments" -> new AwaitingSegmentUsers(argument);
@@ -71,6 +75,10 @@ sealed interface HelperStatus {
       case "lost" -> new NotStarted(RefusalCode.RESTORE_FAILED, argument);
       default -> new DumpFailed("unexpected reply from mosd-live: " + line);
     };
+  }
+
+  private static long number(String text) {
+    return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
   }
 
   /** Maps the errno of a failed exec to a refusal. */

@@ -218,6 +218,7 @@ public final class LiveWorkload extends CommandWorkload {
         services.blockingExecutor().execute(() -> checkCode(workload, serial, isMigration));
       }
       case HelperStatus.DumpFailed failure -> onDumpFailed(failure.reason());
+      case HelperStatus.Oversized(var bytes) -> onDumpFailed(criu.sizeRefusal(bytes));
       case HelperStatus.NotStarted failure -> onStartFailed(failure);
     }
   }
@@ -285,6 +286,12 @@ public final class LiveWorkload extends CommandWorkload {
     events.accept(
         new WorkloadEvent.PauseFailed(pause.answer(), refusal == null ? reason : refusal.reason()));
     restoreSuspension();
+  }
+
+  @Override
+  void onProcessesGone() {
+    criu.releaseSpace();
+    super.onProcessesGone();
   }
 
   @Override

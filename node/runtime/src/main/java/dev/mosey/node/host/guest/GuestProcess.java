@@ -15,11 +15,11 @@ import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostEffect.StartWorkload;
 import dev.mosey.policy.host.HostInput;
+import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.host.IdleTracker;
 import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
-import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
@@ -394,7 +394,7 @@ public final class GuestProcess {
         message ->
             switch (message) {
               case FromWorkload wrapper -> onWorkloadEvent(wrapper.event());
-              case ProcessCommand.Pause pause -> pause(pause.forMigration(), pause.target());
+              case ProcessCommand.Pause pause -> pause(pause);
               case ProcessCommand.SetSuspended command -> setSuspended(command.suspended());
               case ProcessCommand.Resume ignored -> resume();
               case ProcessCommand.Stop stop -> stop(stop);
@@ -686,7 +686,8 @@ public final class GuestProcess {
                 isWaitingForHome));
   }
 
-  private Behavior<ProcessCommand> pause(boolean forMigration, NodeName target) {
+  private Behavior<ProcessCommand> pause(ProcessCommand.Pause pause) {
+    boolean forMigration = pause.forMigration();
     if (termination.stopReason() != null && (forMigration || start.spec().move().saves())) {
       // The next host would not know that the task has exceeded a limit.
       pauseTracker.abort("the task is being terminated");
@@ -694,12 +695,15 @@ public final class GuestProcess {
     }
     int pauseId = pauseTracker.begin(forMigration);
     if (!forMigration) {
-      workload.prepareForStorage();
+      workload.prepareForStorage(pause.isForHome());
     }
-    workload.setMigrationTarget(target, usage());
+    workload.setMigrationTarget(pause.target(), usage());
     workload.pause(pauseId);
+    // The grace period is the program's time. A live command is dumped by Mosey instead.
+    long dumpMillis = start.spec().movesAsItIs() ? HostPolicySettings.preCopyMillis(rssBytes) : 0;
     timers.startSingleTimer(
-        new PauseTimeout(pauseId), Duration.ofMillis(Math.max(start.spec().graceMillis(), 1)));
+        new PauseTimeout(pauseId),
+        Duration.ofMillis(Math.max(start.spec().graceMillis() + dumpMillis, 1)));
     return Behaviors.same();
   }
 

@@ -237,7 +237,9 @@ final class PauseTracker {
     Image savedImage = toImage(event.image());
     dependencies
         .hostInputs()
-        .accept(new HostInput.WorkloadCheckpointed(start.id(), start.incarnation(), savedImage));
+        .accept(
+            new HostInput.WorkloadCheckpointed(
+                start.id(), start.incarnation(), savedImage, event.pausedMillis()));
   }
 
   /**

@@ -40,8 +40,14 @@ public sealed interface ProcessCommand {
    *
    * @param forMigration true if another host resumes the task immediately, so the home must first
    *     have all output
+   * @param isForHome true if the pause is pointless unless the home can store its checkpoint
    */
-  record Pause(boolean forMigration, NodeName target) implements ProcessCommand {
+  record Pause(boolean forMigration, NodeName target, boolean isForHome) implements ProcessCommand {
+    /** Creates a pause whose checkpoint is useful on this node too. */
+    public Pause(boolean forMigration, NodeName target) {
+      this(forMigration, target, /* isForHome= */ false);
+    }
+
     /** Creates a pause without a known target. */
     public Pause(boolean forMigration) {
       this(forMigration, null);

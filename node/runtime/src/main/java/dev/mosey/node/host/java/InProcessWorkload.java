@@ -188,7 +188,7 @@ public final class InProcessWorkload implements Workload {
       StoredImage image = new StoredImage(blob, Stepper.FORMAT, stdoutBytes, stderrBytes);
       events.accept(
           pauseId == 0
-              ? new WorkloadEvent.Checkpointed(image)
+              ? new WorkloadEvent.Checkpointed(image, (System.nanoTime() - startNanos) / 1_000_000)
               : new WorkloadEvent.Paused(pauseId, image));
     } catch (ProgramException | IOException | RuntimeException e) {
       synchronized (this) {

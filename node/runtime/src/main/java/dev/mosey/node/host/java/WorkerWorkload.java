@@ -364,7 +364,7 @@ public final class WorkerWorkload implements Workload {
       events.accept(
           reply.request() > 0
               ? new WorkloadEvent.Paused(reply.request(), image)
-              : new WorkloadEvent.Checkpointed(image));
+              : new WorkloadEvent.Checkpointed(image, reply.micros() / 1000));
     } catch (IOException | RuntimeException e) {
       if (reply.request() > 0) {
         resume(/* checkpoint= */ null);

@@ -1,15 +1,12 @@
 package dev.mosey.node.host.live;
 
 import dev.mosey.program.worker.CheckpointPace;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Tracks the checkpoints of a program that keeps running: whether one is in progress, and when the
- * next is due. Guarded by the workload's lock, except for {@link #onArchivingFinished}.
+ * next is due. Thread-safe.
  */
 final class CheckpointCycle {
-  private static final long REBASE_DELAY_NANOS = 10_000_000_000L;
-
   /**
    * Caps the backoff after repeated checkpoint failures, so that they are still retried and logged.
    */
@@ -30,7 +27,7 @@ final class CheckpointCycle {
   }
 
   private final CheckpointPace pace;
-  private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
+  private State state = State.IDLE;
   private int consecutiveFailures;
   private long dumpStartNanos;
   private long dueNanos;
@@ -45,67 +42,72 @@ final class CheckpointCycle {
     this.pace = pace;
   }
 
-  boolean isIdle() {
-    return state.get() == State.IDLE;
+  synchronized boolean isIdle() {
+    return state == State.IDLE;
   }
 
-  boolean isDue(long nowNanos) {
+  synchronized boolean isDue(long nowNanos) {
     return pace.isOn() && nowNanos - dueNanos >= 0;
   }
 
+  /** Returns the time since the program started, or the last dump ended. */
+  synchronized long idleNanos(long nowNanos) {
+    return nowNanos - idleSinceNanos;
+  }
+
+  synchronized long lastDumpNanos() {
+    return lastDumpNanos;
+  }
+
   /** True if the program has run long enough to pay for a checkpoint of this size. */
-  boolean canAfford(long bytes, long nowNanos) {
-    return nowNanos - idleSinceNanos
-        >= RUN_TIME_PER_COST * (lastDumpNanos + NANOS_PER_BYTE * bytes);
+  synchronized boolean canAfford(long bytes, long nowNanos) {
+    return idleNanos(nowNanos) >= RUN_TIME_PER_COST * (lastDumpNanos + NANOS_PER_BYTE * bytes);
   }
 
-  /**
-   * After an incremental restore, a full image is due soon, or each later increment would be
-   * larger.
-   */
-  void scheduleFirst(long nowNanos, boolean wasRestoredIncrementally) {
+  synchronized void scheduleFirst(long nowNanos) {
     idleSinceNanos = nowNanos;
-    long interval = pace.intervalNanos();
-    dueNanos =
-        nowNanos + (wasRestoredIncrementally ? Math.min(REBASE_DELAY_NANOS, interval) : interval);
+    dueNanos = nowNanos + pace.intervalNanos();
   }
 
-  void onDumpRequested(long nowNanos) {
-    state.set(State.DUMPING);
+  synchronized void onDumpRequested(long nowNanos) {
+    state = State.DUMPING;
     dumpStartNanos = nowNanos;
   }
 
-  void onDumped(long nowNanos) {
+  synchronized void onDumped(long nowNanos) {
     // The start of a dump is unknown if the previous daemon requested that dump.
-    if (state.getAndSet(State.ARCHIVING) == State.DUMPING) {
+    if (state == State.DUMPING) {
       lastDumpNanos = nowNanos - dumpStartNanos;
       pace.took(lastDumpNanos);
     }
-    consecutiveFailures = 0;
-    scheduleNext(nowNanos);
+    state = State.ARCHIVING;
+    idleSinceNanos = nowNanos;
   }
 
   /**
    * Records a failed dump and schedules the next checkpoint. An earlier checkpoint may still be
    * archiving. A failed migration or freeze is retried quickly, so it does not count.
    */
-  void onDumpFailed(long nowNanos) {
-    if (!state.compareAndSet(State.DUMPING, State.IDLE)) {
-      return;
+  synchronized void onDumpFailed(long nowNanos) {
+    if (state == State.DUMPING) {
+      idleSinceNanos = nowNanos;
+      finish(/* hasSucceeded= */ false);
     }
-    consecutiveFailures++;
-    scheduleNext(nowNanos);
   }
 
-  void onArchivingFinished() {
-    state.compareAndSet(State.ARCHIVING, State.IDLE);
+  /** A dump that cannot be stored counts as a failure, because it has paused the program too. */
+  synchronized void onArchivingFinished(boolean hasSucceeded) {
+    if (state == State.ARCHIVING) {
+      finish(hasSucceeded);
+    }
   }
 
-  private void scheduleNext(long nowNanos) {
-    idleSinceNanos = nowNanos;
+  private void finish(boolean hasSucceeded) {
+    state = State.IDLE;
+    consecutiveFailures = hasSucceeded ? 0 : consecutiveFailures + 1;
     int doublings = Math.clamp(consecutiveFailures - FAILURES_BEFORE_BACKOFF, 0, 10);
     long interval = pace.intervalNanos();
     long backoff = Math.min(RETRY_NANOS_MAX, Math.min(RETRY_NANOS_MAX, interval) << doublings);
-    dueNanos = nowNanos + Math.max(interval, backoff);
+    dueNanos = idleSinceNanos + Math.max(interval, backoff);
   }
 }

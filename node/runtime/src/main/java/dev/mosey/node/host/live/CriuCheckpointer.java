@@ -18,6 +18,7 @@ import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.checkpoint.CheckpointRules;
 import dev.mosey.policy.eligibility.InstructionUse;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.files.ExportRules;
@@ -37,9 +38,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -51,22 +53,15 @@ public final class CriuCheckpointer extends Checkpointer {
   public static final WorkloadEvent.Refused STAGING_UNSUPPORTED =
       new WorkloadEvent.Refused(RefusalCode.STALE, "the home node runs an older version");
 
-  /** Matches CRIU's memory dump files. */
-  private static final Pattern PAGES_FILES = Pattern.compile("pages-\\d+\\.img");
-
-  /** Matches the file with the pages that have changed since the base image. */
-  private static final Pattern CHANGED_PAGES_FILE = Pattern.compile("changed");
-
   /**
    * The file with an image's position in the home's undo log; see {@code node/keeper/live/mount.c}.
    */
   private static final String UNDO_MARK_FILE = "mark";
 
   private static final String USAGE_FILE = "usage";
-  private static final long IN_PLACE_BYTES_MIN = 1 << 20;
 
-  /** Smaller images are not used as a base, because sending them is as fast as comparing them. */
-  private static final long BASE_BYTES_MIN = 8 << 20;
+  /** The file that marks an incremental image. */
+  private static final String CHANGES_FILE = "changes";
 
   /** The progress of the latest spawn, as {@code mosd-live} reports it. */
   private enum Phase {
@@ -75,6 +70,14 @@ public final class CriuCheckpointer extends Checkpointer {
     RUNNING,
     /** The program has been dumped and exits. */
     SAVED
+  }
+
+  private enum Content {
+    FULL,
+    /** The changes since the most recent full image, in the format that all releases read. */
+    DIFFERENTIAL,
+    /** The changes since an image that may be incremental too. */
+    CHAINED
   }
 
   private final LiveTools tools;
@@ -86,16 +89,29 @@ public final class CriuCheckpointer extends Checkpointer {
   /** Migrates with the program, which sees it under the same path on every node. */
   private final Path privateDirectory;
 
-  /** The most recent full (not incremental) image, or null if there is none. */
-  private volatile Blob baseImage;
+  private final ImageChain chain;
+  private final CheckpointAccount account;
 
+  /** When the most recent full image was taken. */
   private volatile long baseTakenAtMillis;
 
-  /** True if the program was restored from an incremental image. */
-  private boolean wasRestoredIncrementally;
+  /** What the most recent image contains. */
+  private volatile Content content = Content.FULL;
 
-  /** True if the saved image contains only the changes since the base image. */
-  private volatile boolean isIncremental;
+  /** The bases of the running program's latest dump; none if a full image was requested. */
+  private volatile List<Blob> requestedBases = List.of();
+
+  /** True if the running program's latest dump counts against the write budget. */
+  private volatile boolean isBudgeted;
+
+  /** The size of the last periodic increment, which predicts that of the next. */
+  private volatile long incrementBytes;
+
+  /** True if a requested full checkpoint waits for space, or for an incremental one. */
+  private boolean needsFullCheckpoint;
+
+  /** True from a request to save until the program runs again, even if the pause is cancelled. */
+  private boolean isSaving;
 
   /** True if the running {@code mosd-live} is of this version. */
   private boolean isHelperCurrent;
@@ -113,6 +129,9 @@ public final class CriuCheckpointer extends Checkpointer {
 
   /** True if the next image may be restored after an update of the system libraries. */
   private boolean isForStorage;
+
+  /** True if the next save is refused unless the home can store a full image. */
+  private boolean needsSpaceOnHome;
 
   /** Whether the next host mounts the home's files too, so that the job can keep its locks. */
   private boolean migratesLocks;
@@ -151,6 +170,8 @@ public final class CriuCheckpointer extends Checkpointer {
     CheckpointPace pace =
         isDetached ? services.settings().java().pace(request.spec()) : new CheckpointPace(0, 0);
     this.cycle = new CheckpointCycle(pace);
+    this.chain = new ImageChain(request, services);
+    this.account = new CheckpointAccount(services, request.id().home());
     this.privateDirectory = request.privateDirectory();
     this.leftovers = services.files().leftoversOf(request);
     this.privateFiles = new DirectorySize(this::migratingDirectories, services.blockingExecutor());
@@ -197,7 +218,6 @@ public final class CriuCheckpointer extends Checkpointer {
   @Override
   public List<String> command(List<String> program) throws IOException {
     phase = Phase.STARTING;
-    isIncremental = false;
     isHelperCurrent = true;
     List<String> command = new ArrayList<>(tools.command(request::visiblePath));
     DirectoryOrigin origin = request.spec().origin();
@@ -240,8 +260,10 @@ public final class CriuCheckpointer extends Checkpointer {
   }
 
   @Override
-  public void prepareForStorage() {
+  public void prepareForStorage(boolean isForHome) {
     isForStorage = true;
+    // Before a lease expires, the image must be saved whether or not the home will have space.
+    needsSpaceOnHome = isForHome && services.attachments().isReachable(request.id().home());
   }
 
   /** Keeps the program stopped after the next restore, until {@link #resume}. */
@@ -253,7 +275,8 @@ public final class CriuCheckpointer extends Checkpointer {
   public void resume(KeeperWorkload workload) {
     hasFailedMigration |= !isStaged;
     isStaged = false;
-    isIncremental = false;
+    isSaving = false;
+    account.release();
     sendCommand(workload, "resume");
   }
 
@@ -264,6 +287,7 @@ public final class CriuCheckpointer extends Checkpointer {
   public void setMigrationTarget(NodeName target, EarlierUsage usage) {
     departingUsage = target == null ? null : usage;
     holdsProgram = target != null;
+    needsSpaceOnHome &= target == null;
     code.setTarget(target);
     DirectoryOrigin origin = request.spec().origin();
     migratesLocks =
@@ -302,7 +326,7 @@ public final class CriuCheckpointer extends Checkpointer {
     } else {
       // The private directory is restored from the image.
       users().runAs(user(), () -> Trees.delete(privateDirectory));
-      unpackExceptPages(image);
+      chain.unpack(image, checkpoints);
       byte[] usage = checkpoints.takeFile(USAGE_FILE);
       earlierUsage = usage == null ? EarlierUsage.NONE : Json.parse(usage, EarlierUsage.class);
     }
@@ -353,46 +377,13 @@ public final class CriuCheckpointer extends Checkpointer {
     return request.spec().user();
   }
 
-  /**
-   * Unpacks the image except for large memory files, which are read in place; see {@code
-   * node/keeper/live/memory.c}.
-   */
-  private void unpackExceptPages(Blob image) throws IOException {
-    Blob base = services.blobs().baseImage(image.sha256());
-    baseImage = base == null ? image : base;
-    wasRestoredIncrementally = base != null;
-    List<DirectoryImage.Left> skippedFiles =
-        checkpoints.unpackExcept(
-            image, base == null ? PAGES_FILES : CHANGED_PAGES_FILE, IN_PLACE_BYTES_MIN);
-    if (base != null) {
-      writeIndex("older", base, List.of());
-    }
-    if (!skippedFiles.isEmpty()) {
-      writeIndex("pages", image, skippedFiles);
-    }
-  }
-
-  private void writeIndex(String name, Blob image, List<DirectoryImage.Left> skippedFiles)
-      throws IOException {
-    StringBuilder lines = new StringBuilder(readablePath(image) + "\n");
-    for (DirectoryImage.Left file : skippedFiles) {
-      lines.append(file.name() + " " + file.position() + " " + file.bytes() + "\n");
-    }
-    users().callAs(user(), () -> Files.writeString(checkpoints.path().resolve(name), lines));
-  }
-
-  /** Returns a path at which {@code mosd-live} can read the image. */
-  private Path readablePath(Blob image) throws IOException {
-    return request.visiblePath(services.files().exposeBlob(user(), image.sha256()));
-  }
-
   @Override
   public void prepareSave(long pid) {
     if (phase == Phase.RUNNING) {
       code.prepareMigration(pid);
     }
-    Blob base = baseImage;
-    if (base != null && base.bytes() >= BASE_BYTES_MIN) {
+    Blob base = chain.fullImage();
+    if (base != null && base.bytes() >= CheckpointRules.BASE_BYTES_MIN) {
       exposedBase = new ExposedBase(base, baseArgument(base));
     }
   }
@@ -404,13 +395,23 @@ public final class CriuCheckpointer extends Checkpointer {
       return false;
     }
     saveStartNanos = System.nanoTime();
-    Blob base = baseImage;
-    boolean useBase = isHelperCurrent && base != null && base.bytes() >= BASE_BYTES_MIN;
+    Blob base = chain.fullImage();
+    boolean useBase =
+        isHelperCurrent && base != null && base.bytes() >= CheckpointRules.BASE_BYTES_MIN;
     ExposedBase exposed = exposedBase;
     if (useBase && (exposed == null || !exposed.image().equals(base))) {
       return false;
     }
+    if (!tryReserveSpace(workload, needsSpaceOnHome)) {
+      return false;
+    }
+    if (!needsSpaceOnHome) {
+      sendCommand(workload, "try");
+    }
+    needsSpaceOnHome = false;
     exposedBase = null;
+    isSaving = true;
+    needsFullCheckpoint = false;
     if (holdsProgram) {
       sendCommand(workload, "hold");
     }
@@ -427,7 +428,7 @@ public final class CriuCheckpointer extends Checkpointer {
    */
   private String baseArgument(Blob base) {
     try {
-      return " " + readablePath(base);
+      return " " + chain.readablePath(base);
     } catch (IOException | StoreException e) {
       return "";
     }
@@ -444,20 +445,46 @@ public final class CriuCheckpointer extends Checkpointer {
 
   @Override
   public void poll(KeeperWorkload workload) {
+    if (needsFullCheckpoint) {
+      requestCheckpoint(workload);
+    }
     // Without the home, a checkpoint could not be stored, and would block on mounted files.
     if (!cycle.isDue(System.nanoTime())
         || !canDump()
+        || isSaving
         || !services.attachments().isReachable(request.id().home())) {
       return;
     }
-    if (request.spec().checkpointMillis() > 0
-        || canAfford() && privateFiles.refresh() && canAfford()) {
-      requestCheckpoint(workload);
+    List<Blob> bases = usableBases();
+    if (!CheckpointRules.isBudgeted(request.spec())
+        || (canAfford(bases) && privateFiles.refresh() && canAfford(bases))) {
+      tryCheckpoint(workload, bases, /* isPeriodic= */ true);
     }
   }
 
-  private boolean canAfford() {
-    return cycle.canAfford(rssBytes + privateFiles.bytes(), System.nanoTime());
+  /** Returns no bases unless every node could store and restore another increment. */
+  private List<Blob> usableBases() {
+    List<Blob> bases = chain.bases();
+    boolean areUsable =
+        isHelperCurrent
+            && !bases.isEmpty()
+            && account.hasSpaceForIncrement(bases.getLast().bytes())
+            && liveMembers()
+                .allMatch(
+                    node -> node.imageVersion() >= MachineCompatibility.CHAINED_IMAGE_VERSION);
+    return areUsable ? bases : List.of();
+  }
+
+  private boolean canAfford(List<Blob> bases) {
+    long nowNanos = System.nanoTime();
+    long bytes = bases.isEmpty() ? fullBytes() : Math.max(incrementBytes, privateFiles.bytes());
+    return cycle.canAfford(bytes, nowNanos)
+        && account.isWithinBudget(bytes, cycle.idleNanos(nowNanos));
+  }
+
+  /** A rough estimate. {@code mosd-live} measures the job before it stops it. */
+  private long fullBytes() {
+    return rssBytes + privateFiles.bytes();
   }
 
   /** Records the program's memory. Needs no lock. */
@@ -465,30 +492,47 @@ public final class CriuCheckpointer extends Checkpointer {
     rssBytes = bytes;
   }
 
-  /** Requests a checkpoint of the running program, unless one is in progress. */
+  /**
+   * Requests a full checkpoint of the running program, as the base of a migration. One that is in
+   * progress suffices.
+   */
   public void requestCheckpoint(KeeperWorkload workload) {
-    if (!canDump()) {
-      return;
+    if (canDump() && !isSaving) {
+      needsFullCheckpoint = !tryCheckpoint(workload, List.of(), /* isPeriodic= */ false);
+    } else {
+      needsFullCheckpoint = !cycle.isIdle() && !requestedBases.isEmpty();
     }
-    cycle.onDumpRequested(System.nanoTime());
+  }
+
+  /** Returns false if the checkpoint must wait for space. */
+  private boolean tryCheckpoint(KeeperWorkload workload, List<Blob> bases, boolean isPeriodic) {
     if (unsupportedReason != null) {
+      cycle.onDumpRequested(System.nanoTime());
       cycle.onDumpFailed(System.nanoTime());
       events.accept(new WorkloadEvent.CheckpointFailed(unsupportedReason));
-      return;
+      return true;
     }
+    if (!tryReserveSpace(workload, /* needsHome= */ isPeriodic)) {
+      return false;
+    }
+    cycle.onDumpRequested(System.nanoTime());
+    requestedBases = bases;
+    isBudgeted = isPeriodic && CheckpointRules.isBudgeted(request.spec());
+    requestDump(
+        workload, bases.isEmpty() ? "keep" : "keep " + chain.basesFile(), /* forStorage= */ false);
+    return true;
+  }
 
-    requestDump(workload, "keep", /* forStorage= */ false);
+  private boolean tryReserveSpace(KeeperWorkload workload, boolean needsHome) {
+    OptionalLong limit = account.tryReserve(fullBytes(), needsHome);
+    limit.ifPresent(bytes -> sendCommand(workload, "limit " + bytes));
+    return limit.isPresent();
   }
 
   /** An image includes the job's libraries if it is stored, or if another node has other builds. */
   private void requestDump(KeeperWorkload workload, String command, boolean forStorage) {
     includesLibraries =
-        forStorage
-            || hasFailedMigration
-            || services.peers().get().stream()
-                .filter(MembershipView.Node::member)
-                .map(node -> MachineCompatibility.fromResources(node.resources()))
-                .anyMatch(compatibility()::isOtherBuildOf);
+        forStorage || hasFailedMigration || liveMembers().anyMatch(compatibility()::isOtherBuildOf);
     if (includesLibraries) {
       sendCommand(workload, "carry");
     }
@@ -496,6 +540,13 @@ public final class CriuCheckpointer extends Checkpointer {
       sendCommand(workload, "ask");
     }
     sendCommand(workload, command);
+  }
+
+  private Stream<MachineCompatibility> liveMembers() {
+    return services.peers().get().stream()
+        .filter(MembershipView.Node::member)
+        .map(node -> MachineCompatibility.fromResources(node.resources()))
+        .filter(Objects::nonNull);
   }
 
   /**
@@ -536,10 +587,13 @@ public final class CriuCheckpointer extends Checkpointer {
   @Override
   protected String format() {
     MachineCompatibility requirements = compatibility().withCode(code.imageUse());
+    if (content == Content.CHAINED) {
+      requirements = requirements.withImageVersion(MachineCompatibility.CHAINED_IMAGE_VERSION);
+    }
     String format =
         (includesLibraries ? requirements.withBundledLibraries() : requirements).format();
     // Nodes without incremental images read this format as a different C library and reject it.
-    return isIncremental ? Image.building(format, baseTakenAtMillis) : format;
+    return content == Content.FULL ? format : Image.building(format, baseTakenAtMillis);
   }
 
   private MachineCompatibility compatibility() {
@@ -552,25 +606,61 @@ public final class CriuCheckpointer extends Checkpointer {
   }
 
   @Override
-  protected void onArchivingFinished() {
-    cycle.onArchivingFinished();
+  protected void onArchivingFinished(boolean hasSucceeded) {
+    if (!hasSucceeded) {
+      chain.end();
+    }
+    account.release();
+    cycle.onArchivingFinished(hasSucceeded);
+  }
+
+  @Override
+  protected void beforeArchivingDetached() throws IOException {
+    content = checkpoints.detachedContains(CHANGES_FILE) ? Content.CHAINED : Content.FULL;
+    if (content == Content.FULL) {
+      return;
+    }
+    // A dump that the previous daemon requested has unknown bases.
+    List<Blob> bases = requestedBases;
+    if (bases.isEmpty() || !bases.stream().allMatch(base -> services.blobs().has(base.sha256()))) {
+      throw new IOException("the previous checkpoint is no longer available on this node");
+    }
+    checkpoints.addToDetached(DirectoryImage.OLDER, DirectoryImage.older(bases.getFirst()));
   }
 
   @Override
   protected void onArchived(Blob image) {
-    baseImage = image;
-    baseTakenAtMillis = System.currentTimeMillis();
+    if (content == Content.FULL) {
+      baseTakenAtMillis = System.currentTimeMillis();
+    } else {
+      incrementBytes = image.bytes();
+    }
+    if (isBudgeted) {
+      account.charge(image.bytes());
+    }
+    chain.continueFrom(image);
   }
 
   @Override
   protected void beforeArchive() throws IOException {
+    // The host keeps only its latest image, which this one will be.
+    chain.end();
     if (departingUsage != null) {
       checkpoints.addToCommit(USAGE_FILE, Json.bytes(departingUsage));
     }
-    isIncremental = checkpoints.commitContains("changes");
-    if (isIncremental) {
-      checkpoints.addToCommit(DirectoryImage.OLDER, DirectoryImage.older(baseImage));
+    content = checkpoints.commitContains(CHANGES_FILE) ? Content.DIFFERENTIAL : Content.FULL;
+    if (content == Content.DIFFERENTIAL) {
+      checkpoints.addToCommit(DirectoryImage.OLDER, DirectoryImage.older(chain.fullImage()));
     }
+  }
+
+  @Override
+  protected void onSaveArchived(Blob image) {
+    if (image != null && content == Content.FULL) {
+      chain.endWith(image);
+      baseTakenAtMillis = System.currentTimeMillis();
+    }
+    account.release();
   }
 
   /** Sends a line to {@code mosd-live}. The caller holds the workload's lock. */
@@ -584,7 +674,9 @@ public final class CriuCheckpointer extends Checkpointer {
   /** Records that the program is running, and schedules its first checkpoint. */
   public void onRunning() {
     phase = Phase.RUNNING;
-    cycle.scheduleFirst(System.nanoTime(), wasRestoredIncrementally);
+    isSaving = false;
+    account.release();
+    cycle.scheduleFirst(System.nanoTime());
   }
 
   /**
@@ -615,12 +707,24 @@ public final class CriuCheckpointer extends Checkpointer {
   /** Archives a committed checkpoint of the running program and schedules the next one. */
   public void onCheckpointed(long stdout, long stderr) {
     cycle.onDumped(System.nanoTime());
-    archiveCommitAsync(stdout, stderr);
+    archiveCommitAsync(stdout, stderr, cycle.lastDumpNanos() / 1_000_000);
   }
 
   /** Records that a dump has failed and the program keeps running. */
   public void onDumpFailed() {
     awaitsInput = false;
+    isSaving = false;
+    account.release();
     cycle.onDumpFailed(System.nanoTime());
+  }
+
+  /** Explains why {@code mosd-live} has refused a checkpoint of this size. */
+  public String sizeRefusal(long bytes) {
+    return account.refusal(bytes);
+  }
+
+  /** Releases the space that is reserved for a dump. Needs no lock. */
+  public void releaseSpace() {
+    account.release();
   }
 }

@@ -46,9 +46,6 @@ public final class GuestFiles {
   private static final String LINK_NAME = "content";
   private static final String COPY_NAME = "copy";
 
-  /** Stale exposed blobs are deleted each time this many have been added. */
-  private static final int EXPOSURES_PER_SWEEP = 256;
-
   private final Users users;
   private final Path root;
   private final BlobStore blobs;
@@ -110,7 +107,7 @@ public final class GuestFiles {
           .forEach(this::delete);
       if (isShared()) {
         list(imagesDirectory()).forEach(DirectoryCleanup::delete);
-        sweepExposed();
+        releaseExposed();
       }
     } catch (IOException e) {
       LOG.warn("event=no-directories-of-guests reason=\"{}\"", ErrorMessages.of(e));
@@ -186,9 +183,6 @@ public final class GuestFiles {
     }
     delete(directory);
     long number = exposedCount.incrementAndGet();
-    if (number % EXPOSURES_PER_SWEEP == 0) {
-      sweepExposed();
-    }
     // Build the directory where only root has access, and move it into place once it is complete.
     Path tempDirectory = imagesDirectory().resolve("lent-" + number);
     Files.createDirectory(
@@ -237,12 +231,19 @@ public final class GuestFiles {
   }
 
   /** Deletes exposed files whose blob is no longer in the store. */
-  private void sweepExposed() throws IOException {
-    for (Path directory : list(root.resolve(EXPOSED_DIRECTORY))) {
-      String name = directory.getFileName().toString();
-      if (!blobs.has(name.substring(name.indexOf('-') + 1))) {
-        delete(directory);
+  public synchronized void releaseExposed() {
+    if (!isShared()) {
+      return;
+    }
+    try {
+      for (Path directory : list(root.resolve(EXPOSED_DIRECTORY))) {
+        String name = directory.getFileName().toString();
+        if (!blobs.has(name.substring(name.indexOf('-') + 1))) {
+          delete(directory);
+        }
       }
+    } catch (IOException e) {
+      LOG.debug("event=exposed-blobs-not-listed reason=\"{}\"", ErrorMessages.of(e));
     }
   }
 }

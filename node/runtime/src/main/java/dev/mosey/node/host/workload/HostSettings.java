@@ -107,7 +107,9 @@ public record HostSettings(
         Math.max(window, spoolBytes),
         output.duration("resend"),
         checkpoint.duration("poll"),
-        new DirectoryImage.Bounds(checkpoint.integer("files-max"), checkpoint.bytes("bytes-max")),
+        new DirectoryImage.Bounds(
+            checkpoint.integer("files-max"),
+            checkpoint.isAuto("bytes-max") ? Long.MAX_VALUE : checkpoint.bytes("bytes-max")),
         host.bytesAsInt("image-inline"),
         readJava(host.subsection("java")),
         new Gpus(gpu.duration("measure-every"), gpu.number("occupied-above"), gpu.flag("hide")),

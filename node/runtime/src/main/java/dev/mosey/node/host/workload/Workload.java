@@ -50,8 +50,12 @@ public interface Workload {
    */
   void pause(int pauseId);
 
-  /** Announces that the image of the next pause is stored instead of migrated. */
-  default void prepareForStorage() {}
+  /**
+   * Announces that the image of the next pause is stored instead of migrated.
+   *
+   * @param isForHome true if the pause is pointless unless the home can store the image
+   */
+  default void prepareForStorage(boolean isForHome) {}
 
   /**
    * Suspends the program or lifts the suspension. A suspended program may run briefly to serve a

@@ -109,8 +109,12 @@ public sealed interface WorkloadEvent {
   /** A checkpoint could not be taken or stored, and the program keeps running. */
   record CheckpointFailed(String reason) implements WorkloadEvent {}
 
-  /** A checkpoint was stored, and the program keeps running. */
-  record Checkpointed(StoredImage image) implements WorkloadEvent {}
+  /**
+   * A checkpoint was stored, and the program keeps running.
+   *
+   * @param pausedMillis how long the checkpoint has paused the program; 0 if unknown
+   */
+  record Checkpointed(StoredImage image, long pausedMillis) implements WorkloadEvent {}
 
   /**
    * The program has exited, and all its output has been reported.

@@ -25,6 +25,7 @@ import java.util.function.Supplier;
  * @param settings the host's limits
  * @param attachments connects attached programs to their clients
  * @param peers supplies the other known nodes
+ * @param homeAllowances the space that the homes have for checkpoints
  * @param code finds the instruction sets that live commands can use
  * @param files manages the guests' directories
  * @param rollback asks a task's home to roll its files back
@@ -38,6 +39,7 @@ public record WorkloadServices(
     HostSettings settings,
     Attachments attachments,
     Supplier<List<MembershipView.Node>> peers,
+    HomeAllowances homeAllowances,
     GuestCode code,
     GuestFiles files,
     Function<Resumption, CompletableFuture<Resumption.Answer>> rollback,

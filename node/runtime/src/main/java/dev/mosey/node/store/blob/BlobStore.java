@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
@@ -23,7 +24,7 @@ import java.util.function.Consumer;
  */
 public interface BlobStore extends AutoCloseable {
   /** Images smaller than this are never incremental. */
-  long INCREMENTAL_BYTES_MIN = 64 << 10;
+  long INCREMENTAL_BYTES_MIN = 4 << 10;
 
   /**
    * Stores the content of the stream durably. Does not close the stream.
@@ -114,11 +115,26 @@ public interface BlobStore extends AutoCloseable {
     Set<String> result = new HashSet<>(hashes);
     for (String sha256 : hashes) {
       Blob base = baseImage(sha256);
-      if (base != null) {
-        result.add(base.sha256());
+      while (base != null && result.add(base.sha256())) {
+        base = baseImage(base.sha256());
       }
     }
     return result;
+  }
+
+  /**
+   * Returns the blob and its base images, newest first. The last is a full image unless it is
+   * missing.
+   */
+  default List<Blob> chainOf(Blob image) {
+    List<Blob> chain = new ArrayList<>();
+    // A corrupt image could name itself.
+    for (Blob link = image;
+        link != null && !chain.contains(link);
+        link = baseImage(link.sha256())) {
+      chain.add(link);
+    }
+    return List.copyOf(chain);
   }
 
   /**
@@ -133,7 +149,7 @@ public interface BlobStore extends AutoCloseable {
   Path path(String sha256);
 
   /**
-   * Reads the whole blob and checks its hash.
+   * Reads the whole blob, but not its base images, and checks its hash.
    *
    * @throws StoreException CORRUPT on a mismatch, REFUSED if the blob is missing
    */
@@ -158,6 +174,9 @@ public interface BlobStore extends AutoCloseable {
    */
   long sweep(Set<String> referenced, long maxGeneration);
 
+  /** Deletes these blobs, except those that were stored after the {@link #generation}. */
+  void deleteOlder(Set<String> hashes, long maxGeneration);
+
   /** Returns all blobs, sorted by hash. */
   List<Blob> list();
 
@@ -170,6 +189,11 @@ public interface BlobStore extends AutoCloseable {
    */
   default double usedFraction() {
     return 0;
+  }
+
+  /** Returns the accounts of the space for checkpoints. */
+  default CheckpointSpace checkpointSpace() {
+    return CheckpointSpace.unlimited();
   }
 
   /** True if the disk has space for new blobs. May block on disk I/O. */

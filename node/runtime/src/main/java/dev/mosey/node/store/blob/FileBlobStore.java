@@ -47,7 +47,11 @@ public final class FileBlobStore implements BlobStore {
   private final Path incoming;
   private final long bytesMax;
   private final DiskSpaceMonitor space;
+  private final CheckpointSpace checkpointSpace;
   private final Map<String, IndexEntry> index = new ConcurrentHashMap<>();
+
+  /** The known bases of incremental images, which each sweep follows. */
+  private final Map<String, Blob> bases = new ConcurrentHashMap<>();
 
   /** The temporary files of blobs that are hashed but not yet durable. */
   private final Map<String, Path> unsyncedFiles = new ConcurrentHashMap<>();
@@ -62,12 +66,16 @@ public final class FileBlobStore implements BlobStore {
   /** Held while a file is deleted or renamed into place. */
   private final Object renameLock = new Object();
 
-  private FileBlobStore(Disk disk, Path root, long bytesMax, DiskSpaceMonitor space) {
+  private FileBlobStore(
+      Disk disk, Path root, StoreSettings.Blobs settings, DiskSpaceMonitor space) {
     this.disk = disk;
     this.root = root;
     this.incoming = root.resolve("incoming");
-    this.bytesMax = bytesMax;
+    this.bytesMax = settings.bytesMax(root.toFile().getTotalSpace());
     this.space = space;
+    this.checkpointSpace =
+        new CheckpointSpace(
+            totalBytes::get, bytesMax, space::spareBytes, settings.checkpointBytesPerDay());
   }
 
   /**
@@ -81,8 +89,9 @@ public final class FileBlobStore implements BlobStore {
 
   public static FileBlobStore open(
       Disk disk, Path root, StoreSettings.Blobs settings, DiskSpaceMonitor space) {
-    FileBlobStore store = new FileBlobStore(disk, root, settings.bytesMax(), space);
     try {
+      Files.createDirectories(root);
+      FileBlobStore store = new FileBlobStore(disk, root, settings, space);
       Files.createDirectories(store.incoming);
       disk.syncDirectory(root);
       disk.syncDirectory(root.toAbsolutePath().getParent());
@@ -92,10 +101,10 @@ public final class FileBlobStore implements BlobStore {
         }
       }
       store.load();
+      return store;
     } catch (IOException e) {
       throw StoreException.io("open", root, e);
     }
-    return store;
   }
 
   private void load() throws IOException {
@@ -164,6 +173,9 @@ public final class FileBlobStore implements BlobStore {
       for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
         reserve(count);
         reservedBytes += count;
+        if (space.beforeWrite(count) != DiskSpaceMonitor.Level.NORMAL) {
+          throw StoreException.full(root.toString());
+        }
         digest.update(chunk, 0, count);
         write(file, chunk, count, size);
         size += count;
@@ -350,10 +362,16 @@ public final class FileBlobStore implements BlobStore {
     } catch (IOException e) {
       throw StoreException.io("read", path(sha256), e);
     }
-    Blob base = baseImage(sha256);
+  }
+
+  @Override
+  public Blob baseImage(String sha256) {
+    Blob knownBase = has(sha256) ? bases.get(sha256) : null;
+    Blob base = knownBase == null ? BlobStore.super.baseImage(sha256) : knownBase;
     if (base != null) {
-      verify(base.sha256());
+      bases.put(sha256, base);
     }
+    return base;
   }
 
   @Override
@@ -378,6 +396,7 @@ public final class FileBlobStore implements BlobStore {
           throw StoreException.io("delete", path(sha256), e);
         }
         index.remove(sha256);
+        bases.remove(sha256);
         totalBytes.addAndGet(-entry.size());
         return Math.max(1, entry.size());
       }
@@ -404,6 +423,16 @@ public final class FileBlobStore implements BlobStore {
       }
     }
     return freedBytes;
+  }
+
+  @Override
+  public void deleteOlder(Set<String> hashes, long maxGeneration) {
+    hashes.forEach(sha256 -> delete(sha256, maxGeneration));
+  }
+
+  @Override
+  public CheckpointSpace checkpointSpace() {
+    return checkpointSpace;
   }
 
   @Override

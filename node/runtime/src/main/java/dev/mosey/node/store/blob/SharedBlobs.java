@@ -51,6 +51,7 @@ public final class SharedBlobs implements BlobStore {
   private final FileBlobStore cache;
   private final BooksStore store;
   private final long bytesMax;
+  private final CheckpointSpace checkpointSpace;
   private final Map<String, IndexEntry> index = new ConcurrentHashMap<>();
   private final AtomicLong totalBytes = new AtomicLong();
 
@@ -66,7 +67,8 @@ public final class SharedBlobs implements BlobStore {
   public SharedBlobs(FileBlobStore cache, BooksStore store, StoreSettings.Blobs settings) {
     this.cache = cache;
     this.store = store;
-    this.bytesMax = settings.bytesMax();
+    this.bytesMax = settings.bytesMax(/* diskBytes= */ 0); // The database's disk is unknown.
+    this.checkpointSpace = cache.checkpointSpace().forStore(totalBytes::get, bytesMax);
     store.scan(
         Family.META,
         COMPLETE_PREFIX,
@@ -355,6 +357,17 @@ public final class SharedBlobs implements BlobStore {
   }
 
   @Override
+  public void deleteOlder(Set<String> hashes, long maxGeneration) {
+    hashes.forEach(name -> deleteUpTo(name, maxGeneration));
+    cache.deleteOlder(hashes, maxGeneration);
+  }
+
+  @Override
+  public CheckpointSpace checkpointSpace() {
+    return checkpointSpace;
+  }
+
+  @Override
   public List<Blob> list() {
     List<Blob> blobs = new ArrayList<>();
     index.forEach((name, entry) -> blobs.add(new Blob(name, entry.size)));
@@ -455,6 +468,21 @@ public final class SharedBlobs implements BlobStore {
     @Override
     public long sweep(Set<String> referenced, long maxGeneration) {
       return cache.sweep(referenced, maxGeneration);
+    }
+
+    @Override
+    public Blob baseImage(String sha256) {
+      return SharedBlobs.this.baseImage(sha256);
+    }
+
+    @Override
+    public void deleteOlder(Set<String> hashes, long maxGeneration) {
+      cache.deleteOlder(hashes, maxGeneration);
+    }
+
+    @Override
+    public CheckpointSpace checkpointSpace() {
+      return cache.checkpointSpace();
     }
 
     @Override

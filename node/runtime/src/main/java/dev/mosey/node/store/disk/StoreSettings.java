@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.config.ConfigSection;
 import java.time.Duration;
+import java.util.OptionalLong;
 
 /** The limits of a node's stores, with sizes in bytes ({@code mosd.store}). */
 public record StoreSettings(
@@ -32,8 +33,24 @@ public record StoreSettings(
       long historyMax,
       boolean syncEnabled) {}
 
-  /** The limit of the blob store. */
-  public record Blobs(long bytesMax) {}
+  /**
+   * The limits of the blob store.
+   *
+   * @param fixedBytesMax empty if the limit follows the disk's size
+   */
+  public record Blobs(OptionalLong fixedBytesMax, long checkpointBytesPerDay) {
+    private static final long AUTO_BYTES_MIN = 16L << 30;
+
+    /** Creates a fixed limit, without a budget for checkpoints. */
+    public Blobs(long bytesMax) {
+      this(OptionalLong.of(bytesMax), Long.MAX_VALUE);
+    }
+
+    /** Returns the limit on a disk of this size. */
+    public long bytesMax(long diskBytes) {
+      return fixedBytesMax.orElse(Math.max(AUTO_BYTES_MIN, diskBytes / 2));
+    }
+  }
 
   /** The settings of the output store. */
   public record Output(
@@ -57,7 +74,7 @@ public record StoreSettings(
     return new StoreSettings(
         space(store.subsection("space")),
         books(store.subsection("books"), mosd.subsection("unsafe").flag("sync")),
-        new Blobs(store.subsection("blobs").bytes("bytes-max")),
+        blobs(store.subsection("blobs")),
         output(store.subsection("output")),
         new SpoolLimits(store.subsection("spool").bytes("bytes-max")));
   }
@@ -91,6 +108,14 @@ public record StoreSettings(
         books.integer("readers"),
         books.integer("history-max"),
         syncEnabled);
+  }
+
+  private static Blobs blobs(ConfigSection blobs) {
+    return new Blobs(
+        blobs.isAuto("bytes-max")
+            ? OptionalLong.empty()
+            : OptionalLong.of(blobs.bytes("bytes-max")),
+        blobs.bytes("checkpoint-bytes-per-day"));
   }
 
   private static Output output(ConfigSection output) {

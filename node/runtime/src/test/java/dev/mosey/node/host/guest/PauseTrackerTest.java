@@ -49,7 +49,8 @@ class PauseTrackerTest {
   private Image checkpoint(PauseTracker tracker) {
     Blob blob = new Blob("%064x".formatted(images.size()), 100);
     tracker.onCheckpointed(
-        new WorkloadEvent.Checkpointed(new WorkloadEvent.StoredImage(blob, "directory/1", 0, 0)));
+        new WorkloadEvent.Checkpointed(
+            new WorkloadEvent.StoredImage(blob, "directory/1", 0, 0), /* pausedMillis= */ 0));
     return images.getLast();
   }
 

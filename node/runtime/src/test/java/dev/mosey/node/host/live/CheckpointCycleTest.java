@@ -17,7 +17,7 @@ class CheckpointCycleTest {
     cycle.onDumped(1);
     cycle.onDumpFailed(2);
     assertThat(cycle.isIdle()).isFalse();
-    cycle.onArchivingFinished();
+    cycle.onArchivingFinished(/* hasSucceeded= */ true);
     assertThat(cycle.isIdle()).isTrue();
   }
 
@@ -32,27 +32,33 @@ class CheckpointCycleTest {
     assertThat(cycle.isDue(120 * SECOND)).isTrue();
     cycle.onDumpRequested(0);
     cycle.onDumped(0);
+    cycle.onArchivingFinished(/* hasSucceeded= */ true);
     assertThat(cycle.isDue(60 * SECOND - 1)).isFalse();
     assertThat(cycle.isDue(60 * SECOND)).isTrue();
   }
 
   @Test
-  void takesFullImageSoonAfterIncrementalRestore() {
-    cycle.scheduleFirst(0, /* wasRestoredIncrementally= */ true);
-    assertThat(cycle.isDue(10 * SECOND - 1)).isFalse();
-    assertThat(cycle.isDue(10 * SECOND)).isTrue();
+  void backsOffWhenDumpsCannotBeStored() {
+    for (int i = 0; i < 4; i++) {
+      cycle.onDumpRequested(0);
+      cycle.onDumped(0);
+      cycle.onArchivingFinished(/* hasSucceeded= */ false);
+    }
+    assertThat(cycle.isDue(120 * SECOND - 1)).isFalse();
+    assertThat(cycle.isDue(120 * SECOND)).isTrue();
   }
 
   @Test
   void dumpRequestedByPreviousDaemonDoesNotStretchInterval() {
     long uptimeNanos = 1_000_000 * SECOND;
     cycle.onDumped(uptimeNanos);
+    cycle.onArchivingFinished(/* hasSucceeded= */ true);
     assertThat(cycle.isDue(uptimeNanos + 60 * SECOND)).isTrue();
   }
 
   @Test
   void failedFreezesDoNotDelayCheckpoints() {
-    cycle.scheduleFirst(0, /* wasRestoredIncrementally= */ false);
+    cycle.scheduleFirst(0);
     for (int i = 0; i < 20; i++) {
       cycle.onDumpFailed(0);
     }
@@ -61,7 +67,7 @@ class CheckpointCycleTest {
 
   @Test
   void largeCheckpointWaitsUntilItCostsTwoPercent() {
-    cycle.scheduleFirst(0, false);
+    cycle.scheduleFirst(0);
     assertThat(cycle.canAfford(10_000_000, 29 * SECOND)).isFalse();
     assertThat(cycle.canAfford(10_000_000, 30 * SECOND)).isTrue();
     assertThat(cycle.canAfford(450_000_000, 249 * SECOND)).isFalse();

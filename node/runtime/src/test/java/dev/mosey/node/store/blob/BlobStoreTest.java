@@ -1,5 +1,6 @@
 package dev.mosey.node.store.blob;
 
+import static dev.mosey.node.store.blob.TestImages.putIncrement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -246,21 +247,41 @@ class BlobStoreTest {
   }
 
   @Test
-  void retainsAndVerifiesBaseOfIncrementalImage() throws IOException {
+  void retainsAllBasesOfIncrementalImage() throws IOException {
     FileBlobStore store = open(1_000_000);
-    Blob baseImage = store.put(bytes("older"));
-    Path image = Files.createDirectory(directory.resolve("image"));
-    Files.write(image.resolve(DirectoryImage.OLDER), DirectoryImage.older(baseImage));
-    Files.write(image.resolve("changed"), new byte[100_000]);
-    Blob incrementalImage;
-    try (InputStream in = DirectoryImage.pack(image, DirectoryImage.Bounds.ANY)) {
-      incrementalImage = store.put(in);
+    Blob full = store.put(bytes("older"));
+    Blob first = putIncrement(store, directory, full);
+    Blob second = putIncrement(store, directory, first);
+    assertThat(store.sweep(Set.of(second.sha256()), store.generation())).isZero();
+    assertThat(store.chainOf(second)).containsExactly(second, first, full);
+  }
+
+  @Test
+  void inputWithTheNameOfABaseReferenceIsNoImage() throws IOException {
+    FileBlobStore store = open(1_000_000);
+    Path input = Files.createDirectory(directory.resolve("input"));
+    Files.writeString(input.resolve(DirectoryImage.OLDER), "some text".repeat(10_000));
+    try (InputStream in = DirectoryImage.pack(input, DirectoryImage.Bounds.ANY)) {
+      assertThat(store.baseImage(store.put(in).sha256())).isNull();
     }
-    assertThat(store.sweep(Set.of(incrementalImage.sha256()), store.generation())).isZero();
-    store.verify(incrementalImage.sha256());
-    Files.writeString(store.path(baseImage.sha256()), "other");
-    assertThatThrownBy(() -> store.verify(incrementalImage.sha256()))
-        .isInstanceOf(StoreException.class);
+  }
+
+  @Test
+  void concurrentCheckpointsCannotCountOnTheSameSpace() {
+    CheckpointSpace space = open(1_000).checkpointSpace();
+    try (CheckpointSpace.Reservation _ = space.admit(600)) {
+      assertThat(space.allowance().freeBytes()).isEqualTo(400);
+      assertThatThrownBy(() -> space.admit(600)).hasMessageContaining("blobs.bytes-max");
+    }
+    assertThat(space.allowance().freeBytes()).isEqualTo(1_000);
+  }
+
+  @Test
+  void defaultLimitFollowsTheDisk() {
+    StoreSettings.Blobs settings = StoreSettings.defaults().blobs();
+    assertThat(settings.bytesMax(1_000L << 30)).isEqualTo(500L << 30);
+    assertThat(settings.bytesMax(20L << 30)).isEqualTo(16L << 30);
+    assertThat(new StoreSettings.Blobs(5).bytesMax(1_000L << 30)).isEqualTo(5);
   }
 
   @Test

@@ -1,0 +1,15 @@
+package dev.mosey.policy.text;
+
+import java.util.Locale;
+
+/** Formats sizes for messages. */
+public final class Sizes {
+  private Sizes() {}
+
+  /** Returns whole MiB, rounded up, or GiB with one decimal. */
+  public static String format(long bytes) {
+    return bytes < 1 << 30
+        ? Math.ceilDiv(bytes, 1 << 20) + " MiB"
+        : String.format(Locale.ROOT, "%.1f GiB", bytes / (double) (1 << 30));
+  }
+}

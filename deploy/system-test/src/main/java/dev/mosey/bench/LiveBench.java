@@ -89,6 +89,7 @@ final class LiveBench {
       int migrations = Math.min(migrationsMax, quick ? size.quickMigrations : size.migrations);
       report.addAll(measureDowntime(cluster, distribution, size, migrations, report));
     }
+    report.add(IncrementBench.run(cluster, quick));
   }
 
   /** Alternates baseline restores with migrations, so that both see the same machine load. */

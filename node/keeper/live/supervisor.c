@@ -227,9 +227,14 @@ static void kill_all(void) {
 }
 
 /* The daemon checks the disk of its store, and the job's directory can be on another one. */
-static bool has_disk_space(int64_t bytes) {
+static int64_t disk_limit(void) {
   struct statvfs disk;
-  return statvfs(options->images, &disk) < 0 || disk.f_blocks == 0 || (uint64_t)bytes <= disk.f_bavail * disk.f_frsize / 2;
+  return statvfs(options->images, &disk) < 0 || disk.f_blocks == 0 ? INT64_MAX : (int64_t)(disk.f_bavail * disk.f_frsize / 2);
+}
+
+static void refuse_size(int64_t bytes, bool is_limited_by_disk) {
+  if (is_limited_by_disk) reply("unable the checkpoint needs about %ld MiB, which is more than half of the free space in %s", (bytes >> 20) + 1, options->images);
+  else reply("oversized %ld", bytes);
 }
 
 /* The commands that precede a save or keep. */
@@ -242,15 +247,13 @@ static void checkpoint_job(struct image_request request, struct conditions condi
   struct image image = {.started_ns = started_ns};
   struct snapshot snapshot = {0};
   struct image_size size = size_estimate(options);
-  int64_t full_bytes = size.memory + size.other, bytes_max = conditions.bytes_max;
+  int64_t full_bytes = size.memory + size.other, bytes_max = disk_limit();
+  bool is_limited_by_disk = bytes_max < conditions.bytes_max;
+  if (!is_limited_by_disk) bytes_max = conditions.bytes_max;
   request.may_be_full = full_bytes <= bytes_max;
   request.changes_bytes_max = request.may_be_full ? INT64_MAX : bytes_max - size.other;
   if (!request.may_be_full && !(conditions.tries_changes && request.base_image && request.changes_bytes_max > 0)) {
-    reply("oversized %ld", full_bytes);
-    return;
-  }
-  if (!has_disk_space(request.may_be_full ? full_bytes : bytes_max)) {
-    reply("unable the checkpoint needs %ld MiB, which is more than half of the free space in %s", (full_bytes >> 20) + 1, options->images);
+    refuse_size(full_bytes, is_limited_by_disk);
     return;
   }
   memcpy(image.streams, stream_names, sizeof stream_names);
@@ -270,7 +273,7 @@ static void checkpoint_job(struct image_request request, struct conditions condi
     report_and_exit(reason ? STATUS_FAILED : STATUS_SAVED);
   }
   if (reason == TOO_LARGE) {
-    reply("oversized %ld", full_bytes);
+    refuse_size(full_bytes, is_limited_by_disk);
   } else if (reason) {
     reply("unable %s", reason);
   } else if (holds) {

@@ -22,12 +22,12 @@ public record CheckpointLimit(long bytes, String explanation) {
         bytes, "mosd.store.blobs.bytes-max leaves " + Sizes.format(bytes) + " on " + node);
   }
 
-  /** Returns the limit that the disk's free space sets for a checkpoint with this many copies. */
-  public static CheckpointLimit ofDisk(NodeName node, long bytes, int copies) {
+  /** Returns the limit that the disk's free space sets, if up to this multiple must be free. */
+  public static CheckpointLimit ofDisk(NodeName node, long bytes, int multiple) {
     return new CheckpointLimit(
         bytes,
         "the free disk space of %s allows only %s; a checkpoint needs up to %s times its size"
-            .formatted(node, Sizes.format(bytes), 2 * copies));
+            .formatted(node, Sizes.format(bytes), multiple));
   }
 
   /** Returns the limit that the task's home has announced. */

@@ -140,7 +140,9 @@ public record Guest(
    */
   @JsonIgnore
   public boolean isPausingForHome() {
-    return move == null && leaving == null && (frozen == null || frozen == FrozenBy.HAND);
+    // A task that does not survive its lease also pauses just before the expiry.
+    boolean isRequested = frozen == null ? spec.survivesLeaseExpiry() : frozen == FrozenBy.HAND;
+    return move == null && leaving == null && isRequested;
   }
 
   /** True if a user has cancelled the task here, without its home. */

@@ -183,7 +183,7 @@ final class EffectRunner {
    */
   private void onFetched(HomeEffect.FetchImage fetch, Throwable thrown) {
     Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
-    if (!(failure instanceof StoreException)) {
+    if (!(failure instanceof StoreException e && e.kind() == StoreException.Kind.REFUSED)) {
       reportFetch(fetch, failure);
     } else if (dependencies.blobs().checkpointSpace().hasReservations()) {
       AFTER_PAUSE.execute(() -> fetch(fetch));
@@ -211,12 +211,15 @@ final class EffectRunner {
         isLocal || dependencies.blobs().has(image.blob().sha256()) ? 0 : image.blob().bytes();
     try {
       CheckpointSpace.Reservation reservation = space.admit(bytes);
-      space.charge(fetch.isBudgeted() ? bytes : 0);
       return dependencies
           .peers()
           .fetcher()
           .fetch(List.of(image.at()), image.blob())
-          .whenComplete((_, _) -> reservation.close());
+          .whenComplete(
+              (_, failure) -> {
+                reservation.close();
+                space.charge(failure == null && fetch.isBudgeted() ? bytes : 0);
+              });
     } catch (StoreException e) {
       return CompletableFuture.failedFuture(e);
     }

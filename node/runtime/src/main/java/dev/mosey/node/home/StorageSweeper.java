@@ -97,7 +97,7 @@ final class StorageSweeper implements AutoCloseable {
   boolean areImagesDue() {
     return !isSweeping.get()
         && dependencies.bootClock().millis() >= imagesDueMillis
-        && (dependencies.blobs().bytes() > IMAGE_SWEEP_BYTES_MIN
+        && (dependencies.blobs().localBytes() > IMAGE_SWEEP_BYTES_MIN
             || dependencies.blobs().usedFraction() > IMAGE_SWEEP_FRACTION_MIN);
   }
 

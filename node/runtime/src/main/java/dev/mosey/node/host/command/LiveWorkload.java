@@ -290,8 +290,14 @@ public final class LiveWorkload extends CommandWorkload {
 
   @Override
   void onProcessesGone() {
-    criu.releaseSpace();
+    criu.onExited();
     super.onProcessesGone();
+  }
+
+  @Override
+  public synchronized void discard() {
+    criu.releaseSpace();
+    super.discard();
   }
 
   @Override

@@ -15,6 +15,15 @@ import java.util.OptionalLong;
  * checkpoints. Thread-safe, and never blocks.
  */
 final class CheckpointAccount {
+  /** Determines the limits that apply to a dump. */
+  enum Purpose {
+    /** The checkpoint is useless unless the home stores it. */
+    FOR_HOME,
+    MIGRATION,
+    /** The task must leave this host, and loses its progress without the checkpoint. */
+    EVICTION
+  }
+
   private final WorkloadServices services;
   private final NodeName home;
   private final CheckpointSpace space;
@@ -59,19 +68,21 @@ final class CheckpointAccount {
   /**
    * Reserves space for a dump until {@link #release}, and returns the dump's size limit. Returns
    * empty if the dump should wait for the space that other checkpoints have reserved.
-   *
-   * @param needsHome true if the checkpoint is useless unless the home stores it
    */
-  synchronized OptionalLong tryReserve(long expectedBytes, boolean needsHome) {
+  synchronized OptionalLong tryReserve(long expectedBytes, Purpose purpose) {
     release();
     // The tasks of an array or a drain are dumped together, and must not count on the same space.
     synchronized (space) {
-      CheckpointLimit onHost = space.limit(services.node(), CheckpointSpace.COPIES_ON_HOST);
+      CheckpointLimit onHost =
+          purpose == Purpose.EVICTION
+              ? space.evictionLimit(services.node(), CheckpointSpace.COPIES_ON_HOST)
+              : space.limit(services.node(), CheckpointSpace.COPIES_ON_HOST);
       if (onHost.bytes() < expectedBytes && space.hasReservations()) {
         return OptionalLong.empty();
       }
       limit = settingLimit().min(onHost);
-      CheckpointAllowance atHome = needsHome ? homeAllowance().orElse(null) : null;
+      CheckpointAllowance atHome =
+          purpose == Purpose.FOR_HOME ? homeAllowance().orElse(null) : null;
       if (atHome != null) {
         limit = limit.min(CheckpointLimit.ofHome(home, atHome.freeBytes()));
       }

@@ -4,6 +4,7 @@ import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.files.daemon.Resumption;
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.code.JobCode;
+import dev.mosey.node.host.live.CheckpointAccount.Purpose;
 import dev.mosey.node.host.workload.EarlierUsage;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.Leftovers;
@@ -127,11 +128,8 @@ public final class CriuCheckpointer extends Checkpointer {
   /** True if the most recently requested image includes the system libraries. */
   private volatile boolean includesLibraries;
 
-  /** True if the next image may be restored after an update of the system libraries. */
-  private boolean isForStorage;
-
-  /** True if the next save is refused unless the home can store a full image. */
-  private boolean needsSpaceOnHome;
+  /** Unless it migrates, the next save may be restored after an update of the system libraries. */
+  private Purpose savePurpose = Purpose.MIGRATION;
 
   /** Whether the next host mounts the home's files too, so that the job can keep its locks. */
   private boolean migratesLocks;
@@ -261,9 +259,7 @@ public final class CriuCheckpointer extends Checkpointer {
 
   @Override
   public void prepareForStorage(boolean isForHome) {
-    isForStorage = true;
-    // Before a lease expires, the image must be saved whether or not the home will have space.
-    needsSpaceOnHome = isForHome && services.attachments().isReachable(request.id().home());
+    savePurpose = isForHome ? Purpose.FOR_HOME : Purpose.EVICTION;
   }
 
   /** Keeps the program stopped after the next restore, until {@link #resume}. */
@@ -287,7 +283,9 @@ public final class CriuCheckpointer extends Checkpointer {
   public void setMigrationTarget(NodeName target, EarlierUsage usage) {
     departingUsage = target == null ? null : usage;
     holdsProgram = target != null;
-    needsSpaceOnHome &= target == null;
+    if (target != null) {
+      savePurpose = Purpose.MIGRATION;
+    }
     code.setTarget(target);
     DirectoryOrigin origin = request.spec().origin();
     migratesLocks =
@@ -402,13 +400,12 @@ public final class CriuCheckpointer extends Checkpointer {
     if (useBase && (exposed == null || !exposed.image().equals(base))) {
       return false;
     }
-    if (!tryReserveSpace(workload, needsSpaceOnHome)) {
+    if (!tryReserveSpace(workload, savePurpose)) {
       return false;
     }
-    if (!needsSpaceOnHome) {
+    if (savePurpose != Purpose.FOR_HOME) {
       sendCommand(workload, "try");
     }
-    needsSpaceOnHome = false;
     exposedBase = null;
     isSaving = true;
     needsFullCheckpoint = false;
@@ -418,8 +415,8 @@ public final class CriuCheckpointer extends Checkpointer {
     if (migratesLocks) {
       sendCommand(workload, "locks");
     }
-    requestDump(workload, useBase ? "save" + exposed.argument() : "save", isForStorage);
-    isForStorage = false;
+    requestDump(
+        workload, useBase ? "save" + exposed.argument() : "save", savePurpose != Purpose.MIGRATION);
     return true;
   }
 
@@ -512,7 +509,7 @@ public final class CriuCheckpointer extends Checkpointer {
       events.accept(new WorkloadEvent.CheckpointFailed(unsupportedReason));
       return true;
     }
-    if (!tryReserveSpace(workload, /* needsHome= */ isPeriodic)) {
+    if (!tryReserveSpace(workload, isPeriodic ? Purpose.FOR_HOME : Purpose.MIGRATION)) {
       return false;
     }
     cycle.onDumpRequested(System.nanoTime());
@@ -523,8 +520,8 @@ public final class CriuCheckpointer extends Checkpointer {
     return true;
   }
 
-  private boolean tryReserveSpace(KeeperWorkload workload, boolean needsHome) {
-    OptionalLong limit = account.tryReserve(fullBytes(), needsHome);
+  private boolean tryReserveSpace(KeeperWorkload workload, Purpose purpose) {
+    OptionalLong limit = account.tryReserve(fullBytes(), purpose);
     limit.ifPresent(bytes -> sendCommand(workload, "limit " + bytes));
     return limit.isPresent();
   }
@@ -721,6 +718,13 @@ public final class CriuCheckpointer extends Checkpointer {
   /** Explains why {@code mosd-live} has refused a checkpoint of this size. */
   public String sizeRefusal(long bytes) {
     return account.refusal(bytes);
+  }
+
+  /** Releases the space of a dump that the exit has cut short. A saved one is archived next. */
+  public void onExited() {
+    if (phase != Phase.SAVED) {
+      account.release();
+    }
   }
 
   /** Releases the space that is reserved for a dump. Needs no lock. */

@@ -183,6 +183,11 @@ public interface BlobStore extends AutoCloseable {
   /** Returns the total size of all blobs. */
   long bytes();
 
+  /** Returns the size of the blobs on this node's disk, including cached ones. */
+  default long localBytes() {
+    return bytes();
+  }
+
   /**
    * The size of all blobs as a fraction of the configured limit, or of the disk space available to
    * them if that is less.

@@ -61,9 +61,12 @@ public final class CheckpointSpace {
     return Math.max(0, bytesMax - usedBytes.getAsLong() - reservedBytes.get());
   }
 
+  private long unreservedOnDisk() {
+    return Math.max(0, disk.freeBytes.getAsLong() - disk.reservedBytes.get());
+  }
+
   private long freeOnDisk() {
-    return CheckpointRules.usableBytes(
-        Math.max(0, disk.freeBytes.getAsLong() - disk.reservedBytes.get()));
+    return CheckpointRules.usableBytes(unreservedOnDisk());
   }
 
   public CheckpointAllowance allowance() {
@@ -77,7 +80,15 @@ public final class CheckpointSpace {
   /** Returns the limit of a checkpoint that needs this many copies on the disk. */
   public CheckpointLimit limit(NodeName node, int copies) {
     return CheckpointLimit.ofStore(node, freeInStore())
-        .min(CheckpointLimit.ofDisk(node, freeOnDisk() / copies, copies));
+        .min(CheckpointLimit.ofDisk(node, freeOnDisk() / copies, 2 * copies));
+  }
+
+  /**
+   * Like {@link #limit}, but leaves no space for other programs, to save a task that must leave.
+   */
+  public CheckpointLimit evictionLimit(NodeName node, int copies) {
+    return CheckpointLimit.ofStore(node, freeInStore())
+        .min(CheckpointLimit.ofDisk(node, unreservedOnDisk() / copies, copies));
   }
 
   /**

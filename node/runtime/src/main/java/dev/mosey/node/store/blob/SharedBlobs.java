@@ -381,6 +381,11 @@ public final class SharedBlobs implements BlobStore {
   }
 
   @Override
+  public long localBytes() {
+    return cache.bytes();
+  }
+
+  @Override
   public double usedFraction() {
     return Math.max((double) totalBytes.get() / bytesMax, cache.usedFraction());
   }

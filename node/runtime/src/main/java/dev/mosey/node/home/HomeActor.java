@@ -545,6 +545,7 @@ final class HomeActor {
     historyLag = state.historyLag();
     if (!committedBatch.hasNothingToWrite()) {
       reopenBackoff = settings.reopenBackoffMin();
+      sweeper.onCommitted(committedBatch.result().events());
       state.takeQueueWaits().forEach(queueWait::observe);
       taskLog.write(state.takeLogEntries(), dependencies.bootClock().millis());
     }

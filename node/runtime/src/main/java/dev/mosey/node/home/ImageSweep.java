@@ -35,6 +35,8 @@ final class ImageSweep {
    * @param otherBlobs must be kept too
    */
   void run(Set<String> images, Set<String> otherBlobs) {
+    // A checkpoint can be superseded before any pass has seen it.
+    release(blobs.checkpointSpace().takeReferenced());
     Set<String> current = blobs.withBaseImages(images);
     blobs.deleteOlder(without(released, current, otherBlobs), previousGeneration);
     released = without(referenced, current, otherBlobs);

@@ -9,6 +9,7 @@ import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.policy.checkpoint.CheckpointRules;
 import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.wire.CheckpointAllowance;
@@ -92,6 +93,14 @@ final class StorageSweeper implements AutoCloseable {
     return intervalMillis > 0
         && !isSweeping.get()
         && dependencies.bootClock().millis() - sweptAtMillis >= intervalMillis;
+  }
+
+  void onCommitted(List<BooksEvent> events) {
+    for (BooksEvent event : events) {
+      if (event instanceof BooksEvent.Checkpointed stored) {
+        dependencies.blobs().checkpointSpace().onReferenced(stored.image().blob());
+      }
+    }
   }
 
   boolean areImagesDue() {

@@ -527,6 +527,9 @@ public final class ProcessHost {
     for (HostEffect effect : machine.handle(input, now)) {
       execute(effect);
     }
+    if (input instanceof HostInput.WorkloadCheckpointed checkpointed) {
+      dependencies.blobs().checkpointSpace().onReferenced(checkpointed.image().blob());
+    }
     handover.advance();
   }
 

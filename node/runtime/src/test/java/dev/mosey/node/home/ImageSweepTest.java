@@ -49,6 +49,16 @@ class ImageSweepTest {
   }
 
   @Test
+  void deletesImageThatWasSupersededBetweenTwoPasses() {
+    ImageSweep sweep = new ImageSweep(store);
+    store.checkpointSpace().onReferenced(second);
+    sweep.run(Set.of(), Set.of());
+    assertThat(store.list()).hasSize(3);
+    sweep.run(Set.of(), Set.of());
+    assertThat(store.list()).isEmpty();
+  }
+
+  @Test
   void keepsImageThatWasStoredAgain() {
     ImageSweep sweep = new ImageSweep(store);
     sweep.run(Set.of(full.sha256()), Set.of());

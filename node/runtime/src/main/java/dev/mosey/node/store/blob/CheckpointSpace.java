@@ -6,7 +6,12 @@ import dev.mosey.policy.checkpoint.CheckpointRules;
 import dev.mosey.policy.checkpoint.WriteBudget;
 import dev.mosey.policy.text.Sizes;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.wire.CheckpointAllowance;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -19,6 +24,9 @@ public final class CheckpointSpace {
   /** A host writes a checkpoint twice: as a dump, and into the store. */
   public static final int COPIES_ON_HOST = 2;
 
+  /** Bounds the memory while a small store is not being swept for images. */
+  private static final int REFERENCED_IMAGES_MAX = 10_000;
+
   /** Keeps space for a checkpoint that is being written. Closing it again has no effect. */
   public interface Reservation extends AutoCloseable {
     Reservation NONE = () -> {};
@@ -27,7 +35,11 @@ public final class CheckpointSpace {
     void close();
   }
 
-  private record Disk(LongSupplier freeBytes, AtomicLong reservedBytes, WriteBudget budget) {}
+  private record Disk(
+      LongSupplier freeBytes,
+      AtomicLong reservedBytes,
+      WriteBudget budget,
+      BlockingQueue<String> referencedImages) {}
 
   private final Disk disk;
   private final LongSupplier usedBytes;
@@ -37,7 +49,11 @@ public final class CheckpointSpace {
   CheckpointSpace(
       LongSupplier usedBytes, long bytesMax, LongSupplier freeDiskBytes, long bytesPerDay) {
     this(
-        new Disk(freeDiskBytes, new AtomicLong(), new WriteBudget(bytesPerDay, System.nanoTime())),
+        new Disk(
+            freeDiskBytes,
+            new AtomicLong(),
+            new WriteBudget(bytesPerDay, System.nanoTime()),
+            new LinkedBlockingQueue<>(REFERENCED_IMAGES_MAX)),
         usedBytes,
         bytesMax);
   }
@@ -125,6 +141,20 @@ public final class CheckpointSpace {
           /* hint= */ null);
     }
     return reserve(bytes, /* copies= */ 1);
+  }
+
+  /** Records that a task refers to the image, so that it can be deleted as soon as none does. */
+  public void onReferenced(Blob image) {
+    if (!disk.referencedImages.offer(image.sha256())) {
+      disk.referencedImages.clear(); // The ordinary sweep deletes these.
+    }
+  }
+
+  /** Returns the hashes passed to {@link #onReferenced} since the last call. */
+  public Set<String> takeReferenced() {
+    Set<String> hashes = new HashSet<>();
+    disk.referencedImages.drainTo(hashes);
+    return hashes;
   }
 
   /** Counts a periodic checkpoint against the disk's budget. */

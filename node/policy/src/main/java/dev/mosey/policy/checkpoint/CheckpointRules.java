@@ -52,6 +52,16 @@ public final class CheckpointRules {
     return fullBytes <= (store.freeBytes() - store.usedBytes()) / 2;
   }
 
+  /**
+   * Like {@link #hasSpaceForIncrement}, for a home whose allowance may not include the chain yet.
+   *
+   * @param chain the bases of the increment, newest first
+   */
+  public static boolean homeHasSpaceForIncrement(CheckpointAllowance home, List<Blob> chain) {
+    long chainBytes = chain.stream().mapToLong(Blob::bytes).sum();
+    return hasSpaceForIncrement(home, chain.getLast().bytes() + chainBytes);
+  }
+
   /** True if a home has enough space to keep each task's previous checkpoint as a fallback. */
   public static boolean keepsPreviousCheckpoint(CheckpointAllowance store) {
     return store.usedBytes() <= store.freeBytes();

@@ -45,6 +45,15 @@ class CheckpointRulesTest {
     assertThat(CheckpointRules.nextBases(chain)).containsExactly(FULL);
   }
 
+  @Test
+  void countsChainThatTheHomeHasNotFetchedYet() {
+    // A chain of 200 MiB would leave no space for the full image that must replace it.
+    CheckpointAllowance small = new CheckpointAllowance(0, 260 * MIB, 0);
+    assertThat(CheckpointRules.homeHasSpaceForIncrement(small, List.of(FULL))).isFalse();
+    CheckpointAllowance large = new CheckpointAllowance(0, 400 * MIB, 0);
+    assertThat(CheckpointRules.homeHasSpaceForIncrement(large, List.of(FULL))).isTrue();
+  }
+
   /** In the worst case, all tasks see the same allowance, and change all their memory. */
   @Property(seed = "66")
   void incrementsAlwaysLeaveSpaceForAFullImage(

@@ -6,7 +6,9 @@ import dev.mosey.policy.checkpoint.CheckpointLimit;
 import dev.mosey.policy.checkpoint.CheckpointRules;
 import dev.mosey.policy.checkpoint.WriteBudget;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.wire.CheckpointAllowance;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -45,11 +47,11 @@ final class CheckpointAccount {
     return services.homeAllowances().of(home);
   }
 
-  /** True if both stores can hold a chain that starts with a full image of this size. */
-  boolean hasSpaceForIncrement(long fullBytes) {
-    return CheckpointRules.hasSpaceForIncrement(space.allowance(), fullBytes)
+  /** True if both stores can hold another increment on these bases. */
+  boolean hasSpaceForIncrement(List<Blob> bases) {
+    return CheckpointRules.hasSpaceForIncrement(space.allowance(), bases.getLast().bytes())
         && homeAllowance()
-            .filter(allowance -> CheckpointRules.hasSpaceForIncrement(allowance, fullBytes))
+            .filter(allowance -> CheckpointRules.homeHasSpaceForIncrement(allowance, bases))
             .isPresent();
   }
 

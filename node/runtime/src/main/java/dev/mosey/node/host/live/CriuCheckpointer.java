@@ -465,7 +465,7 @@ public final class CriuCheckpointer extends Checkpointer {
     boolean areUsable =
         isHelperCurrent
             && !bases.isEmpty()
-            && account.hasSpaceForIncrement(bases.getLast().bytes())
+            && account.hasSpaceForIncrement(bases)
             && liveMembers()
                 .allMatch(
                     node -> node.imageVersion() >= MachineCompatibility.CHAINED_IMAGE_VERSION);

@@ -17,16 +17,21 @@ class ScaleTest {
   private static final int TASKS = 4_200;
 
   /**
-   * Twice the measured usage. At these limits, 10,000 nodes and 1,000,000 tasks need less than 1
-   * GiB.
+   * A quarter above the measured usage. At these limits, 10,000 nodes and 1,000,000 tasks need less
+   * than 1 GiB.
    */
   private static final long NODE_BYTES_MAX = 30_000;
 
   private static final long TASK_BYTES_MAX = 600;
 
+  /** The serial collector leaves dead objects in place, except in every fourth full collection. */
   private static long usedHeapBytes() {
-    System.gc();
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    long bytes = Long.MAX_VALUE;
+    for (int i = 0; i < 4; i++) {
+      System.gc();
+      bytes = Math.min(bytes, ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+    }
+    return bytes;
   }
 
   @Test

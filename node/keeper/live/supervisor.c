@@ -233,8 +233,10 @@ static int64_t disk_limit(void) {
 }
 
 static void refuse_size(int64_t bytes, bool is_limited_by_disk) {
-  if (is_limited_by_disk) reply("unable the checkpoint needs about %ld MiB, which is more than half of the free space in %s", (bytes >> 20) + 1, options->images);
-  else reply("oversized %ld", bytes);
+  if (is_limited_by_disk)
+    reply("unable the checkpoint needs about %ld MiB, which is more than half of the free space in %s", (bytes >> 20) + 1, options->images);
+  else
+    reply("oversized %ld", bytes);
 }
 
 /* The commands that precede a save or keep. */

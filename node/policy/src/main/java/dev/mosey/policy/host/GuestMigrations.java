@@ -94,7 +94,7 @@ final class GuestMigrations {
         : table.settings.reportIntervalMillis();
   }
 
-  /** Sends the offer if it was waiting for this checkpoint. A periodic increment is no base. */
+  /** Sends the offer if it was waiting for this checkpoint. Only a full image can be a base. */
   void onCheckpointed(Guest guest) {
     boolean isFull = guest.image().wholeAtMillis() == guest.image().takenAtMillis();
     if (guest.phase() == Guest.Phase.OFFERING && isFull) {

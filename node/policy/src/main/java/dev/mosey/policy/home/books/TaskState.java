@@ -595,9 +595,7 @@ public record TaskState(
     return image;
   }
 
-  /**
-   * Returns the images from which the task can resume. A running attempt outgrows its start image.
-   */
+  /** Returns the images from which the task can resume. A checkpoint supersedes the start image. */
   Stream<Image> currentImages() {
     return Stream.of(isPlaced() ? resumeFrom() : image, checkpoint).filter(Objects::nonNull);
   }

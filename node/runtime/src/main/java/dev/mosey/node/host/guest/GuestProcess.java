@@ -699,7 +699,7 @@ public final class GuestProcess {
     }
     workload.setMigrationTarget(pause.target(), usage());
     workload.pause(pauseId);
-    // The grace period is the program's time. A live command is dumped by Mosey instead.
+    // A live command's dump takes time in proportion to its memory.
     long dumpMillis = start.spec().movesAsItIs() ? HostPolicySettings.preCopyMillis(rssBytes) : 0;
     timers.startSingleTimer(
         new PauseTimeout(pauseId),

@@ -96,7 +96,7 @@ public final class CriuCheckpointer extends Checkpointer {
   /** When the most recent full image was taken. */
   private volatile long baseTakenAtMillis;
 
-  /** What the most recent image contains. */
+  /** The kind of the most recent image. */
   private volatile Content content = Content.FULL;
 
   /** The bases of the running program's latest dump; none if a full image was requested. */

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 
 /**
  * Tracks the stored images on which a live command's next checkpoint can build, and writes the
- * files that lead {@code mosd-live} to them; see {@code node/keeper/live/memory.c}.
+ * files that list them for {@code mosd-live}; see {@code node/keeper/live/memory.c}.
  */
 final class ImageChain {
   /** Matches CRIU's memory dump files. */

@@ -3,6 +3,7 @@ package dev.mosey.node.host.code;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.eligibility.CpuFeatures;
 import dev.mosey.policy.eligibility.InstructionUse;
@@ -14,6 +15,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
@@ -60,7 +62,31 @@ class CpuPairsTest {
     return supervisor.inputReader().readLine();
   }
 
+  /** Returns the state and the counts of context switches of each process. */
+  private List<String> activity() {
+    return supervisor.descendants().map(CpuPairsTest::activityOf).toList();
+  }
+
+  private static String activityOf(ProcessHandle process) {
+    try {
+      return Files.readAllLines(Path.of("/proc/" + process.pid(), "status")).stream()
+          .filter(line -> line.matches("(Pid|State|\\w+_ctxt_switches):.*"))
+          .toList()
+          .toString();
+    } catch (IOException e) {
+      return "exited";
+    }
+  }
+
+  private boolean isIdle() {
+    List<String> before = activity();
+    return before.stream().allMatch(process -> process.matches(".*State:\t[SZ].*"))
+        && before.equals(activity());
+  }
+
+  /** A survey is exact only while no process starts or exits, so the daemon stops the job. */
   private CodeSurvey survey() {
+    Await.until(Duration.ofMinutes(1), "an idle job", this::isIdle, () -> activity().toString());
     return new CodeSurvey(SCANNER, null, Path.of("/proc/" + supervisor.pid()), "sh");
   }
 
@@ -106,11 +132,11 @@ class CpuPairsTest {
       quoteCharacter = '`',
       textBlock =
           """
-          bash    # bash -c 'cat | grep a | sed s/a/b/ | sort | wc -l | (sleep 1; echo ready; cat)'
+          bash    # bash -c 'cat | grep a | sed s/a/b/ | sort | wc -l | (echo ready; cat)'
           awk     # awk 'BEGIN { system("echo ready") } { sum += $1 }'
           perl    # perl -MPOSIX -e '$| = 1; print "ready\\n"; <STDIN>'
           python3 # python3 -uc 'import csv, json, math, random, re; print("ready"); input()'
-          gcc     # gcc -pipe -x c -c -o a.o - | (sleep 1; echo ready; cat)
+          gcc     # gcc -pipe -x c -c -o a.o - | (echo ready; cat)
           """)
   void commonProgramMigratesBetweenAllCpus(String program, String script) throws IOException {
     Prerequisites.assumeInstalled(program);

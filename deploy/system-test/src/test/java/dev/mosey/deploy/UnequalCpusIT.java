@@ -162,20 +162,24 @@ class UnequalCpusIT {
   }
 
   @Test
-  void frozenJobResumesOnOtherCpu() {
+  void jobFrozenInNewProgramResumesOnOtherCpu() {
     String output =
         run(
             """
             rm -f started stop
             mosctl block beta >&2
-            job=$(mosq submit -- sh -c "echo started; $loop")
-            timeout 60 sh -c 'until [ -e started ]; do sleep 0.05; done'
-            mosctl noblock beta >&2
-            sleep 3
+            cp /bin/sh new-sh
+            # The program starts between two samples of the job's code.
+            script="echo started; sleep 10; PATH=.:\\$PATH; new-sh -c '$loop'"
+            job=$(mosq submit --grace 1m -- sh -c "$script")
+            timeout 90 sh -c 'until [ -e started ]; do sleep 0.05; done'
             migrate $job freeze >&2
+            mosctl noblock beta >&2
             mosctl block alpha >&2
             trap 'mosctl noblock alpha >&2' EXIT
             migrate $job continue >&2
+            timeout 90 sh -c "until mosq show $job | grep -q '^host.*beta'; do sleep 1; done" ||
+              { mosq why $job >&2; false; }
             finish
             mosq show $job
             """);

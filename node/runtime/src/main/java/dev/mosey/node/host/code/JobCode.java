@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,13 +25,13 @@ public final class JobCode {
   /** The root of the dumped processes. The supervisor's other children are CRIU and cp. */
   private static final String GUARD_NAME = "guard";
 
-  /** A migration is retried this often for code that appears while earlier code is scanned. */
+  /** A pause is retried this often for code that appears while earlier code is scanned. */
   private static final int RETRIES_MAX = 4;
 
   /**
-   * The reason why a migration must not dump the job.
+   * The reason why a pause must not dump the job.
    *
-   * @param mayRetry true if the answer can change after {@link #prepareMigration}
+   * @param mayRetry true if the answer can change after {@link #prepareSave}
    */
   public record Refusal(String reason, boolean mayRetry) {}
 
@@ -49,11 +50,14 @@ public final class JobCode {
   private @Nullable NodeName target;
   private int retries;
 
-  /** False while a scan must precede the dump for a migration. */
+  /** When a pause without a target stops waiting for scans. */
+  private long scanDeadlineNanos = System.nanoTime();
+
+  /** False while a scan must precede the dump for a pause. */
   private boolean isPrepared = true;
 
-  /** The code for which that dump was refused, and which may have exited since; or null. */
-  private @Nullable CodeSurvey refusedCode;
+  /** The code that the latest check has seen, and which may have exited since; or null. */
+  private @Nullable CodeSurvey checkedCode;
 
   /** Numbers the checks, so that a late one cannot replace the result of its successor. */
   private int checks;
@@ -153,49 +157,81 @@ public final class JobCode {
     guests.publish(id, currentUse.plus(lastingUse));
   }
 
-  /** Sets the target of the next pause, or null if the image is only stored. */
-  public synchronized void setTarget(@Nullable NodeName node) {
+  /**
+   * Sets the target of the next pause, or null if the image is only stored.
+   *
+   * @param scanTimeout how long an image without a target waits for scans. It then needs every set
+   *     for the unscanned code
+   */
+  public synchronized void setTarget(@Nullable NodeName node, Duration scanTimeout) {
     target = node;
+    scanDeadlineNanos = System.nanoTime() + scanTimeout.toNanos();
     retries = 0;
-    refusedCode = null;
     isPrepared = findObstacle(InstructionUse.ALL) == null || !needsScans();
   }
 
-  /** False while the next pause must wait for {@link #prepareMigration}. */
+  /** False while the next pause must wait for {@link #prepareSave}. */
   public synchronized boolean isPrepared() {
     return isPrepared;
   }
 
   /** Scans the code of the running job if the next pause needs that. Blocks. */
-  public void prepareMigration(long pid) {
+  public void prepareSave(long pid) {
     CodeSurvey refused;
+    long timeoutNanos;
     synchronized (this) {
       if (isPrepared) {
         return;
       }
-      refused = refusedCode;
+      refused = retries == 0 ? null : checkedCode;
+      timeoutNanos = target == null ? scanDeadlineNanos - System.nanoTime() : Long.MAX_VALUE;
     }
-    Runnable scan = refused == null ? () -> sample(pid) : refused::scan;
-    CompletableFuture.runAsync(scan, guests.threads).join();
+    awaitScan(refused == null ? () -> sample(pid) : refused::scan, timeoutNanos);
     synchronized (this) {
       isPrepared = true;
     }
+  }
+
+  /** Narrows {@link #imageUse} by scanning the dumped code while the job runs again. Blocks. */
+  public void scanDumpedCode(Duration timeout) {
+    CodeSurvey dumped;
+    synchronized (this) {
+      dumped = checkedCode;
+    }
+    if (dumped == null) {
+      return;
+    }
+    awaitScan(dumped::scan, timeout.toNanos());
+    InstructionUse safeUse = dumped.safeUse();
+    synchronized (this) {
+      if (dumped.equals(checkedCode)) {
+        imageUse = safeUse.plus(lastingUse);
+      }
+    }
+  }
+
+  /** After a timeout, the scan continues in the background and benefits the next dump. */
+  private void awaitScan(Runnable scan, long timeoutNanos) {
+    CompletableFuture.runAsync(scan, guests.threads)
+        .completeOnTimeout(null, timeoutNanos, TimeUnit.NANOSECONDS)
+        .join();
   }
 
   /** Records the request for a dump. Returns true if {@link #checkStopped} should precede it. */
   public synchronized boolean onDumpRequested() {
     imageUse = InstructionUse.ALL.plus(lastingUse);
     refusal = null;
+    checkedCode = null;
     return needsScans();
   }
 
   /**
    * Determines {@link #imageUse} while the job is stopped. Blocks.
    *
-   * @param isMigration true if the image is useless unless the target can restore it
+   * @param isSave true if the dump is for a pause, and false if the job continues afterwards
    * @return true if the dump may proceed
    */
-  public boolean checkStopped(long pid, boolean isMigration) {
+  public boolean checkStopped(long pid, boolean isSave) {
     int check;
     synchronized (this) {
       check = ++checks;
@@ -210,14 +246,15 @@ public final class JobCode {
       }
       record(knownUse);
       imageUse = safeUse.plus(lastingUse);
-      String obstacle = isMigration ? findObstacle(imageUse) : null;
+      checkedCode = survey;
+      boolean mayScan = isSave && hasUnscannedFiles && retries++ < RETRIES_MAX;
+      String obstacle = isSave ? findObstacle(imageUse) : null;
+      if (mayScan && target == null && System.nanoTime() - scanDeadlineNanos < 0) {
+        obstacle = "the job's code is still being scanned";
+      }
       if (obstacle != null) {
-        boolean mayRetry =
-            hasUnscannedFiles
-                && findObstacle(knownUse.plus(lastingUse)) == null
-                && retries++ < RETRIES_MAX;
+        boolean mayRetry = mayScan && findObstacle(knownUse.plus(lastingUse)) == null;
         refusal = new Refusal(obstacle, mayRetry);
-        refusedCode = survey;
         isPrepared = !mayRetry;
       }
       return obstacle == null;

@@ -214,8 +214,8 @@ public final class LiveWorkload extends CommandWorkload {
       case HelperStatus.AwaitingSegmentUsers(var question) ->
           services.blockingExecutor().execute(() -> reportSegmentUsers(workload, question));
       case HelperStatus.AwaitingApproval(var serial) -> {
-        boolean isMigration = pause.expectsSave();
-        services.blockingExecutor().execute(() -> checkCode(workload, serial, isMigration));
+        boolean isSave = pause.expectsSave();
+        services.blockingExecutor().execute(() -> checkCode(workload, serial, isSave));
       }
       case HelperStatus.DumpFailed failure -> onDumpFailed(failure.reason());
       case HelperStatus.Oversized(var bytes) -> onDumpFailed(criu.sizeRefusal(bytes));
@@ -230,8 +230,8 @@ public final class LiveWorkload extends CommandWorkload {
     }
   }
 
-  private void checkCode(KeeperWorkload workload, String serial, boolean isMigration) {
-    boolean isApproved = criu.code().checkStopped(pid(), isMigration);
+  private void checkCode(KeeperWorkload workload, String serial, boolean isSave) {
+    boolean isApproved = criu.code().checkStopped(pid(), isSave);
     synchronized (this) {
       CriuCheckpointer.sendCommand(workload, "dump " + serial + (isApproved ? " 1" : " 0"));
     }

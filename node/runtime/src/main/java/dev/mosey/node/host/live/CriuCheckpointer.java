@@ -31,12 +31,15 @@ import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.option.TimeFactor;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -63,6 +66,9 @@ public final class CriuCheckpointer extends Checkpointer {
 
   /** The file that marks an incremental image. */
   private static final String CHANGES_FILE = "changes";
+
+  /** Limits the code scans that can delay an eviction, as before a shutdown or sleep. */
+  private static final Duration URGENT_SCAN_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(1));
 
   /** The progress of the latest spawn, as {@code mosd-live} reports it. */
   private enum Phase {
@@ -286,7 +292,10 @@ public final class CriuCheckpointer extends Checkpointer {
     if (target != null) {
       savePurpose = Purpose.MIGRATION;
     }
-    code.setTarget(target);
+    Duration halfGrace = Duration.ofMillis(request.spec().graceMillis() / 2);
+    boolean isUrgent = savePurpose == Purpose.EVICTION;
+    code.setTarget(
+        target, isUrgent ? Collections.min(List.of(halfGrace, URGENT_SCAN_TIMEOUT)) : halfGrace);
     DirectoryOrigin origin = request.spec().origin();
     migratesLocks =
         target != null
@@ -378,7 +387,7 @@ public final class CriuCheckpointer extends Checkpointer {
   @Override
   public void prepareSave(long pid) {
     if (phase == Phase.RUNNING) {
-      code.prepareMigration(pid);
+      code.prepareSave(pid);
     }
     Blob base = chain.fullImage();
     if (base != null && base.bytes() >= CheckpointRules.BASE_BYTES_MIN) {
@@ -613,6 +622,7 @@ public final class CriuCheckpointer extends Checkpointer {
 
   @Override
   protected void beforeArchivingDetached() throws IOException {
+    code.scanDumpedCode(URGENT_SCAN_TIMEOUT);
     content = checkpoints.detachedContains(CHANGES_FILE) ? Content.CHAINED : Content.FULL;
     if (content == Content.FULL) {
       return;

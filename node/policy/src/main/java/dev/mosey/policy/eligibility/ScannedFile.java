@@ -12,10 +12,10 @@ import java.util.Set;
 public record ScannedFile(String soname, long features, Set<Symbol> symbols) {
   /** The dynamic symbols that decide whether a library's optional code can run. */
   public enum Symbol {
-    DLOPEN("dlopen", "dlmopen"),
+    DLOPEN("dlopen\0", "dlmopen\0"),
     FORTRAN_MATMUL("_gfortran_matmul_"),
     LLVM("LLVM"),
-    PROTECTION_KEYS("pkey_get", "pkey_set"),
+    PROTECTION_KEYS("pkey_get\0", "pkey_set\0"),
     /**
      * From this version on, all of glibc's string functions obey {@link ProcessCode#MASK}. The
      * loader, which a starting process has alone, names only the next version.
@@ -29,7 +29,10 @@ public record ScannedFile(String soname, long features, Set<Symbol> symbols) {
       this.prefixes = Set.of(prefixes);
     }
 
-    /** True if an ELF string table contains one of the symbols. */
+    /**
+     * True if an ELF string table may contain one of the symbols. A null byte ends each name, but
+     * need not precede it, because the linker can store a name as the end of a longer one.
+     */
     public boolean isIn(String stringTable) {
       return prefixes.stream().anyMatch(stringTable::contains);
     }

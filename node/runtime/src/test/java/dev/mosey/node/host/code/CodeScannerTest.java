@@ -76,6 +76,18 @@ class CodeScannerTest {
     assertThat(result.soname()).isEqualTo("libtest.so.1");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "call pkey_set@PLT, [PROTECTION_KEYS]",
+    "call own_pkey_set@PLT; call pkey_set@PLT, [PROTECTION_KEYS]",
+    "call PKCS8_pkey_set0@PLT; call PKCS8_pkey_get0@PLT, []",
+    "call dlopen@PLT, [DLOPEN]",
+    "call dlopen_error@PLT, []"
+  })
+  void findsSymbolsButNotNamesThatContinue(String code, String symbols) throws IOException {
+    assertThat(scan(assemble(code)).orElseThrow().symbols()).hasToString(symbols);
+  }
+
   @Test
   void ignoresBytesInOperandsAndData() throws IOException {
     Path file = assemble("mov $0xd1cc380f, %eax\n.section .rodata\nsha256msg1 %xmm1, %xmm2");

@@ -41,7 +41,7 @@ join_cluster() {
     systemctl enable --now mosd"
   await ann 'features deb13 | grep "any program moves here"'
   ann 'tune --recommended; mosctl status'
-  expect 'cpus on deb12: [^:]*sse4a' ann 'mosctl doctor'
+  expect 'fuse +ok.*cpus on deb12: [^:]*sse4a' ann 'mosctl doctor'
 }
 
 mount_files() {

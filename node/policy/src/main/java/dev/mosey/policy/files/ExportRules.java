@@ -33,6 +33,11 @@ public final class ExportRules {
       this(protocol, platform, obstacle, /* acceptsAnyGlibc= */ false);
     }
 
+    /** Returns the report for jobs that bring their home's glibc with them. */
+    public MountCapability withAnyGlibc() {
+      return new MountCapability(protocol, platform, obstacle, /* acceptsAnyGlibc= */ true);
+    }
+
     /** Returns what a host needs in order to mount this node's files. */
     public Exports.Platform neededPlatform() {
       return acceptsAnyGlibc

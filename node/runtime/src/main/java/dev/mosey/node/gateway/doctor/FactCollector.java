@@ -9,6 +9,8 @@ import dev.mosey.node.user.Users;
 import dev.mosey.policy.doctor.NodeFacts;
 import dev.mosey.policy.doctor.NodeFacts.PathState;
 import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.tune.Tune;
+import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -111,13 +113,19 @@ public final class FactCollector {
         pathStates,
         machine.noexecMount(guestsDirectory),
         !hasDiskSpace.get(),
-        mountCapability.get(),
+        mountsForNewJobs(),
         probeGpus(accounts),
         new NodeFacts.Sleep(
             queries.queryScheduler(SchedulerView::inhibitorStatus).join(),
             machine.lacksNetworkHook()),
         unsavedTasks,
         new SystemSettings(Path.of("/")).examine(System.getProperty("user.name"), isMultiUser()));
+  }
+
+  private ExportRules.MountCapability mountsForNewJobs() {
+    String system = queries.queryLoads(view -> new Tunes(view.tuneSet()).text(Tune.SYSTEM)).join();
+    ExportRules.MountCapability mounts = mountCapability.get();
+    return system.equals("home") ? mounts.withAnyGlibc() : mounts;
   }
 
   private NodeFacts.Gpus probeGpus(List<Account> accounts) {

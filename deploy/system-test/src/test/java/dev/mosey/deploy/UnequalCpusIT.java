@@ -129,7 +129,9 @@ class UnequalCpusIT {
             migrate $job beta 2>&1 || :
             finish
             """);
-    assertThat(output).contains("beta's CPU lacks sse4a, which native may use");
+    assertThat(output)
+        .contains("beta's CPU lacks sse4a, which native may use")
+        .containsPattern("run 'mosq why alpha\\.\\d+ beta'");
   }
 
   @Test

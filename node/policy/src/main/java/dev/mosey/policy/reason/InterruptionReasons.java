@@ -56,7 +56,7 @@ public final class InterruptionReasons {
   public static Reason homeCutOff(NodeName home, NodeName host) {
     return new Reason(
         Cause.LEASE_EXPIRED,
-        "lease expired: " + home + " was cut off from " + host + " and all other machines");
+        "lease expired: " + home + " had no contact with " + host + " or any other machine");
   }
 
   /** The host was running normally when the lease expired. */

@@ -306,7 +306,7 @@ final class FreezeApi {
                           "resumed on %s after %.0f ms",
                           job.host(),
                           request.elapsedMillis())
-                      : "will resume as soon as a node has capacity",
+                      : "will resume as soon as a suitable node has capacity",
                   isRunning ? request.elapsedMillis() / 1000 : null,
                   null);
             });

@@ -346,7 +346,7 @@ public final class MigrateApi {
         .<Scheduler.Command, MoveOutcome>ask(
             queries.actors().scheduler(),
             replyTo -> new Scheduler.Move(id, target, "hand", replyTo))
-        .thenApply(this::toResponse)
+        .thenApply(outcome -> toResponse(outcome, target))
         .completeOnTimeout(
             ApiResponse.of(
                 new ApiException(
@@ -359,18 +359,19 @@ public final class MigrateApi {
             TimeUnit.SECONDS);
   }
 
-  private ApiResponse toResponse(MoveOutcome outcome) {
+  private ApiResponse toResponse(MoveOutcome outcome, NodeName requestedTarget) {
+    String node = requestedTarget == null ? "" : " " + requestedTarget;
+    String hint = "run 'mosq why " + outcome.id() + node + "' for details";
     if (TRANSIENT_REASONS.contains(outcome.stayReason())) {
       throw new ApiException(
           CONFLICT,
           NOT_SETTLED,
           outcome.id() + " stays on " + self + ": " + outcome.failure(),
-          "run 'mosq why " + outcome.id() + "' for details");
+          hint);
     }
     if (outcome.failure() != null) {
       throw ApiException.refused(
-          outcome.id() + " stays on " + self + ": " + outcome.failure(),
-          "run 'mosq why " + outcome.id() + "' for details");
+          outcome.id() + " stays on " + self + ": " + outcome.failure(), hint);
     }
     String targetName = outcome.target().node().value();
     String message =

@@ -53,6 +53,6 @@ final class CpuChecks {
         Finding.Severity.WARNING,
         direction.targets(),
         message,
-        "if a job must be able to move between all of its nodes, restrict it with --on or labels");
+        "usually none, because such jobs stay; --on or labels prevent a one-way migration");
   }
 }

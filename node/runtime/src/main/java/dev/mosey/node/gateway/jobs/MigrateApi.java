@@ -360,7 +360,8 @@ public final class MigrateApi {
   }
 
   private ApiResponse toResponse(MoveOutcome outcome, NodeName requestedTarget) {
-    String node = requestedTarget == null ? "" : " " + requestedTarget;
+    String node =
+        requestedTarget == null || requestedTarget.equals(self) ? "" : " " + requestedTarget;
     String hint = "run 'mosq why " + outcome.id() + node + "' for details";
     if (TRANSIENT_REASONS.contains(outcome.stayReason())) {
       throw new ApiException(

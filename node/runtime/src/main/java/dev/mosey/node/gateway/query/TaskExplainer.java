@@ -410,7 +410,7 @@ public final class TaskExplainer {
             : " with signal " + exit.signal())
         + (exit.shellStatus() == SIGILL_STATUS
             ? " (illegal instruction: if the program was built for another CPU, choose its nodes"
-                + " with --on)"
+                + " with --on; if it fails only after migrating, set MOSEY_STRICT_CPU=1)"
             : "");
   }
 

@@ -4,7 +4,7 @@
 
 declare -g here work
 # shellcheck disable=SC2034 # deploy/vm-lab runs these in order.
-SCENARIOS=(join_cluster mount_files balance_and_drain keep_job_built_for_one_cpu limit_memory share_by_nfs reboot_host)
+SCENARIOS=(join_cluster mount_files balance_and_drain keep_job_built_for_one_cpu keep_job_with_protection_key limit_memory share_by_nfs reboot_host)
 
 ann() { on ann@deb12 "$1"; }
 
@@ -89,6 +89,27 @@ END
   job=$(ann 'mosq submit --on deb13 -- ./native')
   await runs_on "$job" deb13
   expect "deb12's CPU lacks sse4a, which native may use" ann "migrate $job deb12"
+  ann ": >stop; mosq wait $job"
+}
+
+# No file imports the functions, so only the allocated key shows that the job uses them.
+keep_job_with_protection_key() {
+  local job
+  ann 'cat >keys.py; rm -f stop' <<'END'
+import ctypes, os, time
+libc = ctypes.CDLL(None)
+key = libc.pkey_alloc(0, 0)
+print(key, flush=True)
+while not os.path.exists("stop"):
+    time.sleep(1)
+libc.pkey_set(key, 0)
+END
+  job=$(ann 'mosq submit --on deb12 -- python3 keys.py')
+  await has_printed "$job" 1
+  expect "deb13's CPU lacks pku" ann "migrate $job deb13"
+  ann "migrate $job checkpoint"
+  await runs_on "$job" deb12
+  expect "deb13's CPU lacks pku" ann "migrate $job deb13"
   ann ": >stop; mosq wait $job"
 }
 

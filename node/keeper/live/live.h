@@ -257,6 +257,8 @@ const char *confinement_obstacle(pid_t guard);
 const char *registers_obstacle(void);
 /* Whether an image taken now would need a CPU with the same registers. This lasts for microseconds. */
 bool registers_are_held_by_loader(const struct snapshot *snapshot);
+/* Whether the stopped job has allocated a memory protection key. */
+bool registers_have_protection_keys(void);
 void registers_write_notes(FILE *notes);
 bool registers_read_note(const char *words);
 const char *registers_adapt(void);

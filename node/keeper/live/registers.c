@@ -10,6 +10,7 @@
 #include "remote.h"
 
 #include <cpuid.h>
+#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,8 @@
 enum {
   ARCH_GET_PERMITTED_COMPONENTS = 0x1022, /* ARCH_GET_XCOMP_PERM */
   AMX_TILES = 1 << 18,
+  PROTECTION_KEYS = 16,
+  PKEY_MPROTECT = 329, /* missing in headers before Linux 4.9 */
   SIGNAL_STACK_BYTES = 8192 /* the traditional SIGSTKSZ, which suffices on every CPU without AMX */
 };
 
@@ -64,6 +67,22 @@ const char *registers_obstacle(void) {
   unsigned supported = 0, unused[3];
   __get_cpuid_count(XSAVE_LEAF, 0, &supported, &unused[0], &unused[1], &unused[2]);
   return (supported & AMX_TILES) && each_process(may_use_amx) ? "the job has enabled the CPU's AMX matrix registers, which CRIU cannot save" : NULL;
+}
+
+/* For an address that cannot be mapped, pkey_mprotect fails with ENOMEM if the key is allocated, and with EINVAL if not. */
+static int has_protection_key(pid_t pid) {
+  struct remote remote;
+  bool has_key = false;
+  if (!remote_begin(&remote, pid)) return 0;
+  for (long key = 1; key < PROTECTION_KEYS && !has_key; key++) has_key = REMOTE_CALL(&remote, PKEY_MPROTECT, -2L * PAGE, PAGE, 0, key) == -ENOMEM;
+  remote_end(&remote);
+  return has_key;
+}
+
+bool registers_have_protection_keys(void) {
+  unsigned features = 0, unused[3];
+  __get_cpuid_count(7, 0, &unused[0], &unused[1], &features, &unused[2]);
+  return (features & bit_OSPKE) && each_process(has_protection_key);
 }
 
 void registers_write_notes(FILE *notes) {

@@ -11,7 +11,8 @@
  *   try        Stop the job for the next incremental image even if a full one would exceed the limit.
  *   carry      Include the system's libraries and programs in the next image, for a node that has other builds.
  *   ask        Before the next dump, send "stopped SERIAL" while the job is stopped. The daemon checks the job's code,
- *              and answers "dump SERIAL 1" to proceed or "dump SERIAL 0" to refuse.
+ *              and answers "dump SERIAL 1" to proceed or "dump SERIAL 0" to refuse. The message ends with "keys" if the
+ *              job has allocated a memory protection key.
  *   hold       Let the next save keep the job stopped instead of killing it, and reply "held". A job whose ports or
  *              named pipes the restored copy needs is still killed.
  *   resume     Continue a job that is held or staged.
@@ -194,7 +195,7 @@ static const char *await_approval(void) {
   static unsigned serial;
   char answer[COMMAND_LINE_BYTES];
   unsigned answered = 0, is_approved = 0;
-  reply("stopped %u", ++serial);
+  reply("stopped %u%s", ++serial, registers_have_protection_keys() ? " keys" : "");
   while (answered != serial) {
     if (!next_command(answer, APPROVAL_TIMEOUT_MS)) return "timed out listing the job's code";
     sscanf(answer, "dump %u %u", &answered, &is_approved);

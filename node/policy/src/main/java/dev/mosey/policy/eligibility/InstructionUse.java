@@ -29,6 +29,13 @@ public record InstructionUse(List<Source> sources) {
     static final Source GENERATED =
         new Source("the job's generated code", ~CpuFeatures.RARE, /* isLasting= */ false);
 
+    /** Stays needed, because the kernel no longer lists a restored job's keys as allocated. */
+    public static final Source PROTECTION_KEYS =
+        new Source(
+            "a job with memory protection keys",
+            ProcessCode.PROTECTION_KEYS,
+            /* isLasting= */ true);
+
     /** Returns the source for lasting sets that another daemon has found. */
     public static Source earlierProgram(long features) {
       return new Source("one of the job's own programs", features, /* isLasting= */ true);

@@ -24,7 +24,7 @@ public record ProcessCode(
       Set.of("libc.so.6", "libm.so.6", "libmvec.so.1", "libpthread.so.0", "ld-linux-x86-64.so.2");
 
   private static final long MASKED = CpuFeatures.AVX512 | CpuFeatures.of("rtm");
-  private static final long PROTECTION_KEYS = CpuFeatures.of("pku ospke");
+  static final long PROTECTION_KEYS = CpuFeatures.of("pku ospke");
 
   /** LLVM, as in Julia and Numba, detects the CPU before it generates code, and emits SSE4a. */
   private static final long LLVM_OUTPUT = ~CpuFeatures.RARE | CpuFeatures.of("sse4a");

@@ -103,6 +103,11 @@ public final class JobCode {
     lastingUse = lastingUse.plus(InstructionUse.Source.earlierProgram(sets));
   }
 
+  /** Records an allocated key. A scan misses a job that finds glibc's functions with dlsym. */
+  public synchronized void onProtectionKeysFound() {
+    lastingUse = lastingUse.plus(InstructionUse.Source.PROTECTION_KEYS);
+  }
+
   /**
    * Starts a sample if one is due.
    *

@@ -29,7 +29,7 @@ sealed interface HelperStatus {
   record AwaitingSegmentUsers(String question) implements HelperStatus {}
 
   /** The program is paused, and the helper asks whether its code permits the dump. */
-  record AwaitingApproval(String serial) implements HelperStatus {}
+  record AwaitingApproval(String serial, boolean hasProtectionKeys) implements HelperStatus {}
 
   /** The reply to the command {@code echo}. */
   record Echo(long number) implements HelperStatus {}
@@ -58,7 +58,7 @@ sealed interface HelperStatus {
       case "kept" -> new Checkpointed();
       case "input" -> new AwaitingInput();
       case "segments" -> new AwaitingSegmentUsers(argument);
-      case "stopped" -> new AwaitingApproval(argument);
+      case "stopped" -> new AwaitingApproval(argument.split(" ", 2)[0], argument.endsWith(" keys"));
       case "unable" -> new DumpFailed(argument);
       case "refused" -> fromErrno(argument);
       case "directory" ->

@@ -213,7 +213,10 @@ public final class LiveWorkload extends CommandWorkload {
       }
       case HelperStatus.AwaitingSegmentUsers(var question) ->
           services.blockingExecutor().execute(() -> reportSegmentUsers(workload, question));
-      case HelperStatus.AwaitingApproval(var serial) -> {
+      case HelperStatus.AwaitingApproval(var serial, var hasProtectionKeys) -> {
+        if (hasProtectionKeys) {
+          criu.code().onProtectionKeysFound();
+        }
         boolean isSave = pause.expectsSave();
         services.blockingExecutor().execute(() -> checkCode(workload, serial, isSave));
       }

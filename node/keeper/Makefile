@@ -1,4 +1,4 @@
-# Builds mosd-keeper, mosd-session, mosd-view, mosd-step, mosd-pmix, mosd-live and mosd-guard: `make OUT=DIR` (default: target).
+# Builds mosd-keeper, mosd-session, mosd-view, mosd-step, mosd-pmix, mosd-live, mosd-guard and mosd-receiver.so: `make OUT=DIR` (default: target).
 # Links statically if a static C library is installed, and dynamically otherwise.
 CC ?= cc
 CFLAGS ?= -O2
@@ -6,9 +6,9 @@ OUT ?= target
 WARNINGS = -std=gnu11 -Wall -Wextra -Werror
 STATIC := $(shell echo 'int main(void) { return 0; }' | $(CC) -static -x c - -o /dev/null 2>/dev/null && echo -static)
 SOURCES = $(wildcard src/*.c)
-LIVE = $(filter-out live/guard.c,$(wildcard live/*.c)) view/ssh_config.c view/temporary.c
+LIVE = $(filter-out live/guard.c live/receiver.c,$(wildcard live/*.c)) view/ssh_config.c view/temporary.c
 # Live migration manipulates CPU registers and supports only x86-64.
-PROGRAMS = mosd-keeper mosd-session mosd-view mosd-step mosd-pmix $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard)
+PROGRAMS = mosd-keeper mosd-session mosd-view mosd-step mosd-pmix $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard mosd-receiver.so)
 
 # Keeps the dynamically linked programs loadable on glibc 2.17, where libdl and libpthread must precede libc.
 HAS_GLIBC := $(shell getconf GNU_LIBC_VERSION 2>/dev/null)
@@ -51,6 +51,11 @@ $(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h Makefile
 $(OUT)/mosd-guard: live/guard.c Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) -static -nostdlib -nostartfiles -ffreestanding -fno-stack-protector -fno-asynchronous-unwind-tables -Wl,--build-id -s -o $@ live/guard.c
+
+# Never sanitized, because CRIU loads it.
+$(OUT)/mosd-receiver.so: live/receiver.c live/transfer.h Makefile
+	@mkdir -p $(OUT)
+	$(CC) $(CFLAGS) $(WARNINGS) -shared -fPIC -Wl,-z,relro,-z,now -o $@ live/receiver.c
 
 # The same programs for the tests, with AddressSanitizer and UndefinedBehaviorSanitizer. Any finding aborts the program.
 sanitized:

@@ -1,16 +1,18 @@
 /*
- * Edits CRIU's images of files and credentials before a restore. CRIU's --inherit-fd is no substitute: it gives all
- * descriptors of a path one shared position.
+ * Edits CRIU's images of files, credentials and mappings before a restore. CRIU's --inherit-fd is no substitute: it
+ * gives all descriptors of a path one shared position.
  *
  * Each image has two magic numbers, followed by protobuf messages that are each preceded by their size.
  */
 #define _GNU_SOURCE
+#include "direct.h"
 #include "live.h"
 
 #include <dirent.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 enum { MAGIC_BYTES = 8, MESSAGE_BYTES_MAX = 64 << 20 };
@@ -50,6 +52,17 @@ uint64_t read_varint(const uint8_t **cursor, const uint8_t *end) {
 static void write_varint(FILE *out, uint64_t value) {
   for (; value > 127; value >>= 7) fputc((int)(value & 127) | 128, out);
   fputc((int)value, out);
+}
+
+size_t encode_varint_fields(const uint64_t *values, size_t count, uint8_t *message) {
+  size_t size = 0;
+  for (size_t i = 0; i < count; i++) {
+    uint64_t value = values[i];
+    message[size++] = (uint8_t)((i + 1) << 3 | VARINT);
+    for (; value > 127; value >>= 7) message[size++] = (uint8_t)(value | 128);
+    message[size++] = (uint8_t)value;
+  }
+  return size;
 }
 
 static void write_bytes_field(FILE *out, uint64_t number, const void *content, size_t size) {
@@ -196,4 +209,80 @@ bool criu_inherit_credentials(const char *images, bool keeps_groups) {
   }
   free(entries);
   return is_done;
+}
+
+/* ---- carriers ---- */
+
+/* From images/mm.proto, images/vma.proto and criu/include/image.h. */
+enum { MEMORY_MAPPING = 14, MAPPING_START = 1, MAPPING_END = 2, MAPPING_FLAGS = 6, MAPPING_STATUS = 7 };
+enum { REGULAR = 1, FILE_PRIVATE = 1 << 6, ANONYMOUS_PRIVATE = 1 << 9, AIO_RING = 1 << 13 };
+
+#define USER_ADDRESS_END (1ULL << 47)
+#define CARRIER_DISTANCE (1ULL << 40)
+
+static struct carrier *added_carriers;
+static size_t added_count;
+
+static uint64_t number_in(const struct field *message, uint64_t number) {
+  struct field field;
+  if (!find_field(message->content, message->end, number, &field)) return 0;
+  read_varint(&field.start, field.end);
+  return read_varint(&field.start, field.end);
+}
+
+static void write_mapping(FILE *out, uint64_t from, uint64_t to, uint64_t offset) {
+  const uint64_t values[] = {from, to, offset, 0, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, REGULAR | ANONYMOUS_PRIVATE, 0};
+  uint8_t message[LENGTH(values) * VARINT_FIELD_BYTES_MAX];
+  write_bytes_field(out, MEMORY_MAPPING, message, encode_varint_fields(values, LENGTH(values), message));
+}
+
+struct gap {
+  const uint8_t *position; /* in the image */
+  uint64_t from, to;
+  uint64_t private_bytes; /* of the mappings below, which CRIU first creates side by side */
+};
+
+static struct gap find_largest_gap(const uint8_t *entry, const uint8_t *end) {
+  struct gap gap = {0}, largest = {.position = end};
+  for (struct field field = {.end = entry}; next_field(&field, end);) {
+    if (field.number != MEMORY_MAPPING) continue;
+    gap.position = field.start;
+    gap.to = number_in(&field, MAPPING_START);
+    if (gap.to < USER_ADDRESS_END && gap.to - gap.from > largest.to - largest.from) largest = gap;
+    gap.from = number_in(&field, MAPPING_END);
+    uint64_t status = number_in(&field, MAPPING_STATUS);
+    bool is_private = (status & AIO_RING) || ((status & REGULAR) && (status & (FILE_PRIVATE | ANONYMOUS_PRIVATE)));
+    if (is_private && !(number_in(&field, MAPPING_FLAGS) & MAP_HUGETLB)) gap.private_bytes += gap.from - gap.to;
+  }
+  return largest;
+}
+
+/* Each process gets other addresses, because CRIU would pass a mapping with the same ones from parent to child. */
+static void write_memory_with_carriers(FILE *out, const uint8_t *entry, uint32_t size) {
+  static uint64_t processes;
+  char *mappings = NULL;
+  size_t mappings_size = 0;
+  FILE *buffer = open_memstream(&mappings, &mappings_size);
+  if (!buffer) abort();
+  struct gap gap = find_largest_gap(entry, entry + size);
+  uint64_t address = (gap.from / CARRIER_DISTANCE + 1) * CARRIER_DISTANCE + ++processes * HUGE_PAGE, padding = -gap.private_bytes % HUGE_PAGE;
+  if (padding) write_mapping(buffer, address - padding, address, 0);
+  for (struct carrier *carrier = added_carriers; carrier < added_carriers + added_count && address + (carrier->to - carrier->from) < gap.to; carrier++) {
+    carrier->address = address;
+    address += carrier->to - carrier->from;
+    write_mapping(buffer, carrier->address, address, CARRIER_TAG(carrier->window, carrier->offset));
+  }
+  fclose(buffer);
+  uint32_t new_size = size + (uint32_t)mappings_size;
+  fwrite(&new_size, sizeof new_size, 1, out);
+  fwrite(entry, 1, (size_t)(gap.position - entry), out);
+  fwrite(mappings, 1, mappings_size, out);
+  fwrite(gap.position, 1, (size_t)(entry + size - gap.position), out);
+  free(mappings);
+}
+
+bool criu_add_carriers(const char *images, struct carrier *carriers, size_t count) {
+  added_carriers = carriers;
+  added_count = count;
+  return rewrite(images, format("mm-%d.img", carriers->pid), write_memory_with_carriers) && carriers[count - 1].address;
 }

@@ -9,6 +9,7 @@
  *   libraries/  the system files that the job uses, for a node that has other builds (libraries.c)
  *   NAME.manifest                   metadata that the copies in the directory NAME lack (tree.c)
  *   pages, older, changes, changed  memory that is restored without CRIU (memory.c)
+ *   placement   marks a partial image, whose large mappings are in the target's memory instead (direct.h)
  */
 #define _GNU_SOURCE
 #include "live.h"
@@ -26,7 +27,6 @@
 #include <unistd.h>
 
 enum {
-  ARGUMENTS_MAX = 32,
   VERSION = 5, /* chained images */
   PLAIN_VERSION = 4,
   SANDBOX_VERSION = 3, /* earlier releases can restore a sandbox */
@@ -155,7 +155,7 @@ bool restore_unread_input(const char *images, int stream) {
 static const char *dump(const struct options *options, pid_t root, const char *directory, const struct snapshot *snapshot) {
   char number[16];
   snprintf(number, sizeof number, "%d", root);
-  const char *argv[ARGUMENTS_MAX] = {options->criu, "dump", "-t", number, "-D", directory, "-o", "dump.log", "-v2", "--leave-stopped",
+  const char *argv[CRIU_ARGUMENTS_MAX] = {options->criu, "dump", "-t", number, "-D", directory, "-o", "dump.log", "-v2", "--leave-stopped",
                                      "--file-locks", "--link-remap", "--ghost-limit", "64M"};
   add_privilege_options(options, argv + 14);
   remap_links_remove();
@@ -209,10 +209,11 @@ const char *image_write(const struct options *options, pid_t root, struct image 
   char staging[PATH_MAX];
   snprintf(staging, sizeof staging, "%s/.image", options->images);
   int skipped = 0;
-  const char *reason = dump_with_all_signals(options, root, staging, snapshot, request.base_image != NULL, &skipped);
+  const char *reason = dump_with_all_signals(options, root, staging, snapshot, request.base_image || request.is_partial, &skipped);
   /* Timers ran until CRIU read their remaining time. With an earlier clock reading, they would expire early. */
   clocks_save(image);
   image->last_pid = pids_last();
+  if (!reason && request.is_partial) reason = precopy_finish(staging, snapshot, skipped, request.changes_bytes_max);
   if (request.base_image && (reason || !memory_write(staging, &request, skipped))) {
     request.base_image = NULL;
     if (request.may_be_full) return image_write(options, root, image, snapshot, request, input);
@@ -333,7 +334,7 @@ static const char *restore_files(const struct options *options, struct image *im
   segments_record();
   if (!reason) reason = tree_rebuild(TMP_DIR, join_path(source, "tmp.manifest"));
   if (!reason && options->private_dir) reason = tree_rebuild(layout.private_dir, join_path(source, "job.manifest"));
-  if (!reason && !memory_prepare(source)) reason = "the checkpoint is damaged";
+  if (!reason && !(memory_prepare(source) && placement_prepare(source))) reason = "the checkpoint is damaged";
   if (!reason) reason = locales_check();
   if (!reason) reason = libraries_restore(source);
   if (!reason) reason = scratch_check();
@@ -346,12 +347,13 @@ static const char *restore_files(const struct options *options, struct image *im
 }
 
 const char *image_restore(const struct options *options, struct image *image, const int streams[3], pid_t *root) {
+  if (placement_exists(options->source) && !options->memory_socket) return "the checkpoint lacks the job's memory";
   const char *reason = locks_check_host(options);
   if (!reason) reason = pids_check_limit(image->highest_pid);
   if (!reason) reason = restore_files(options, image);
   if (!reason && !criu_inherit_credentials(options->source, options->is_root)) reason = "cannot prepare the checkpoint for this node";
   if (reason) return reason;
-  const char *argv[ARGUMENTS_MAX] = {options->criu, "restore", "-D", options->source, "-o", "restore.log", "-v2", "-d", "-S", "--file-locks"};
+  const char *argv[CRIU_ARGUMENTS_MAX] = {options->criu, "restore", "-D", options->source, "-o", "restore.log", "-v2", "-d", "-S", "--file-locks"};
   size_t count = 10;
   char inherited[3][96];
   count += add_privilege_options(options, argv + count);
@@ -361,11 +363,12 @@ const char *image_restore(const struct options *options, struct image *image, co
     argv[count++] = "--inherit-fd";
     argv[count++] = inherited[i];
   }
-  if (run_restore(argv, options) != 0) return explain_criu_error(join_path(options->source, "restore.log"), "CRIU failed to restore the job");
+  bool is_restored = options->memory_socket ? arrival_restore(argv) : run_restore(argv, options) == 0;
+  if (!is_restored) return explain_criu_error(join_path(options->source, "restore.log"), "CRIU failed to restore the job");
   *root = only_child();
   /* CRIU only queues a SIGSTOP. Tracing a process before it has stopped would swallow that signal. */
   if (!await_stop()) return "timed out waiting for the restored processes to pause";
-  if (!memory_fill()) return "cannot restore the job's memory";
+  if (!memory_fill() || !placement_execute()) return "cannot restore the job's memory";
   if (*root <= 0) return "CRIU failed to restore the job";
   reason = registers_adapt();
   return reason ? reason : attributes_restore();

@@ -6,6 +6,7 @@
 #include "util.h"
 
 #include <limits.h>
+#include <poll.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -32,6 +33,7 @@ struct options {
   const char *export;      /* a directory on the mount of the home's files; NULL: there is no mount */
   char *input_file;        /* the path of stdin if that is a regular file, otherwise NULL */
   bool is_staged;          /* the job still exists on another node, and may continue there */
+  const char *memory_socket; /* delivers the memory of a direct migration, or NULL */
   bool is_root;            /* root on the host needs no user namespace */
   uid_t host_user;         /* the user ID outside that namespace, which a restored job may not have */
   LIST(const char *) portable_directories; /* files below these do not tie the job to this machine */
@@ -82,6 +84,13 @@ void take_signals(void (*deliver)(int number));
 
 /* programs.c: runs CRIU and cp with the supervisor's capabilities */
 
+enum {
+  CRIU_ARGUMENTS_MAX = 32,
+  RESTORE_TIMEOUT_S = 120, /* dumps have no timeout: killing one also killed the job in one of six trials */
+};
+
+/* Replaces this process. The variables are added to a minimal environment, and can be NULL. */
+_Noreturn void execute_program(const char *const *argv, const struct options *options, const char *variable, const char *other_variable);
 int run_program(const char *const *argv, const struct options *options);
 int run_restore(const char *const *argv, const struct options *options);
 /* Copies the entries of a directory that pass the filter, which may be NULL. Sparse files stay sparse. */
@@ -224,6 +233,8 @@ const char *system_v_orphan_obstacle(int64_t job_started_ns);
 /* checkpoint.c: on success the job is stopped and the snapshot describes it. The caller resumes the job either way. */
 
 const char *prepare_checkpoint(const struct options *options, pid_t guard, bool includes_locks, struct image *image, struct snapshot *snapshot);
+/* Only stops the job, without a snapshot. */
+const char *stop_briefly(struct stopped *stopped);
 
 /* mount.c: both run while the job is stopped */
 
@@ -344,6 +355,9 @@ bool criu_apply_edits(const char *images);
  */
 bool criu_inherit_credentials(const char *images, bool keeps_groups);
 uint64_t read_varint(const uint8_t **cursor, const uint8_t *end);
+enum { VARINT_FIELD_BYTES_MAX = 11 };
+/* Encodes a message whose fields, numbered from 1, have these values. Returns its size. */
+size_t encode_varint_fields(const uint64_t *values, size_t count, uint8_t *message);
 
 /* tree.c */
 
@@ -376,6 +390,43 @@ int64_t base_image_offset(const char *name);
 /* The full base image's descriptor, valid between memory_prepare and memory_fill. */
 int base_image_descriptor(void);
 
+/* precopy.c, partial_image.c: the source of a direct migration (direct.h) */
+
+const char *precopy_obstacle(void);
+/* The arguments are a serial number and the path of the daemon's socket. */
+void precopy_start(const struct options *options, const char *arguments);
+bool precopy_is_active(void);
+/* Returns the event after which to call precopy_step. */
+struct pollfd precopy_event(void);
+void precopy_step(void);
+/* After a dump without pages: sends the last changes, and writes the pages of the partial image. */
+const char *precopy_finish(const char *images, const struct snapshot *snapshot, int skipped, int64_t bytes_max);
+/* Ends any copy, and reports the reason unless that is NULL. */
+void precopy_cancel(const char *reason);
+/* Adds the missing pages to the partial image of a job that is still held. */
+const char *partial_image_complete(const char *images, int64_t bytes_max);
+
+/* arrival.c, placement.c: its target */
+
+#define PLACEMENT_FILE "placement"
+
+/* Runs before the namespaces exist, and reads the IDs that the job has. */
+bool arrival_connect(const char *path, uid_t *user, gid_t *group);
+void arrival_disconnect(void);
+/* Starts CRIU, and returns once the memory and the image are there. */
+const char *arrival_receive(const struct options *options);
+/* Lets that CRIU restore the job. */
+bool arrival_restore(const char *const *argv);
+bool placement_exists(const char *images);
+/* These run before and after CRIU, and do nothing for a complete image. */
+bool placement_prepare(const char *images);
+bool placement_execute(void);
+
+/* write_rate.c */
+
+void write_rate_sample(const struct options *options);
+void write_rate_report(void);
+
 /* images.c: an image is a directory with CRIU's files and Mosey's own */
 
 struct image {
@@ -395,6 +446,7 @@ struct image_request {
   bool includes_locks;       /* the next host mounts the home's files too */
   const char *base_image;    /* the path of the base for an incremental image, or NULL */
   bool is_chained;           /* base_image is instead a file that lists the base and its own bases */
+  bool is_partial;           /* the target of a direct migration gets the regions instead */
   bool may_be_full;          /* there is space for a full image, in case an incremental one fails */
   int64_t changes_bytes_max; /* the space for the pages of an incremental image */
 };

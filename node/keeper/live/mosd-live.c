@@ -4,7 +4,7 @@
  *   warden -- mosd-live -- supervisor -- guard -- PROGRAM -- descendants
  *                          \___________ private namespaces ____________/
  *
- * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-x DIR]... [-n NODE] [-l LIST] [-s] [-h] IMAGES PROGRAM ARGUMENT...
+ * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-x DIR]... [-n NODE] [-l LIST] [-s] [-h] [-r SOCKET] IMAGES PROGRAM ARGUMENT...
  * mosd-live [-c CRIU] [-g GUARD] [-w MILLISECONDS] -p
  * mosd-live -l LIST -k|-d
  *
@@ -17,6 +17,7 @@
  *   -d  after the job has migrated or been abandoned: delete its files
  *   -s  the working directory is known to be shared between nodes
  *   -h  keep the restored job stopped until the command "resume", because it still exists on another node
+ *   -r  receive the job's memory from this socket, and expect its image only with the command "restore" (see direct.h)
  *   -p  test whether live migration works on this node, and print the result
  *   -w  the timeout for each step of that test
  *
@@ -68,18 +69,17 @@ static bool write_proc_file(pid_t pid, const char *name, const char *text) {
  * restored job keeps its IDs, even if its account has others on this machine. The exception is a job of root's, which
  * may need privileges that it would not have here.
  */
-static bool map_ids(pid_t pid, const struct options *options) {
+static bool map_ids(pid_t pid, uid_t job_user, gid_t job_group) {
   char user[32], group[32];
-  uid_t job_user = getuid();
-  gid_t job_group = getgid();
-  image_read_ids(options->source, &job_user, &job_group);
   snprintf(user, sizeof user, "%u %u 1", job_user ? job_user : getuid(), getuid());
   snprintf(group, sizeof group, "%u %u 1", job_group, getgid());
   return write_proc_file(pid, "setgroups", "deny") && write_proc_file(pid, "uid_map", user) && write_proc_file(pid, "gid_map", group);
 }
 
+static bool is_restore(const struct options *options) { return options->memory_socket || image_exists(options->source); }
+
 static _Noreturn void run_unmovable(const struct options *options, const sigset_t *mask, const char *reason) {
-  if (image_exists(options->source)) {
+  if (is_restore(options)) {
     reply("lost %s", reason);
     _exit(STATUS_FAILED);
   }
@@ -174,7 +174,7 @@ int main(int count, char **arguments) {
   bool is_probe = false;
   syscall(SYS_close_range, REPLY_FD + 1, ~0u, 0); /* leaked descriptors could not be checkpointed */
   layout_set(SANDBOX, NULL);
-  for (int option; (option = getopt(count, arguments, "+c:g:t:m:w:x:n:l:kdpsh")) > 0;) {
+  for (int option; (option = getopt(count, arguments, "+c:g:t:m:w:x:n:l:r:kdpsh")) > 0;) {
     if (option == 'c') options.criu = optarg;
     if (option == 'g') options.guard = optarg;
     if (option == 't') options.private_dir = optarg;
@@ -186,6 +186,7 @@ int main(int count, char **arguments) {
       leftovers_release(option == 'k');
       return 0;
     }
+    if (option == 'r') options.memory_socket = optarg;
     if (option == 'h') options.is_staged = true;
     if (option == 's') options.shares_directory = true;
     if (option == 'w') options.probe_timeout_ms = atoi(optarg);
@@ -215,8 +216,13 @@ int main(int count, char **arguments) {
   sigprocmask(SIG_SETMASK, &all, &old_mask);
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0 || pipe2(start_pipe, O_CLOEXEC) < 0)
     run_unmovable(&options, &old_mask, "cannot open more file descriptors");
-  if (options.node && !image_exists(options.source) && !create_task_directory())
+  if (options.node && !is_restore(&options) && !create_task_directory())
     run_unmovable(&options, &old_mask, errno_message("cannot create a directory in " TMP_DIR, errno));
+  uid_t job_user = getuid();
+  gid_t job_group = getgid();
+  image_read_ids(options.source, &job_user, &job_group);
+  if (options.memory_socket && !arrival_connect(options.memory_socket, &job_user, &job_group))
+    run_unmovable(&options, &old_mask, "the source did not send the job's memory");
   pids_read_host_limit();
   int namespaces = (layout.kind == PLAIN ? 0 : CLONE_NEWPID) | CLONE_NEWNS | (options.is_root ? 0 : CLONE_NEWUSER);
   pid_t supervisor = (pid_t)syscall(SYS_clone, namespaces | SIGCHLD, 0, 0, 0, 0);
@@ -230,13 +236,14 @@ int main(int count, char **arguments) {
   }
   if (supervisor < 0) run_unmovable(&options, &old_mask, errno_message("cannot create namespaces on this node", errno));
   close(start_pipe[0]);
-  if (!options.is_root && !map_ids(supervisor, &options)) {
+  if (!options.is_root && !map_ids(supervisor, job_user, job_group)) {
     const char *reason = errno_message("cannot set up a user namespace on this node", errno);
     close(start_pipe[1]);
     waitpid(supervisor, NULL, 0);
     run_unmovable(&options, &old_mask, reason);
   }
   close(sockets[1]);
+  arrival_disconnect();
   leftovers_unlock(); /* the supervisor has inherited the locks */
   if (write(start_pipe[1], "", 1) != 1) _exit(STATUS_FAILED);
   close(start_pipe[1]);

@@ -90,3 +90,10 @@ bool may_be_shared(const struct pagemaps *maps, const struct page_run *run, cons
     }
   return false;
 }
+
+bool write_page_run(FILE *pagemap, uint64_t address, uint32_t pages) {
+  const uint64_t values[] = {address, pages, /* in_parent= */ false, IS_PRESENT, pages};
+  uint8_t entry[LENGTH(values) * VARINT_FIELD_BYTES_MAX];
+  uint32_t size = (uint32_t)encode_varint_fields(values, LENGTH(values), entry);
+  return fwrite(&size, sizeof size, 1, pagemap) == 1 && fwrite(entry, size, 1, pagemap) == 1;
+}

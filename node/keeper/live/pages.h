@@ -32,6 +32,7 @@ struct pagemaps {
 /* Reads a pagemap from a byte range of a file, and appends it to maps. */
 bool read_pagemap(struct pagemaps *maps, const char *name, int file, off_t offset, off_t size);
 bool read_pagemaps(struct pagemaps *maps, const char *images);
+bool write_page_run(FILE *pagemap, uint64_t address, uint32_t pages);
 void free_maps(struct pagemaps *maps);
 /* Pages that another process has at the same address may be shared copy-on-write after a fork. */
 bool may_be_shared(const struct pagemaps *maps, const struct page_run *run, const struct pagemap *own);
@@ -61,6 +62,11 @@ uint32_t extents_owner(const struct pagemap *map);
 void extents_sort(struct extents *extents);
 /* Returns the longest part of sorted extents, or of a gap between them, that starts at the address. */
 struct extent extents_find(const struct extents *extents, uint32_t pid, uint64_t address, uint64_t pages_max);
+
+/* partial_image.c */
+
+/* After a dump without pages: writes all but the omitted ones, and lists those that exist. Returns the reason for a failure. */
+const char *partial_image_write(const char *images, int skipped, const struct extents *omitted, int64_t bytes_max, struct extents *dumped);
 
 /* archive.c: the daemon stores each image as one file */
 

@@ -15,7 +15,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -29,7 +32,7 @@ struct trial {
   int commands, replies, timeout_ms;
 };
 
-static struct trial start_trial(const struct options *options, const char *images) {
+static struct trial start_trial(const struct options *options, const char *images, const char *memory_socket) {
   int commands[2] = {-1, -1}, replies[2] = {-1, -1};
   struct trial trial = {-1, -1, -1, 0};
   if (pipe2(commands, O_CLOEXEC) == 0 && pipe2(replies, O_CLOEXEC) == 0)
@@ -41,7 +44,8 @@ static struct trial start_trial(const struct options *options, const char *image
     for (int fd = 0; fd < 3; fd++) dup2(null_fd, fd);
     dup2(command_fd, COMMAND_FD);
     dup2(reply_fd, REPLY_FD);
-    execl("/proc/self/exe", "mosd-live", "-c", options->criu, "-g", options->guard, images, "sleep", "60", (char *)NULL);
+    const char *option = memory_socket ? format("-r%s", memory_socket) : "--";
+    execl("/proc/self/exe", "mosd-live", "-c", options->criu, "-g", options->guard, option, images, "sleep", "60", (char *)NULL);
     _exit(127);
   }
   close(commands[0]);
@@ -60,7 +64,7 @@ static bool expect_reply(const struct trial *trial, const char *expected) {
       has_timed_out = true;
       break;
     }
-    ssize_t received = read(trial->replies, last_reply + size, sizeof last_reply - 1 - size);
+    ssize_t received = read(trial->replies, last_reply + size, size < sizeof last_reply - 1);
     if (received <= 0) break;
     size += (size_t)received;
   }
@@ -94,6 +98,55 @@ static void stop_trial(const struct trial *trial) {
   if (trial->pid < 0) return; /* the trial did not start, and kill(-1) would signal every process */
   kill(trial->pid, SIGKILL);
   while (waitpid(trial->pid, NULL, 0) < 0 && errno == EINTR) continue;
+}
+
+/* Plays both daemons: passes data between the first two connections. */
+static _Noreturn void relay(int listener) {
+  struct pollfd ends[2] = {{.events = POLLIN}, {.events = POLLIN}};
+  char bytes[PAGE];
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  for (int i = 0; i < 2; i++) ends[i].fd = accept(listener, NULL, NULL);
+  while (poll(ends, 2, -1) > 0) {
+    int from = ends[0].revents ? 0 : 1;
+    ssize_t size = read(ends[from].fd, bytes, sizeof bytes);
+    if (size <= 0 || write(ends[1 - from].fd, bytes, (size_t)size) != size) break;
+  }
+  _exit(0);
+}
+
+static pid_t start_relay(const struct sockaddr_un *address) {
+  int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  pid_t pid = listener >= 0 && bind(listener, (const struct sockaddr *)address, sizeof *address) == 0 && listen(listener, 2) == 0 ? fork() : -1;
+  if (pid == 0) relay(listener);
+  if (listener >= 0) close(listener);
+  return pid;
+}
+
+static bool await_copy(const struct trial *source) {
+  while (!expect_reply(source, "copied 1"))
+    if (!starts_with(last_reply, "copying ")) return false;
+  return true;
+}
+
+/* A direct migration depends on CRIU's internals. The test program's heap and stack are large enough to be copied. */
+static bool migrates_directly(const struct options *options, const struct trial *source, const char *directory) {
+  struct sockaddr_un address = {.sun_family = AF_UNIX};
+  char images[PATH_MAX];
+  struct stat placement;
+  snprintf(address.sun_path, sizeof address.sun_path, "%s/socket", directory);
+  snprintf(images, sizeof images, "%s/commit", directory);
+  pid_t relay_pid = start_relay(&address);
+  if (relay_pid < 0) return false;
+  struct trial target = start_trial(options, images, address.sun_path);
+  bool has_migrated = dprintf(source->commands, "copy 1 %s\n", address.sun_path) > 0 && await_copy(source) &&
+                      dprintf(source->commands, "hold\nsave\n") > 0 && expect_reply(source, "held") &&
+                      stat(format("%s/" PLACEMENT_FILE, images), &placement) == 0 && placement.st_size > 0 &&
+                      dprintf(target.commands, "restore\n") > 0 && expect_reply(&target, "up");
+  stop_trial(&target);
+  kill(relay_pid, SIGKILL);
+  waitpid(relay_pid, NULL, 0);
+  has_timed_out = false; /* live migration works without this */
+  return has_migrated;
 }
 
 static int delete_entry(const char *path, const struct stat *file, int kind, struct FTW *position) {
@@ -165,8 +218,8 @@ static unsigned newer_sets(void) {
   return (eax & (SHA512 | SM3 | SM4 | CMPCCXADD | AVX_IFMA)) | (edx & (AVX_VNNI_INT8 | AVX_NE_CONVERT | AVX_VNNI_INT16 | APX));
 }
 
-static int report_supported(const char *version) {
-  printf("able\t%s\t%u\t%u\n", version, xsave_bytes(), newer_sets());
+static int report_supported(const char *version, bool is_direct) {
+  printf("able\t%s\t%u\t%u%s\n", version, xsave_bytes(), newer_sets(), is_direct ? "\tdirect" : "");
   return 0;
 }
 
@@ -177,7 +230,7 @@ int probe(const struct options *options) {
     char version[32] = "";
     bool has_version = fscanf(cache, "%31s", version) == 1;
     fclose(cache);
-    return report_supported(has_version ? version : "");
+    return report_supported(has_version ? version : "", /* is_direct= */ true);
   }
   char directory[] = "/tmp/mosd-live-XXXXXX", criu_path[PATH_MAX];
   if (find_program(options->criu, criu_path)) {
@@ -193,12 +246,14 @@ int probe(const struct options *options) {
     printf("unable\tcannot create a directory in /tmp for the test migration\t\n");
     return 1;
   }
-  struct trial trial = start_trial(options, directory);
+  struct trial trial = start_trial(options, directory, NULL);
   bool restored = expect_reply(&trial, "up") && await_sleep(&trial) && write(trial.commands, "save\n", 5) == 5 && expect_reply(&trial, "saved");
   stop_trial(&trial);
+  bool is_direct = false;
   if (restored) {
-    trial = start_trial(options, directory);
+    trial = start_trial(options, directory, NULL);
     restored = expect_reply(&trial, "up");
+    is_direct = restored && migrates_directly(options, &trial, directory);
     stop_trial(&trial);
   }
   nftw(directory, delete_entry, 16, FTW_DEPTH | FTW_PHYS);
@@ -212,10 +267,10 @@ int probe(const struct options *options) {
     return 1;
   }
   const char *version = version_of(options->criu);
-  cache = (cache_path = result_cache_path(options)) ? fopen(cache_path, "we") : NULL;
+  cache = is_direct && (cache_path = result_cache_path(options)) ? fopen(cache_path, "we") : NULL;
   if (cache) {
     fprintf(cache, "%s\n", version);
     fclose(cache);
   }
-  return report_supported(version);
+  return report_supported(version, is_direct);
 }

@@ -14,10 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum {
-  RESTORE_TIMEOUT_S = 120, /* dumps have no timeout: killing one also killed the job in one of six trials */
-  COPY_BATCH_SIZE = 512,
-};
+enum { COPY_BATCH_SIZE = 512 };
 
 /*
  * Makes the capabilities ambient, because a non-root process loses all others at exec. CAP_SETUID and CAP_SETGID are
@@ -34,12 +31,12 @@ static void keep_capabilities(void) {
       prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, capability, 0, 0);
 }
 
-static _Noreturn void execute(const char *const *argv, const struct options *options) {
+_Noreturn void execute_program(const char *const *argv, const struct options *options, const char *variable, const char *other_variable) {
   char runtime_dir[PATH_MAX + 32];
   snprintf(runtime_dir, sizeof runtime_dir, "XDG_RUNTIME_DIR=%s", layout.criu_cache);
   /* CRIU_FAULT=130 disables hardware breakpoints, because CRIU 4.1 does not detect machines that lack them. */
   char *environment[] = {(char *)"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", (char *)"LC_ALL=C", runtime_dir,
-                         (char *)"CRIU_FAULT=130", NULL};
+                         (char *)"CRIU_FAULT=130", (char *)variable, (char *)other_variable, NULL};
   int null_fd = open("/dev/null", O_RDWR);
   sigset_t none;
   sigemptyset(&none);
@@ -57,7 +54,7 @@ static int exit_code(int status) { return WIFEXITED(status) ? WEXITSTATUS(status
 int run_program(const char *const *argv, const struct options *options) {
   pid_t pid = fork();
   int status = 0;
-  if (pid == 0) execute(argv, options);
+  if (pid == 0) execute_program(argv, options, NULL, NULL);
   while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) continue;
   return pid < 0 ? 126 : exit_code(status);
 }
@@ -65,9 +62,9 @@ int run_program(const char *const *argv, const struct options *options) {
 int run_restore(const char *const *argv, const struct options *options) {
   pid_t pid = fork();
   if (pid == 0) {
-    alarm(RESTORE_TIMEOUT_S); /* the alarm survives exec, and execute unblocks SIGALRM */
+    alarm(RESTORE_TIMEOUT_S); /* the alarm survives exec, and execute_program unblocks SIGALRM */
     raise(SIGSTOP);
-    execute(argv, options);
+    execute_program(argv, options, NULL, NULL);
   }
   return pid < 0 ? 126 : exit_code(watch_restore(pid));
 }

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -17,7 +18,7 @@
 enum { VDSO_BYTES_MAX = 4 * PAGE };
 
 /* Headers older than Linux 5.13 lack the request. */
-enum { GET_RSEQ_CONFIGURATION = 0x420f, RSEQ_CS_OFFSET = 8 };
+enum { GET_RSEQ_CONFIGURATION = 0x420f, RSEQ_CS_OFFSET = 8, RSEQ_UNREGISTER = 1 };
 
 bool attach(pid_t thread, long options) {
   int status;
@@ -28,10 +29,18 @@ bool attach(pid_t thread, long options) {
 
 void detach(pid_t thread) { ptrace(PTRACE_DETACH, thread, 0, 0); }
 
-long rseq_address(pid_t thread) {
-  uint64_t configuration[3];
-  return syscall(SYS_ptrace, GET_RSEQ_CONFIGURATION, thread, sizeof configuration, configuration) < 0 ? -1 : (long)configuration[0];
+struct rseq_configuration {
+  long address;
+  uint32_t size, signature, flags, padding;
+};
+
+static struct rseq_configuration rseq_of(pid_t thread) {
+  struct rseq_configuration rseq = {.address = -1};
+  syscall(SYS_ptrace, GET_RSEQ_CONFIGURATION, thread, sizeof rseq, &rseq);
+  return rseq;
 }
+
+long rseq_address(pid_t thread) { return rseq_of(thread).address; }
 
 bool read_memory(pid_t thread, uint64_t address, void *to, size_t size) {
   struct iovec local = {to, size}, remote = {(void *)address, size};
@@ -113,6 +122,39 @@ void remote_end(struct remote *remote) {
   ptrace(PTRACE_SETREGS, remote->thread, 0, &remote->registers);
   ptrace(PTRACE_SETSIGMASK, remote->thread, sizeof remote->signal_mask, &remote->signal_mask);
   detach(remote->thread);
+}
+
+struct unregistered_thread {
+  pid_t thread;
+  struct rseq_configuration rseq;
+};
+
+static LIST(struct unregistered_thread) unregistered;
+
+/* Returns the number of failures. */
+static int unregister_thread(pid_t thread) {
+  struct remote remote;
+  if (!remote_begin(&remote, thread)) return 1;
+  struct rseq_configuration rseq = rseq_of(thread);
+  long result = rseq.address > 0 ? REMOTE_CALL(&remote, SYS_rseq, rseq.address, rseq.size, RSEQ_UNREGISTER, rseq.signature) : 0;
+  if (rseq.address > 0) *APPEND(unregistered) = (struct unregistered_thread){thread, rseq};
+  remote_end(&remote);
+  return result != 0;
+}
+
+bool rseq_unregister(pid_t process) { return each_thread_of(process, unregister_thread) == 0; }
+
+bool rseq_register_again(void) {
+  bool ok = true;
+  EACH(saved, unregistered) {
+    struct remote remote;
+    ok = ok && remote_begin(&remote, saved->thread);
+    if (!ok) break;
+    ok = REMOTE_CALL(&remote, SYS_rseq, saved->rseq.address, saved->rseq.size, 0, saved->rseq.signature) == 0;
+    remote_end(&remote);
+  }
+  CLEAR(unregistered);
+  return ok;
 }
 
 /* The process is traced, and stopped right after the fork that created it. */

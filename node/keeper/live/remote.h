@@ -25,6 +25,10 @@ void detach(pid_t thread);
 /* Returns the address of an attached thread's struct rseq, 0 if it has none, or -1 before Linux 5.13. */
 long rseq_address(pid_t thread);
 
+/* The kernel keeps each thread's CPU number in the process's memory, which must be replaced only between these two calls. */
+bool rseq_unregister(pid_t process);
+bool rseq_register_again(void);
+
 bool read_memory(pid_t thread, uint64_t address, void *to, size_t size);
 bool write_memory(pid_t thread, uint64_t address, const void *from, size_t size);
 

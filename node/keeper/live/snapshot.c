@@ -48,8 +48,7 @@ static void add_descriptor(pid_t pid, int directory, const char *name) {
   };
 }
 
-/* Parses the line that starts an entry of maps or smaps. The path points into the line. */
-static bool parse_mapping(char *line, struct mapping *mapping) {
+bool parse_mapping(char *line, struct mapping *mapping) {
   char mode[5];
   unsigned major, minor;
   int path_offset = 0;
@@ -62,6 +61,16 @@ static bool parse_mapping(char *line, struct mapping *mapping) {
   mapping->path = line + path_offset;
   mapping->path[strcspn(mapping->path, "\n")] = 0;
   return true;
+}
+
+static void parse_flags(const char *line, struct mapping *mapping) {
+  static const char *const advice[] = {[MADV_RANDOM] = " rr",   [MADV_SEQUENTIAL] = " sr", [MADV_DONTFORK] = " dc", [MADV_MERGEABLE] = " mg",
+                                       [MADV_HUGEPAGE] = " hg", [MADV_NOHUGEPAGE] = " nh", [MADV_DONTDUMP] = " dd"};
+  mapping->may_write = strstr(line, " mw");
+  mapping->wipes_on_fork = strstr(line, " wf");
+  mapping->is_special = strstr(line, " lo") || strstr(line, " sl") || strstr(line, " dp") || strstr(line, " gd") || strstr(line, " ss");
+  for (size_t i = 0; i < LENGTH(advice); i++)
+    if (advice[i] && strstr(line, advice[i])) mapping->advice |= 1U << i;
 }
 
 static void add_mappings(pid_t pid) {
@@ -80,8 +89,7 @@ static void add_mappings(pid_t pid) {
     } else if (last && (starts_with(line, "Anonymous:") || starts_with(line, "Swap:"))) {
       last->has_private_pages |= atol(strchr(line, ':') + 1) > 0;
     } else if (last && starts_with(line, "VmFlags:")) {
-      last->may_write = strstr(line, " mw");
-      last->wipes_on_fork = strstr(line, " wf");
+      parse_flags(line, last);
     }
   }
   if (maps) fclose(maps);

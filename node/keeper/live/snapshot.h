@@ -28,6 +28,8 @@ struct mapping {
   bool is_deleted;
   bool has_private_pages; /* pages of a private file mapping that differ from the file */
   bool wipes_on_fork;
+  bool is_special; /* locked, sealed, droppable, or a stack that the kernel manages */
+  uint32_t advice; /* one bit for each lasting value of madvise */
 };
 
 struct snapshot {
@@ -40,6 +42,8 @@ struct snapshot {
 void snapshot_take(struct snapshot *snapshot);
 void snapshot_free(struct snapshot *snapshot);
 
+/* Parses the line that starts an entry of maps or smaps. The path points into the line. */
+bool parse_mapping(char *line, struct mapping *mapping);
 /* Removes the suffix with which /proc marks a deleted file, and returns whether there was one. */
 bool strip_deleted(char *path);
 /* The path under /proc that opens the descriptor's file, even a deleted one. */

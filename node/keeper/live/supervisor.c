@@ -15,6 +15,11 @@
  *              job has allocated a memory protection key.
  *   hold       Let the next save keep the job stopped instead of killing it, and reply "held". A job whose ports or
  *              named pipes the restored copy needs is still killed.
+ *   copy N SOCKET  Start a direct migration: send the job's memory to the socket while the job runs (see precopy.c). The
+ *              next save that holds the job sends the rest, and writes a partial image. Closing the socket ends the copy.
+ *   complete N Add the memory to the partial image of a held job, within a limit of N bytes. Reply "completed".
+ *   sample     Remember a sample of the job's pages.
+ *   compare    Reply "changed BYTES OTHER" with the memory that has changed since, and the size of a partial image.
  *   resume     Continue a job that is held or staged.
  *   echo N     Reply with the same line, which proves that the warden has handled all earlier frames.
  *   locks      Let the next save migrate the job's locks on its home's files.
@@ -155,17 +160,51 @@ static int start_job(void) {
 
 /* ---- commands ---- */
 
+/* The daemon checks the disk of its store, and the job's directory can be on another one. */
+static int64_t disk_limit(void) {
+  struct statvfs disk;
+  return statvfs(options->images, &disk) < 0 || disk.f_blocks == 0 ? INT64_MAX : (int64_t)(disk.f_bavail * disk.f_frsize / 2);
+}
+
+static void refuse_size(int64_t bytes, bool is_limited_by_disk) {
+  if (is_limited_by_disk)
+    reply("unable the checkpoint needs about %ld MiB, which is more than half of the free space in %s", (bytes >> 20) + 1, options->images);
+  else
+    reply("oversized %ld", bytes);
+}
+
+static void complete_image(int64_t bytes_max) {
+  char commit[PATH_MAX];
+  snprintf(commit, sizeof commit, "%s/commit", options->images);
+  struct image_size size = size_estimate(options);
+  bool is_limited_by_disk = disk_limit() < bytes_max;
+  if (is_limited_by_disk) bytes_max = disk_limit();
+  const char *reason = size.memory + size.other > bytes_max ? TOO_LARGE : partial_image_complete(commit, bytes_max);
+  if (reason == TOO_LARGE) refuse_size(size.memory + size.other, is_limited_by_disk);
+  else reply(reason ? "unable %s" : "completed", reason);
+}
+
 /* Without this command, the job never runs here again. */
 static void await_resume(void) {
   char command[COMMAND_LINE_BYTES];
-  while (!next_command(command, -1) || strcmp(command, "resume") != 0)
-    if (command_descriptor() < 0) _exit(0);
+  while (command_descriptor() >= 0) {
+    if (!next_command(command, -1)) continue;
+    if (strcmp(command, "resume") == 0) return;
+    if (starts_with(command, "complete ")) complete_image(atoll(command + strlen("complete ")));
+  }
+  _exit(0);
+}
+
+/* The streams as CRIU inherits them. */
+static int inherited[3];
+
+static void share_streams(void) {
+  for (int i = 0; i < 3; i++) inherited[i] = fcntl(streams[i], F_DUPFD, FIRST_FREE_FD);
 }
 
 static const char *restore_job(struct image *image) {
-  int inherited[3];
   announce_hold();
-  for (int i = 0; i < 3; i++) inherited[i] = fcntl(streams[i], F_DUPFD, FIRST_FREE_FD);
+  if (!options->memory_socket) share_streams();
   const char *reason = image_restore(options, image, inherited, &guard_pid);
   for (int i = 0; i < 3; i++) close(inherited[i]);
   if (!reason && !restore_unread_input(options->source, streams[0])) reason = "cannot restore the job's unread stdin";
@@ -227,19 +266,6 @@ static void kill_all(void) {
   while (waitpid(-1, NULL, 0) > 0 || errno == EINTR) continue;
 }
 
-/* The daemon checks the disk of its store, and the job's directory can be on another one. */
-static int64_t disk_limit(void) {
-  struct statvfs disk;
-  return statvfs(options->images, &disk) < 0 || disk.f_blocks == 0 ? INT64_MAX : (int64_t)(disk.f_bavail * disk.f_frsize / 2);
-}
-
-static void refuse_size(int64_t bytes, bool is_limited_by_disk) {
-  if (is_limited_by_disk)
-    reply("unable the checkpoint needs about %ld MiB, which is more than half of the free space in %s", (bytes >> 20) + 1, options->images);
-  else
-    reply("oversized %ld", bytes);
-}
-
 /* The commands that precede a save or keep. */
 struct conditions {
   int64_t bytes_max;
@@ -255,7 +281,10 @@ static void checkpoint_job(struct image_request request, struct conditions condi
   if (!is_limited_by_disk) bytes_max = conditions.bytes_max;
   request.may_be_full = full_bytes <= bytes_max;
   request.changes_bytes_max = request.may_be_full ? INT64_MAX : bytes_max - size.other;
-  if (!request.may_be_full && !(conditions.tries_changes && request.base_image && request.changes_bytes_max > 0)) {
+  request.is_partial = conditions.may_hold && request.kills_job && precopy_is_active();
+  if (!request.is_partial) precopy_cancel("the job is being checkpointed");
+  bool may_be_smaller = request.is_partial || (conditions.tries_changes && request.base_image);
+  if (!request.may_be_full && !(may_be_smaller && request.changes_bytes_max > 0)) {
     refuse_size(full_bytes, is_limited_by_disk);
     return;
   }
@@ -264,9 +293,13 @@ static void checkpoint_job(struct image_request request, struct conditions condi
   if (!reason && conditions.needs_approval) reason = await_approval();
   bool holds = !reason && conditions.may_hold && request.kills_job && !has_exclusive_endpoint(&snapshot);
   if (holds) request.kills_job = false;
+  request.is_partial &= holds;
+  if (request.is_partial) request.base_image = NULL;
+  if (!reason && !request.may_be_full && !request.is_partial && !request.base_image) reason = TOO_LARGE;
   if (!reason && !request.kills_job && !await_output_drained(holds ? MIGRATION_OUTPUT_TIMEOUT_MS : OUTPUT_TIMEOUT_MS))
     reason = "the home node is not accepting the job's output right now";
   if (!reason && !await_input_flushed()) reason = "the job's stdin is still being transferred";
+  bool has_dumped = !reason;
   if (!reason) reason = image_write(options, guard_pid, &image, &snapshot, request, *stream_names[0] ? streams[0] : -1);
   snapshot_free(&snapshot);
   if (!reason && request.kills_job) {
@@ -289,6 +322,8 @@ static void checkpoint_job(struct image_request request, struct conditions condi
   }
   if (request.includes_locks) mount_command(options->export, "stay");
   resume_all(&image.stopped);
+  if (has_dumped) precopy_cancel(NULL);
+  if (request.is_partial) remove_tree(format("%s/commit", options->images));
 }
 
 static void signal_program(int number) {
@@ -309,6 +344,9 @@ static void handle_commands(void) {
     if (strcmp(command, "ask") == 0) conditions.needs_approval = true;
     if (strcmp(command, "hold") == 0) conditions.may_hold = true;
     if (strcmp(command, "locks") == 0) includes_locks = options->export;
+    if (starts_with(command, "copy ")) precopy_start(options, command + strlen("copy "));
+    if (strcmp(command, "sample") == 0) write_rate_sample(options);
+    if (strcmp(command, "compare") == 0) write_rate_report();
     if (!saves && !keeps) continue;
     struct image_request request = {.kills_job = saves,
                                     .includes_libraries = includes_libraries,
@@ -391,8 +429,10 @@ _Noreturn void supervisor_run(const struct options *job_options, int socket_fd) 
     if (size < 0 || strncmp(stream_names[i], "pipe:", 5) != 0) *stream_names[i] = 0;
   }
   struct image image = {.started_ns = now_ns(CLOCK_REALTIME_COARSE)};
+  if (options->memory_socket) share_streams();
+  const char *reason = options->memory_socket ? arrival_receive(options) : NULL;
   bool is_restore = image_exists(options->source);
-  const char *reason = is_restore ? image_read(options, &image) : NULL;
+  if (!reason && is_restore) reason = image_read(options, &image);
   started_ns = image.started_ns;
   if (!reason && is_restore && options->private_dir) {
     char job[PATH_MAX];
@@ -420,11 +460,12 @@ _Noreturn void supervisor_run(const struct options *job_options, int socket_fd) 
   int signals = signalfd(-1, &children, SFD_CLOEXEC | SFD_NONBLOCK);
   while (true) {
     reap();
-    struct pollfd polled[3] = {{signals, POLLIN, 0}, {outer_fd, POLLIN, 0}, {command_descriptor(), POLLIN, 0}};
-    poll(polled, 3, -1);
+    struct pollfd polled[] = {{signals, POLLIN, 0}, {outer_fd, POLLIN, 0}, {command_descriptor(), POLLIN, 0}, precopy_event()};
+    poll(polled, LENGTH(polled), -1);
     struct signalfd_siginfo info;
     while (read(signals, &info, sizeof info) > 0) continue;
     if (polled[1].revents) forward_signal();
+    if (polled[3].revents) precopy_step();
     if (polled[2].revents) handle_commands();
   }
 }

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sendfile.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 static void *checked(void *memory) {
@@ -152,4 +154,15 @@ bool is_file_in_use(const char *path) {
   bool is_in_use = fcntl(fd, F_SETLEASE, F_WRLCK) < 0 && errno == EAGAIN;
   close(fd);
   return is_in_use;
+}
+
+/* A socket's address has only 108 bytes, so the socket is named by a descriptor. */
+int connect_socket(const char *path) {
+  struct sockaddr_un address = {.sun_family = AF_UNIX};
+  int file = open(path, O_PATH | O_CLOEXEC), fd = file < 0 ? -1 : socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  snprintf(address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d", file);
+  bool is_connected = fd >= 0 && connect(fd, (struct sockaddr *)&address, sizeof address) == 0;
+  if (file >= 0) close(file);
+  if (fd >= 0 && !is_connected) close(fd);
+  return is_connected ? fd : -1;
 }

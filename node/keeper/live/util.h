@@ -69,6 +69,9 @@ bool is_kernel_path(const char *path);
 int64_t nanos(struct timespec time);
 int64_t now_ns(clockid_t clock);
 
+/* Connects to a Unix stream socket. Returns the descriptor, or -1. */
+int connect_socket(const char *path);
+
 bool copy_file(const char *from, const char *to);
 /* These delete as much as they can, also in read-only directories. They follow no links and stay on one file system. */
 void remove_tree(const char *path);

@@ -40,9 +40,15 @@ static _Noreturn void execute_criu(const struct options *options, int supervisor
   execute_program(argv, options, format("LD_PRELOAD=/proc/self/fd/%d", library), format(RECEIVER_VARIABLE "=%d %d %d", stream, supervisor, library));
 }
 
+/* The job keeps changing its files after this process has entered the mount. */
+static const char *refresh_mount(const struct options *options) { return options->export ? mount_command(options->export, "refresh") : NULL; }
+
 const char *arrival_receive(const struct options *options) {
   int sockets[2];
   char byte, command[COMMAND_LINE_BYTES];
+  /* An older FUSE server lacks this command, and must refuse before the copy. */
+  const char *reason = refresh_mount(options);
+  if (reason) return reason;
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0) return "cannot open more file descriptors";
   criu = fork();
   if (criu == 0) execute_criu(options, sockets[1]);
@@ -52,7 +58,7 @@ const char *arrival_receive(const struct options *options) {
   if (read(control, &byte, 1) != 1) return "the job's memory did not arrive completely";
   while (!next_command(command, -1) || strcmp(command, "restore") != 0)
     if (command_descriptor() < 0) _exit(0);
-  return image_exists(options->source) ? NULL : "the checkpoint is damaged";
+  return image_exists(options->source) ? refresh_mount(options) : "the checkpoint is damaged";
 }
 
 bool arrival_restore(const char *const *argv) {

@@ -19,7 +19,7 @@
  *              next save that holds the job sends the rest, and writes a partial image. Closing the socket ends the copy.
  *   complete N Add the memory to the partial image of a held job, within a limit of N bytes. Reply "completed".
  *   sample     Remember a sample of the job's pages.
- *   compare    Reply "changed BYTES OTHER" with the memory that has changed since, and the size of a partial image.
+ *   compare    Reply "changed BYTES ALL OTHER": the memory that has changed since, all memory, and the size of a partial image.
  *   resume     Continue a job that is held or staged.
  *   echo N     Reply with the same line, which proves that the warden has handled all earlier frames.
  *   locks      Let the next save migrate the job's locks on its home's files.

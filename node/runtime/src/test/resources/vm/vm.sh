@@ -84,6 +84,8 @@ build_programs() {
   compile registers "$here/registers.c" -Lshare -lresolver -lm -Wl,-rpath,/share
   compile registers-host "$here/registers.c" -Lshare -lresolver -lm -Wl,-rpath,/share/host:/share,--dynamic-linker,/share/host/ld-linux-x86-64.so.2
   compile registers-static -static -Dslowly_bound=rand "$here/registers.c" -lm
+  compile restless-memory "$here/restless-memory.c" -O2 -pthread
+  cp "$here/direct.py" share
   install "$here/live.sh" share/live
   sed 's|@NAME@|mosey|; s|@INSTALLATIONS@/lib/node/native|/share|' "$sources/deploy/src/dist/share/service/apparmor" >share/profile
 }

@@ -333,6 +333,11 @@ public final class Testbed implements AutoCloseable {
     }
   }
 
+  /** Starts a further machine's node again after it has died, with the current environment. */
+  public void restart(String name) {
+    startNode(name, "--seed", address(names().getFirst()));
+  }
+
   private void startNode(String name, String... options) {
     List<String> command = new ArrayList<>(List.of("mosixd", "start", "--name", name));
     command.addAll(List.of(options));

@@ -63,6 +63,8 @@ public enum Cause {
   PROCESS_LOST,
   /** The home no longer wants this attempt on this host. */
   SUPERSEDED,
+  /** The task keeps running while its memory is copied to another host. */
+  MIGRATING,
   /** The task continues on another host. */
   MIGRATED,
   /** A migration was aborted. */

@@ -27,6 +27,9 @@ public record Image(
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean warned) {
   private static final String INCREMENTAL_MARKER = " +";
 
+  /** Looks like an incremental image whose base was never taken. */
+  private static final String PARTIAL_MARKER = INCREMENTAL_MARKER + "-1";
+
   /** Creates an image whose task resumes with its full time limit. */
   public Image(
       Blob blob, String format, NodeName at, long stdout, long stderr, long takenAtMillis) {
@@ -60,5 +63,29 @@ public record Image(
     return markerIndex < 0
         ? takenAtMillis
         : Long.parseLong(format.substring(markerIndex + INCREMENTAL_MARKER.length()));
+  }
+
+  /**
+   * Returns the format string of a partial image, which lacks the memory that a direct migration
+   * has copied. Only the target of that migration can resume from it.
+   */
+  public static String partial(String format) {
+    return format + PARTIAL_MARKER;
+  }
+
+  /** Returns true if the image is not null, and is {@link #partial}. */
+  public static boolean isPartial(Image image) {
+    return image != null && image.format.endsWith(PARTIAL_MARKER);
+  }
+
+  /** Returns the description of this partial image after the memory has been added to it. */
+  public Image completedAs(Blob content) {
+    return new Image(
+        content, withoutOlder(format), at, stdout, stderr, takenAtMillis, runMillis, warned);
+  }
+
+  /** Returns true if the other image has the same content, or has completed this partial one. */
+  public boolean hasSameStateAs(Image other) {
+    return blob.equals(other.blob) || (isPartial(this) && takenAtMillis == other.takenAtMillis);
   }
 }

@@ -21,6 +21,8 @@ import dev.mosey.protocol.job.JobSpec;
  *     reserved for a job; false from older nodes
  * @param forFiles true if the task is returning to its home because it mostly waits for files there
  * @param task the state that the target needs before the commit; null from older nodes
+ * @param directBytes the memory to reserve for a direct migration, or 0 for one through a stored
+ *     image. The source repeats such an offer during the copy, which extends the reservation
  */
 public record Offer(
     ProcessId id,
@@ -31,7 +33,8 @@ public record Offer(
     Blob base,
     boolean byBalancer,
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean forFiles,
-    @JsonInclude(JsonInclude.Include.NON_NULL) Task task)
+    @JsonInclude(JsonInclude.Include.NON_NULL) Task task,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) long directBytes)
     implements WireMessage {
   /**
    * The facts about a task that are not in its job's specification.
@@ -41,6 +44,30 @@ public record Offer(
    * @param demand the number of cores that the task has recently tried to use, or 0 if unknown
    */
   public record Task(String entry, boolean forced, double demand) {}
+
+  /** Creates an offer for a migration through a stored image. */
+  public Offer(
+      ProcessId id,
+      int incarnation,
+      int move,
+      JobSpec spec,
+      long imageBytes,
+      Blob base,
+      boolean byBalancer,
+      boolean forFiles,
+      Task task) {
+    this(
+        id,
+        incarnation,
+        move,
+        spec,
+        imageBytes,
+        base,
+        byBalancer,
+        forFiles,
+        task,
+        /* directBytes= */ 0);
+  }
 
   /** Creates an offer as an older node sends it. */
   public Offer(

@@ -186,8 +186,20 @@ public record Orders(
      * is over. The source keeps the image until {@link Drop}.
      *
      * @param move the migration number
+     * @param needsImage true if the source must complete a partial image before it discards its
+     *     copy of the task
      */
-    record Moved(ProcessId id, int incarnation, int move) implements Order {}
+    record Moved(
+        ProcessId id,
+        int incarnation,
+        int move,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean needsImage)
+        implements Order {
+      /** Creates an order that lets the source discard its copy at once. */
+      public Moved(ProcessId id, int incarnation, int move) {
+        this(id, incarnation, move, /* needsImage= */ false);
+      }
+    }
 
     /**
      * The home has journalled the requested migration as aborted, so the task resumes on the

@@ -11,6 +11,7 @@ import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.MemoryCopy;
 import dev.mosey.protocol.job.Reason;
 import java.util.List;
 
@@ -92,6 +93,7 @@ public record Report(
    *     string. Null from older versions, which do not acknowledge signals
    * @param restoreFailure why the target of this attempt's last migration could not restore it, or
    *     null
+   * @param copy the progress of a direct migration, or null
    */
   public record Guest(
       ProcessId id,
@@ -105,7 +107,38 @@ public record Report(
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) long shortLease,
       @JsonInclude(JsonInclude.Include.NON_NULL) String gpus,
       @JsonInclude(JsonInclude.Include.NON_NULL) String lastSignal,
-      @JsonInclude(JsonInclude.Include.NON_NULL) String restoreFailure) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) String restoreFailure,
+      @JsonInclude(JsonInclude.Include.NON_NULL) MemoryCopy copy) {
+    /** Creates a guest whose memory is not being copied. */
+    public Guest(
+        ProcessId id,
+        int incarnation,
+        GuestState state,
+        long cpuMillis,
+        long rssBytes,
+        String progress,
+        long wroteAtMillis,
+        CheckpointFailure checkpointFailure,
+        long shortLease,
+        String gpus,
+        String lastSignal,
+        String restoreFailure) {
+      this(
+          id,
+          incarnation,
+          state,
+          cpuMillis,
+          rssBytes,
+          progress,
+          wroteAtMillis,
+          checkpointFailure,
+          shortLease,
+          gpus,
+          lastSignal,
+          restoreFailure,
+          /* copy= */ null);
+    }
+
     /** Creates a guest whose host does not acknowledge signals. */
     public Guest(
         ProcessId id,
@@ -190,7 +223,8 @@ public record Report(
           shortLease,
           gpus,
           lastSignal,
-          restoreFailure);
+          restoreFailure,
+          copy);
     }
 
     /** Creates a guest that has written no output. */

@@ -5,6 +5,7 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.command.ProgressLine;
 import dev.mosey.tools.command.TimeArgument;
 import dev.mosey.tools.job.ArrayTasks;
 import dev.mosey.tools.job.JobIds;
@@ -43,10 +44,11 @@ public final class WaitCommand {
   /** The position shown before the progress when waiting for several jobs, such as "2/5 ". */
   private String progressPrefix = "";
 
-  private int progressLineLength;
+  private final ProgressLine progressLine;
 
   private WaitCommand(CommandContext context) {
     this.context = context;
+    this.progressLine = new ProgressLine(context);
     this.outage = new HomeOutage(context);
     String timeout = context.arguments().text(TIMEOUT);
     this.deadlineNanos =
@@ -196,12 +198,12 @@ public final class WaitCommand {
               .execute(
                   Request.get("/jobs/" + id + "/wait?timeout=" + seconds)
                       .withExtraTimeout(Duration.ofSeconds(seconds)));
-      if (outage.pauseIfUnreachable(response, this::clearProgress)) {
+      if (outage.pauseIfUnreachable(response, progressLine::clear)) {
         continue;
       }
       JobText job = new JobText(response.json());
       if (job.isFinished()) {
-        clearProgress();
+        progressLine.clear();
         return job;
       }
       drawProgress(job);
@@ -211,7 +213,7 @@ public final class WaitCommand {
   /** Throws if the overall timeout has expired. */
   private void checkTimeout(String id) {
     if (deadlineNanos != Long.MAX_VALUE && deadlineNanos - System.nanoTime() <= 0) {
-      clearProgress();
+      progressLine.clear();
       throw new Failure(
           Failure.TIMEOUT, "timeout", "timed out waiting for " + id, /* hint= */ null);
     }
@@ -219,7 +221,7 @@ public final class WaitCommand {
 
   /** Redraws the progress line if standard error is a terminal. */
   private void drawProgress(JobText job) {
-    if (!context.caller().terminal().err() || context.format() == OutputFormat.JSON) {
+    if (!progressLine.isVisible()) {
       return;
     }
     StringBuilder line =
@@ -243,21 +245,7 @@ public final class WaitCommand {
     } else if (job.json().text(JobKey.PROGRESS) != null) {
       line.append(": ").append(job.json().text(JobKey.PROGRESS));
     }
-    String fullLine = Table.printable(line.toString());
-    String text =
-        fullLine.substring(0, Math.min(fullLine.length(), context.caller().columns() - 1));
-    String padding = " ".repeat(Math.max(0, progressLineLength - text.length()));
-    context.caller().err().print("\r" + text + padding);
-    context.caller().err().flush();
-    progressLineLength = text.length();
-  }
-
-  private void clearProgress() {
-    if (progressLineLength > 0) {
-      context.caller().err().print("\r" + " ".repeat(progressLineLength) + "\r");
-      context.caller().err().flush();
-      progressLineLength = 0;
-    }
+    progressLine.draw(line.toString());
   }
 
   /** Returns the job's exit status. For an array, this is the highest status of its tasks. */

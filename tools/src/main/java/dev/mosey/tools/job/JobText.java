@@ -281,6 +281,11 @@ public record JobText(JsonValue json) {
     return state().equals("done") ? 0 : -1;
   }
 
+  /** Returns the progress of a migration that is copying the task's memory, or null. */
+  public String migrationProgress() {
+    return cause() == Cause.MIGRATING ? json.text(JobKey.REASON) : null;
+  }
+
   /** Returns the cause of the job's state, or null. Older nodes send only the reason text. */
   public Cause cause() {
     String code = json.text(JobKey.CAUSE);

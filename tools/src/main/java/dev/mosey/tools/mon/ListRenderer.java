@@ -145,7 +145,8 @@ final class ListRenderer {
   }
 
   private static String commandWithProgress(JsonValue json) {
-    String progress = new JobText(json).progress();
+    String migration = new JobText(json).migrationProgress();
+    String progress = migration == null ? new JobText(json).progress() : "(" + migration + ")";
     String command = new JobText(json).nameAndCommand();
     if (progress != null && json.has(JobKey.NAME)) {
       return json.text(JobKey.NAME) + ": " + progress + " " + new JobText(json).command();

@@ -6,11 +6,14 @@ import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.protocol.text.Nearest;
+import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.command.ProgressLine;
 import dev.mosey.tools.job.JobIds;
+import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.OutputFormat;
@@ -19,6 +22,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** {@code migrate}: migrates, freezes or checkpoints a task manually. */
@@ -165,13 +171,46 @@ public final class Migrate {
     Request request =
         Request.json("POST", "/processes/" + id + "/migrate", body).withExtraTimeout(TIMEOUT);
     Instant deadline = Instant.now().plus(TIMEOUT);
-    Response response = context.client().execute(request);
-    while (isStillFreezing(context, id, target, response) && Instant.now().isBefore(deadline)) {
-      response = context.client().execute(request);
+    ProgressLine line = new ProgressLine(context);
+    try {
+      Response response = executeWithProgress(context, request, id, line);
+      while (isStillFreezing(context, id, target, response) && Instant.now().isBefore(deadline)) {
+        response = context.client().execute(request);
+      }
+      return !response.isOk() && response.failure().code().equals("still_migrating")
+          ? awaitLedgerEntry(context, id, response.failure(), line)
+          : response.json();
+    } finally {
+      line.clear();
     }
-    return !response.isOk() && response.failure().code().equals("still_migrating")
-        ? awaitLedgerEntry(context, id, response.failure())
-        : response.json();
+  }
+
+  private static Response executeWithProgress(
+      CommandContext context, Request request, String id, ProgressLine line) {
+    if (!line.isVisible()) {
+      return context.client().execute(request);
+    }
+    Client client = context.client().copy();
+    CompletableFuture<Response> response =
+        CompletableFuture.supplyAsync(() -> client.execute(request), Thread::startVirtualThread);
+    try (client) {
+      while (response.copy().completeOnTimeout(null, 1, TimeUnit.SECONDS).join() == null) {
+        showProgress(context, id, line);
+      }
+      return response.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof Failure failure ? failure : e;
+    }
+  }
+
+  /** Returns true while the task's memory is being copied. */
+  private static boolean showProgress(CommandContext context, String id, ProgressLine line) {
+    Response task = context.client().execute(Request.get("/jobs/" + id));
+    String progress = task.isOk() ? new JobText(task.json()).migrationProgress() : null;
+    if (progress != null && line.isVisible()) {
+      line.draw(id + " is " + progress);
+    }
+    return progress != null;
   }
 
   /** True if the dump of a large live command has outlasted the minute for which the node waits. */
@@ -187,15 +226,20 @@ public final class Migrate {
   }
 
   /** Follows a migration that has outlasted the minute for which the node waits. */
-  private static JsonValue awaitLedgerEntry(CommandContext context, String id, Failure unfinished) {
+  private static JsonValue awaitLedgerEntry(
+      CommandContext context, String id, Failure unfinished, ProgressLine line) {
     // Entries of earlier migrations are at least a minute old, which leaves room for clock skew.
     Instant since = Instant.now().minusSeconds(30);
-    while (Instant.now().isBefore(since.plus(TIMEOUT)) && !Thread.currentThread().isInterrupted()) {
+    Instant deadline = since.plus(TIMEOUT);
+    while (Instant.now().isBefore(deadline) && !Thread.currentThread().isInterrupted()) {
       JsonValue page = context.client().execute(Request.get("/moves?limit=1&id=" + id)).json();
       for (JsonValue entry : page.get("items").items()) {
         if (Instant.parse(entry.text("at")).isAfter(since)) {
           return toResult(id, entry);
         }
+      }
+      if (showProgress(context, id, line)) {
+        deadline = Instant.now().plus(TIMEOUT);
       }
       LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
     }

@@ -184,7 +184,7 @@ final class BalanceRound {
     if (!candidate.onFirstHost() && candidate.residentMillis() < tunes.millis(Tune.RESIDENCY)) {
       return StayReason.RESIDENT_TOO_SHORT;
     }
-    if (candidate.imageBytes() > tunes.bytes(Tune.COST_IMAGE_MAX)) {
+    if (candidate.limitedBytes() > tunes.bytes(Tune.COST_IMAGE_MAX)) {
       return StayReason.TOO_BIG;
     }
     if (candidate.backingOff()) {
@@ -466,8 +466,11 @@ final class BalanceRound {
   }
 
   private MoveOption evaluate(Candidate candidate, NodeState target) {
-    double gain =
-        candidate.remainingSeconds() * gainFunction.gain(self, candidate, target, pricing);
+    // The task stays here while its memory is copied.
+    double secondsOnTarget =
+        Math.max(
+            0, candidate.remainingSeconds() - input.costs().copySeconds(candidate, target.name()));
+    double gain = secondsOnTarget * gainFunction.gain(self, candidate, target, pricing);
     return new MoveOption(candidate, target, gain, cost(candidate, target));
   }
 
@@ -547,6 +550,10 @@ final class BalanceRound {
     factors.put("margin", margin);
     factors.put("image_mb", candidate.imageMb());
     factors.put("dirty_mb", candidate.dirtyMb());
+    if (candidate.writeRate() != null) {
+      factors.put(
+          "written_mb_per_second", candidate.writeRate().shortTermBytes() / (double) (1 << 20));
+    }
     factors.put("resident_seconds", candidate.remainingSeconds());
     return factors;
   }

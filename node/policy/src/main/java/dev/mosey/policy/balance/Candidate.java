@@ -11,6 +11,7 @@ import dev.mosey.protocol.job.Resources;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The balancer's view of a task that runs on this node.
@@ -32,6 +33,7 @@ import java.util.stream.Collectors;
  * @param demand the cores with which the task counts as load
  * @param forced true if the task needs no free slot or cores on its target
  * @param isOneWay true for a desktop from which the task could not come back
+ * @param writeRate the measurement for a task that migrates directly, or null
  */
 public record Candidate(
     ProcessId id,
@@ -49,7 +51,8 @@ public record Candidate(
     long dirtyBytes,
     double demand,
     boolean forced,
-    Predicate<NodeState> isOneWay) {
+    Predicate<NodeState> isOneWay,
+    @Nullable WriteRate writeRate) {
   /** The CPU usage of a task that does not report any. */
   public static final double UNKNOWN = CpuUsage.UNKNOWN;
 
@@ -95,7 +98,8 @@ public record Candidate(
         imageBytes,
         Loads.demand(request),
         /* forced= */ false,
-        NEVER_ONE_WAY);
+        NEVER_ONE_WAY,
+        /* writeRate= */ null);
   }
 
   /** Returns the cores that the task uses beyond its request. */
@@ -147,6 +151,11 @@ public record Candidate(
   /** Resident memory in MiB. */
   public double rssMb() {
     return rssBytes / (double) (1 << 20);
+  }
+
+  /** Returns the size to which the tune {@code cost.image-max} applies. */
+  long limitedBytes() {
+    return writeRate == null ? imageBytes : writeRate.changingBytes();
   }
 
   double imageMb() {

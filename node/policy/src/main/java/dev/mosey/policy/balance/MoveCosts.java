@@ -61,6 +61,12 @@ public record MoveCosts(
 
   /** Returns the cost of migrating the task to the target, in seconds. */
   public double estimateSeconds(Candidate candidate, NodeName target) {
+    WriteRate writeRate = candidate.writeRate();
+    if (writeRate != null) {
+      return setupSecondsFor(target)
+          + writeRate.remainingBytes(transferRate(target)) / transferRate(target)
+          + transferSeconds(target, writeRate.otherBytes(), writeRate.otherBytes());
+    }
     double lostWorkSeconds =
         candidate.moveMode() == MoveMode.RESTART ? candidate.remainingSeconds() : 0;
     return setupSecondsFor(target)
@@ -87,6 +93,18 @@ public record MoveCosts(
     return new MoveCosts(setupSeconds, bytesPerSecond, updatedSetups, links);
   }
 
+  /** Returns the least time for which a task keeps running here during a direct migration. */
+  double copySeconds(Candidate candidate, NodeName target) {
+    return candidate.writeRate() == null
+        ? 0
+        : candidate.writeRate().memoryBytes() / transferRate(target);
+  }
+
+  private double transferRate(NodeName target) {
+    LinkMeasurement link = links.get(target);
+    return link == null ? bytesPerSecond : link.carryBytesPerSecond();
+  }
+
   private double setupSecondsFor(NodeName target) {
     Double observedSeconds = setupByTarget.get(target);
     if (observedSeconds != null) {
@@ -101,7 +119,7 @@ public record MoveCosts(
       return 0;
     }
     LinkMeasurement link = links.get(target);
-    double transferRate = link == null ? bytesPerSecond : link.carryBytesPerSecond();
+    double transferRate = transferRate(target);
     double preCopiedBytes = Math.min((double) imageBytes, PRE_COPY_SECONDS * transferRate);
     double transferBytes = imageBytes - preCopiedBytes * (1 - dirtyBytes / (double) imageBytes);
     return link == null

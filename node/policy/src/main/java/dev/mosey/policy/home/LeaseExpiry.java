@@ -38,6 +38,10 @@ final class LeaseExpiry {
       return Decision.EMPTY;
     }
     ReportReconciler reconciler = new ReportReconciler(books, links, now);
+    reconciler.reconcileRestartedTargets();
+    if (!reconciler.events().isEmpty()) {
+      return Decision.withoutReply(reconciler.events());
+    }
     for (NodeName node : books.hosts()) {
       boolean isLocal =
           node.equals(books.openedBy().node()) && !links.leaseRules().requiresLocalLeases();
@@ -58,7 +62,7 @@ final class LeaseExpiry {
             hasReported
                 ? now.bootMillis() >= links.leaseExpiryMillis(task, taskState, leaseMillis)
                 : now.bootMillis() >= earliestLossMillis(task) && isLossConfirmed(task);
-        if (isLost) {
+        if (isLost && !new PartialImages(books, links, now).awaitsSource(task, taskState)) {
           Reason reason =
               hasReported
                   ? InterruptionReasons.missingOnHost(node)

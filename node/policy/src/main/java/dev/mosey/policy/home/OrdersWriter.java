@@ -58,10 +58,17 @@ final class OrdersWriter {
   List<HomeEffect> replyTo(NodeName node) {
     HostLink link = links.host(node);
     Set<ProcessId> processIds = new LinkedHashSet<>(link.processes());
+    List<HomeEffect> effects = new ArrayList<>();
+    PartialImages partialImages = new PartialImages(books, links, now);
     for (TaskKey task : books.placedAt(node)) {
-      processIds.add(books.processOf(task));
+      ProcessId id = books.processOf(task);
+      processIds.add(id);
+      partialImages
+          .waitingSource(task, node)
+          .ifPresent(source -> effects.addAll(push(source, List.of(id))));
     }
-    return buildOrders(link, processIds);
+    effects.addAll(buildOrders(link, processIds));
+    return effects;
   }
 
   /** Builds unsolicited orders for tasks whose records have just changed. */
@@ -397,7 +404,9 @@ final class OrdersWriter {
     int incarnation = guest.incarnation();
     switch (guest.state()) {
       case GuestState.AsksToMove moveRequest ->
-          orders.add(new Order.Moved(id, incarnation, moveRequest.move()));
+          new PartialImages(books, links, now)
+              .orderForSource(task, taskState, guest, moveRequest)
+              .ifPresent(orders::add);
       case GuestState.Preparing() ->
           orders.add(Order.Stop.of(id, incarnation, 0, InterruptionReasons.NOT_ASSIGNED));
       case GuestState.Running running ->
@@ -432,8 +441,7 @@ final class OrdersWriter {
         || taskState.incarnation() < guest.incarnation()) {
       return false;
     }
-    boolean resumesFromImage =
-        taskState.image() != null && taskState.image().blob().equals(image.blob());
+    boolean resumesFromImage = taskState.image() != null && taskState.image().hasSameStateAs(image);
     if (!resumesFromImage || !HomeCommands.needsImage(taskState, guest.incarnation(), image)) {
       return false;
     }

@@ -45,12 +45,14 @@ final class ReportReconciler {
   private final Books books;
   private final HomeLinks links;
   private final ClockReading now;
+  private final PartialImages partialImages;
   private final List<BooksEvent> events = new ArrayList<>();
 
   ReportReconciler(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
     this.now = now;
+    this.partialImages = new PartialImages(books, links, now);
   }
 
   Decision decide(Report report) {
@@ -72,21 +74,14 @@ final class ReportReconciler {
       HostLink link = links.host(host.node());
       for (TaskKey task : books.placedAt(host.node())) {
         TaskState taskState = books.taskState(task);
-        // A task whose placement is known only from a backup may have migrated since.
-        boolean isAuthoritative =
-            !books.backupRecovery().contains(task.job(), taskState.incarnation())
-                && (link == null || taskState.host().session() >= link.firstSessionOnMachine());
+        if (partialImages.awaitsSource(task, taskState)) {
+          continue;
+        }
+        boolean isAuthoritative = isAuthoritative(link, task, taskState);
         if (isAuthoritative
             && taskState.host().session() < host.session()
             && !reconciledTasks.contains(task)) {
-          Reason reason = InterruptionReasons.hostRestarted(host.node());
-          if (wasMissedInHandover(task, taskState, link)) {
-            emit(
-                new Requeue(task, taskState, Proof.REFUSED, reason)
-                    .resumingFrom(taskState.resumeFrom()));
-          } else {
-            onAttemptLost(task, taskState, Proof.HOST_WORD, reason, now.epochMillis());
-          }
+          onHostRestarted(task, taskState, link);
         } else if (isAuthoritative && links.isPlacementExpired(books, task, now)) {
           onUnacknowledged(task, taskState, InterruptionReasons.notAcknowledged(host.node()));
         }
@@ -152,6 +147,12 @@ final class ReportReconciler {
       emit(task, /* verdict= */ null);
       return true;
     }
+    boolean hasFailed =
+        guest.state() instanceof GuestState.Refused
+            || (guest.state() instanceof GuestState.Left gone && gone.image() == null);
+    if (hasFailed && partialImages.awaitsSource(task, taskState)) {
+      return true;
+    }
     int previousEventCount = events.size();
     switch (guest.state()) {
       case GuestState.Preparing() -> {}
@@ -177,6 +178,44 @@ final class ReportReconciler {
       }
     }
     return events.size() > previousEventCount;
+  }
+
+  private void onHostRestarted(TaskKey task, TaskState taskState, HostLink link) {
+    Reason reason = InterruptionReasons.hostRestarted(taskState.host().node());
+    if (wasMissedInHandover(task, taskState, link)) {
+      emit(
+          new Requeue(task, taskState, Proof.REFUSED, reason)
+              .resumingFrom(partialImages.resumeFrom(task, taskState)));
+    } else {
+      onAttemptLost(task, taskState, Proof.HOST_WORD, reason, now.epochMillis());
+    }
+  }
+
+  /**
+   * Handles the restart of a migration's target that {@link #decide} has put off for the source. A
+   * host without tasks does not repeat its report.
+   */
+  void reconcileRestartedTargets() {
+    for (NodeName node : books.hosts()) {
+      HostLink link = links.host(node);
+      for (TaskKey task : books.placedAt(node)) {
+        TaskState taskState = books.taskState(task);
+        if (link != null
+            && taskState.host().session() < link.host().session()
+            && taskState.arrivedByMigration()
+            && isAuthoritative(link, task, taskState)
+            && link.isMissing(books.processOf(task), taskState.incarnation())
+            && !partialImages.awaitsSource(task, taskState)) {
+          onHostRestarted(task, taskState, link);
+        }
+      }
+    }
+  }
+
+  /** A task whose placement is known only from a backup may have migrated since. */
+  private boolean isAuthoritative(HostLink link, TaskKey task, TaskState taskState) {
+    return !books.backupRecovery().contains(task.job(), taskState.incarnation())
+        && (link == null || taskState.host().session() >= link.firstSessionOnMachine());
   }
 
   /** A daemon hands over every task that it has started, so a missing one never resumed there. */
@@ -264,7 +303,8 @@ final class ReportReconciler {
           host);
       return;
     }
-    Image resumeImage = left.image() != null ? left.image() : taskState.resumeFrom();
+    Image resumeImage =
+        left.image() != null ? left.image() : partialImages.resumeFrom(task, taskState);
     requeueAfterLeaving(task, taskState, resumeImage, left);
   }
 
@@ -310,8 +350,12 @@ final class ReportReconciler {
       restartWithoutImage(task, taskState, refused);
       return;
     }
-    boolean lacksImage = refused.code() == RefusalCode.NO_IMAGE && taskState.image() != null;
-    Image resumeImage = lacksImage ? fallbackImage(task, taskState) : taskState.resumeFrom();
+    boolean lacksImage =
+        refused.code() == RefusalCode.NO_IMAGE
+            && taskState.image() != null
+            && !Image.isPartial(taskState.image());
+    Image resumeImage =
+        lacksImage ? fallbackImage(task, taskState) : partialImages.resumeFrom(task, taskState);
     Reason reason =
         NodeReasons.named(
             taskState.host().node(),
@@ -391,7 +435,7 @@ final class ReportReconciler {
     } else if (taskState.failures() < retryLimit(spec, exit)) {
       boolean isTransient = classification == ExitClassifier.TRANSIENT_FAILURE;
       Reason reason = InterruptionReasons.failed(host.node(), ExitClassifier.forDisplay(exit));
-      Image resumeImage = isTransient ? taskState.resumeFrom() : null;
+      Image resumeImage = isTransient ? partialImages.resumeFrom(task, taskState) : null;
       long backoffMillis = books.limits().retry().delayMillis(taskState.failures());
       emit(
           new Requeue(task, taskState, Proof.HOST_WORD, reason)
@@ -442,7 +486,7 @@ final class ReportReconciler {
           mayHaveRun(task, taskState) && books.limits().poisonAfter() > 0 ? hostLostAt : 0;
       emit(
           new Requeue(task, taskState, proof, reason)
-              .resumingFrom(taskState.resumeFrom())
+              .resumingFrom(partialImages.resumeFrom(task, taskState))
               .withHostLostAt(lossAtMillis));
     } else {
       finishAsLost(task, taskState, reason);
@@ -459,7 +503,7 @@ final class ReportReconciler {
     } else {
       emit(
           new Requeue(task, taskState, Proof.LEASE_LAPSED, reason)
-              .resumingFrom(taskState.resumeFrom()));
+              .resumingFrom(partialImages.resumeFrom(task, taskState)));
     }
   }
 

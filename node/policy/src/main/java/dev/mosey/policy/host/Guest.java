@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.mosey.policy.balance.WriteRate;
 import dev.mosey.policy.lease.Lease;
 import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.id.HostId;
@@ -14,6 +15,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.MemoryCopy;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.OutputEnds;
@@ -61,6 +63,7 @@ import java.util.Map;
  * @param cpuUsage the recent use of the CPU, which the next daemon measures again
  * @param lastSignal the request ID of the last signal that the workload has received, or null
  * @param restoreFailure why a migration's target could not restore the task, or null
+ * @param writeRate the measurement for a task that migrates directly, or null
  */
 @RecordBuilder
 @RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
@@ -98,7 +101,8 @@ public record Guest(
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean forced,
     @JsonIgnore CpuUsage cpuUsage,
     @JsonInclude(JsonInclude.Include.NON_NULL) String lastSignal,
-    @JsonInclude(JsonInclude.Include.NON_NULL) String restoreFailure) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) String restoreFailure,
+    @JsonIgnore WriteRate writeRate) {
   /** Supplies defaults for absent values. */
   public Guest {
     devices = devices == null ? Map.of() : devices;
@@ -123,7 +127,23 @@ public record Guest(
    * Returns the guest's latest image on this host, either a checkpoint or the start image, or null.
    */
   Image lastImage() {
-    return image != null || !imageReady ? image : startImage;
+    Image last = image != null || !imageReady ? image : startImage;
+    return Image.isPartial(last) ? null : last;
+  }
+
+  /** Returns the latest image taken here if the task could resume from it, or null. */
+  Image checkpoint() {
+    return Image.isPartial(image) ? null : image;
+  }
+
+  /** True if the attempt has left, but its stopped processes may still be needed for an image. */
+  boolean isCompletingImage() {
+    return phase == Phase.LEFT && bodyThere && Image.isPartial(image);
+  }
+
+  /** True during a direct migration. */
+  public boolean copiesMemory() {
+    return move != null && move.copy() != null;
   }
 
   /** True if the keeper has suspended the workload because its lease has expired. */
@@ -236,6 +256,7 @@ public record Guest(
    *     by the pauses for pre-copy checkpoints, so that the downtime includes them
    * @param pausedMillis the sum of the pauses until the commit was requested. Before that, only
    *     those for pre-copy checkpoints, or null
+   * @param copy the progress of a direct migration, or null for one through a stored image
    */
   public record Move(
       int number,
@@ -245,15 +266,45 @@ public record Guest(
       double gainSeconds,
       long until,
       long pausedAtMillis,
-      Long pausedMillis) {
+      Long pausedMillis,
+      @JsonInclude(JsonInclude.Include.NON_NULL) MemoryCopy copy) {
+    Move withCopy(MemoryCopy progress, long deadlineMillis) {
+      return new Move(
+          number,
+          node,
+          target,
+          reason,
+          gainSeconds,
+          deadlineMillis,
+          pausedAtMillis,
+          pausedMillis,
+          progress);
+    }
+
     Move withTarget(HostId host, long deadlineMillis) {
       return new Move(
-          number, node, host, reason, gainSeconds, deadlineMillis, pausedAtMillis, pausedMillis);
+          number,
+          node,
+          host,
+          reason,
+          gainSeconds,
+          deadlineMillis,
+          pausedAtMillis,
+          pausedMillis,
+          copy);
     }
 
     Move withPauseTime(long epochMillis, long deadlineMillis) {
       return new Move(
-          number, node, target, reason, gainSeconds, deadlineMillis, epochMillis, pausedMillis);
+          number,
+          node,
+          target,
+          reason,
+          gainSeconds,
+          deadlineMillis,
+          epochMillis,
+          pausedMillis,
+          copy);
     }
 
     long earlierPauseMillis() {
@@ -269,7 +320,8 @@ public record Guest(
           gainSeconds,
           until,
           pausedAtMillis,
-          earlierPauseMillis() + millis);
+          earlierPauseMillis() + millis,
+          copy);
     }
 
     Move withCommitRequest(long epochMillis, long deadlineMillis) {
@@ -281,7 +333,8 @@ public record Guest(
           gainSeconds,
           deadlineMillis,
           pausedAtMillis,
-          Math.max(0, epochMillis - pausedAtMillis));
+          Math.max(0, epochMillis - pausedAtMillis),
+          copy);
     }
   }
 }

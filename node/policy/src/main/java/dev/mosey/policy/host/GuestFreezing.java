@@ -2,6 +2,7 @@ package dev.mosey.policy.host;
 
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.FrozenBy;
+import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 
 /**
@@ -121,7 +122,9 @@ final class GuestFreezing {
    * it stays suspended if the freeze was manual, and resumes otherwise.
    */
   void completeFreeze(GuestBuilder builder) {
-    if (builder.image() != null) {
+    if (Image.isPartial(builder.image())) {
+      new DirectMigrations(transition).discardPartialImage(builder.build());
+    } else if (builder.image() != null) {
       transition.evict(
           builder.build(),
           InterruptionReasons.frozen(builder.frozen(), transition.table.self.node()));

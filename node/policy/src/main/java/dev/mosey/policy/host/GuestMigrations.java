@@ -3,10 +3,12 @@ package dev.mosey.policy.host;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.lease.ProtocolRule;
 import dev.mosey.policy.reason.InterruptionReasons;
+import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.job.MemoryCopy;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.ImageTaken;
@@ -37,6 +39,10 @@ final class GuestMigrations {
       transition.addEffect(HostEffect.MigrationFinished.notStarted(request.id(), obstacle));
       return;
     }
+    offer(guest, request);
+  }
+
+  void offer(Guest guest, HostInput.MoveOut request) {
     int moveNumber = guest.lastMove() + 1;
     GuestBuilder builder = guest.toBuilder().phase(Guest.Phase.OFFERING).lastMove(moveNumber);
     builder.move(
@@ -53,10 +59,13 @@ final class GuestMigrations {
                     : 0)
                 + table.settings.offerTimeoutMillis(),
             /* pausedAtMillis= */ 0,
-            /* pausedMillis= */ null));
+            /* pausedMillis= */ null,
+            request.isDirect()
+                ? new MemoryCopy(request.target().value(), /* round= */ 0, 0, 0)
+                : null));
     table.put(builder.build());
     transition.markChanged();
-    if (needsPreCopyCheckpoint(guest)) {
+    if (!request.isDirect() && needsPreCopyCheckpoint(guest)) {
       // The offer is sent after the checkpoint, or without one when the wait times out.
       transition.addEffect(new HostEffect.CheckpointWorkload(guest.id(), guest.incarnation()));
     } else {
@@ -104,7 +113,7 @@ final class GuestMigrations {
 
   /** Sends the offer at once, because the pre-copy checkpoint has failed. */
   void onCheckpointFailed(Guest guest) {
-    if (needsPreCopyCheckpoint(guest)) {
+    if (!guest.copiesMemory() && needsPreCopyCheckpoint(guest)) {
       GuestBuilder builder = guest.toBuilder();
       long deadlineMillis = transition.now.bootMillis() + table.settings.offerTimeoutMillis();
       builder.move(guest.move().withPauseTime(guest.move().pausedAtMillis(), deadlineMillis));
@@ -113,7 +122,7 @@ final class GuestMigrations {
   }
 
   private void sendOffer(Guest guest) {
-    Image lastImage = guest.lastImage();
+    Image lastImage = guest.copiesMemory() ? null : guest.lastImage();
     long bytes = lastImage == null ? 0 : lastImage.blob().bytes();
     transition.send(
         guest.move().node(),
@@ -126,7 +135,8 @@ final class GuestMigrations {
             lastImage == null ? null : lastImage.blob(),
             Departure.isAutomatic(guest.move().reason()),
             Departure.FILES.equals(guest.move().reason()),
-            new Offer.Task(guest.entry(), guest.forced(), guest.cpuUsage().wantedCores())));
+            new Offer.Task(guest.entry(), guest.forced(), guest.cpuUsage().wantedCores()),
+            guest.copiesMemory() ? DirectMigrations.memoryBytes(guest) : 0));
   }
 
   private void sendImage(Guest guest, Image image) {
@@ -153,7 +163,7 @@ final class GuestMigrations {
       // Keep waiting while the pre-copy checkpoint may still arrive.
       boolean isWaiting =
           transition.now.bootMillis() < guest.move().until() - table.settings.offerTimeoutMillis();
-      if (!isWaiting || !needsPreCopyCheckpoint(guest)) {
+      if (!isWaiting || guest.copiesMemory() || !needsPreCopyCheckpoint(guest)) {
         sendOffer(guest);
       }
     } else if (guest.phase() == Guest.Phase.PACKED) {
@@ -192,18 +202,23 @@ final class GuestMigrations {
     if (!isCurrentMigration(guest, Guest.Phase.OFFERING, reply.move(), reply.target().node())) {
       return;
     }
-    GuestBuilder builder =
-        guest.toBuilder().move(guest.move().withTarget(reply.target(), Long.MAX_VALUE));
     if (transition.isSuspendedForHome(guest)) {
       return; // The next tick abandons the migration.
     }
     if (reply.declined() != null) {
-      transition.reportMigrationResult(guest, builder.move(), reply.declined());
+      transition.reportMigrationResult(
+          guest, guest.move().withTarget(reply.target(), Long.MAX_VALUE), reply.declined());
       transition.markRunning(guest);
-      return;
+    } else if (guest.copiesMemory()) {
+      new DirectMigrations(transition).onAccepted(guest, reply);
+    } else {
+      pause(guest, reply.target());
     }
-    builder.phase(Guest.Phase.PAUSING);
-    table.put(builder.build());
+  }
+
+  void pause(Guest guest, HostId target) {
+    Guest.Move move = guest.move().withTarget(target, Long.MAX_VALUE);
+    table.put(guest.toBuilder().phase(Guest.Phase.PAUSING).move(move).build());
     transition.markChanged();
     transition.addEffect(new HostEffect.PauseWorkload(guest.id(), guest.incarnation()));
   }
@@ -227,11 +242,14 @@ final class GuestMigrations {
       return;
     }
     GuestBuilder builder = guest.toBuilder().phase(Guest.Phase.ASKING);
-    // From here on, only the home can end the migration. No timeout applies.
+    // From here on, only the home can let the task resume here.
     long deadlineMillis =
         table.rules.sourceAwaitsCommit()
             ? Long.MAX_VALUE
             : transition.now.bootMillis() + table.settings.transferTimeoutMillis();
+    if (Image.isPartial(guest.image())) {
+      deadlineMillis = new DirectMigrations(transition).confirmationDeadlineMillis(guest);
+    }
     builder.move(guest.move().withCommitRequest(transition.now.epochMillis(), deadlineMillis));
     if (!transition.put(builder).isRequestingCommit()) {
       Reason reason = InterruptionReasons.migrated(guest.move().node());
@@ -256,6 +274,7 @@ final class GuestMigrations {
 
   void onNodeUnreachable(NodeName node) {
     table.unreachableHomes.add(node);
+    new DirectMigrations(transition).onNodeUnreachable(node);
     for (Guest guest : table.allGuests()) {
       if (guest.move() != null && (guest.move().node().equals(node) || isHomeSilent(guest))) {
         abort(guest, node + " is unreachable");
@@ -289,6 +308,9 @@ final class GuestMigrations {
 
   void onOffer(HostInput.OfferReceived input) {
     Offer offer = input.offer();
+    if (table.guests(offer.id()).stream().anyMatch(Guest::isCompletingImage)) {
+      return; // The task could not start here before that ends. The source repeats its offer.
+    }
     IncomingMigration existing = table.incomingMigration(offer.id());
     boolean isDuplicate = matches(existing, offer.incarnation(), offer.move());
     String declineReason = isDuplicate ? null : declineReason(input, existing);
@@ -303,9 +325,12 @@ final class GuestMigrations {
       table.put(IncomingMigration.reserved(offer, input.source(), expiresAtMillis));
       transition.markChanged();
     }
+    boolean isDirect =
+        declineReason == null && new DirectMigrations(transition).reserveMemory(offer, isDuplicate);
     transition.send(
         input.source(),
-        new OfferAnswer(offer.id(), offer.incarnation(), offer.move(), table.self, declineReason));
+        new OfferAnswer(
+            offer.id(), offer.incarnation(), offer.move(), table.self, declineReason, isDirect));
   }
 
   private String declineReason(HostInput.OfferReceived input, IncomingMigration existing) {
@@ -328,8 +353,9 @@ final class GuestMigrations {
     if (table.unsuitableReason(offer.spec()) != null) {
       return table.unsuitableReason(offer.spec());
     }
-    if (existing != null) {
-      return null;
+    String missingMemory = new DirectMigrations(transition).missingMemoryReason(offer);
+    if (missingMemory != null || existing != null) {
+      return missingMemory;
     }
     boolean isForced = offer.task() != null && offer.task().forced();
     if (!table.hasCapacity(offer.spec()) && !(isForced && table.canOverload(offer.spec()))) {

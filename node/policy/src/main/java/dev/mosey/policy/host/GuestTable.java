@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -60,6 +61,9 @@ final class GuestTable {
 
   /** True while this daemon is handing over to its successor. */
   boolean isHandingOver;
+
+  /** Empty unless this host can receive direct migrations. */
+  OptionalLong freeMemoryBytes = OptionalLong.empty();
 
   /** When the last input was handled, in boot-time milliseconds. */
   long lastInputMillis = Long.MIN_VALUE;
@@ -121,6 +125,7 @@ final class GuestTable {
     copy.reservation = reservation;
     copy.oldestGuestSession = oldestGuestSession;
     copy.isHandingOver = isHandingOver;
+    copy.freeMemoryBytes = freeMemoryBytes;
     copy.lastResendMillis = lastResendMillis;
     copy.lastInputMillis = lastInputMillis;
     copy.awakeSinceMillis = awakeSinceMillis;

@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.balance.WriteRate;
 import dev.mosey.policy.eligibility.InstructionUse;
 import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.id.ProcessId;
@@ -20,6 +21,8 @@ import dev.mosey.protocol.job.JobSpec;
  * @param fileUse how the guest uses its home's files
  * @param forced true if the task was started regardless of free slots
  * @param code the instruction sets that a live command was last seen to use
+ * @param writeRate the measurement for a task that migrates directly, or null
+ * @param isCopying true while the task migrates directly
  */
 public record GuestView(
     ProcessId id,
@@ -33,7 +36,9 @@ public record GuestView(
     long dirtyBytes,
     FileUse fileUse,
     boolean forced,
-    InstructionUse code) {
+    InstructionUse code,
+    WriteRate writeRate,
+    boolean isCopying) {
   /** Creates a view of a guest whose rate of change is unknown. */
   public GuestView(
       ProcessId id,
@@ -56,7 +61,9 @@ public record GuestView(
         imageBytes,
         FileUse.ORDINARY,
         /* forced= */ false,
-        InstructionUse.BASIC);
+        InstructionUse.BASIC,
+        /* writeRate= */ null,
+        /* isCopying= */ false);
   }
 
   /** Returns the cores with which the guest counts as load. */

@@ -175,4 +175,26 @@ public sealed interface HostEffect {
 
   /** Notifies the scheduler and the load monitor that the guests have changed. */
   record GuestsChanged() implements HostEffect {}
+
+  /** A step of a direct migration on its source. */
+  sealed interface MemoryEffect extends HostEffect {
+    /** Returns the task. */
+    ProcessId id();
+
+    /** Returns the attempt number. */
+    int incarnation();
+  }
+
+  /** Copies a running task's memory to the target. {@link HostInput.MemoryCopied} follows. */
+  record CopyMemory(ProcessId id, int incarnation, int move, NodeName target)
+      implements MemoryEffect {}
+
+  /** Ends that copy, because the migration is over. */
+  record CancelCopy(ProcessId id, int incarnation) implements MemoryEffect {}
+
+  /** Adds a paused task's memory to its partial image. {@link HostInput.ImageCompleted} follows. */
+  record CompleteImage(ProcessId id, int incarnation) implements MemoryEffect {}
+
+  /** Prepares to receive a task's memory, which is kept as long as the migration's reservation. */
+  record ReceiveMemory(IncomingMigration migration) implements HostEffect {}
 }

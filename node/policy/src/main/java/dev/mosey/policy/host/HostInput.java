@@ -1,11 +1,14 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.balance.WriteRate;
 import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.MemoryCopy;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.ImageTaken;
 import dev.mosey.protocol.wire.Offer;
@@ -182,9 +185,44 @@ public sealed interface HostInput {
    * Requests a migration to another node. {@link HostEffect.MigrationFinished} reports the outcome.
    *
    * @param reason the reason code used in the move ledger
+   * @param isDirect true to try a direct migration first
    */
-  record MoveOut(ProcessId id, NodeName target, String reason, double predictedGainSeconds)
-      implements HostInput {}
+  record MoveOut(
+      ProcessId id, NodeName target, String reason, double predictedGainSeconds, boolean isDirect)
+      implements HostInput {
+    /** Requests a migration through a stored image. */
+    public MoveOut(ProcessId id, NodeName target, String reason, double predictedGainSeconds) {
+      this(id, target, reason, predictedGainSeconds, /* isDirect= */ false);
+    }
+  }
+
+  /** An event of a direct migration. */
+  sealed interface MemoryEvent extends HostInput {}
+
+  /** This host can receive direct migrations, and has this much free memory. */
+  record FreeMemoryMeasured(long bytes) implements MemoryEvent {}
+
+  /** A task that is large enough for a direct migration was sampled; null if it no longer is. */
+  record WriteRateMeasured(ProcessId id, int incarnation, WriteRate rate) implements MemoryEvent {}
+
+  /**
+   * The copy that {@link HostEffect.CopyMemory} has started makes progress.
+   *
+   * @param pausedMillis how long it has paused the task since the previous event
+   */
+  record MemoryCopying(
+      ProcessId id, int incarnation, int move, MemoryCopy progress, long pausedMillis)
+      implements MemoryEvent {}
+
+  /** The rounds of that copy have ended. The failure is null if the task can now be paused. */
+  record MemoryCopied(ProcessId id, int incarnation, int move, String failure)
+      implements MemoryEvent {}
+
+  /** The memory that {@link HostEffect.ReceiveMemory} has prepared for will not arrive. */
+  record ReceivingFailed(IncomingMigration migration) implements MemoryEvent {}
+
+  /** The result of {@link HostEffect.CompleteImage}: the synced image, or null after a failure. */
+  record ImageCompleted(ProcessId id, int incarnation, Blob content) implements MemoryEvent {}
 
   /**
    * Checkpoints a guest and returns it to its home's queue, on the host's initiative. Ignored if

@@ -112,6 +112,7 @@ public final class HostMachine {
           new GuestMigrations(transition).onOfferAnswer(reply);
       case HostInput.ImageTakenReceived(var reply) ->
           new GuestMigrations(transition).onImageTaken(reply);
+      case HostInput.MemoryEvent event -> new DirectMigrations(transition).handle(event);
       case HostInput.ImageFetched fetched ->
           new GuestMigrations(transition).onImageFetched(fetched);
       case HostInput.ImageFetchFailed failure ->

@@ -3,6 +3,7 @@ package dev.mosey.policy.host;
 import dev.mosey.policy.lease.ProtocolRule;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -117,7 +118,7 @@ final class HostTimeouts {
         switch (guest.phase()) {
           case STARTING, RUNNING, OFFERING, PAUSING, FROZEN -> guest.leaving() == null;
           // An image frees the slot and the memory, and survives a reboot.
-          case PACKED, PARKED -> guest.image() == null;
+          case PACKED, PARKED -> guest.checkpoint() == null;
           case QUEUED, PREPARING, ASKING, STOPPING, DRAINING, ENDED, LEFT, REFUSED -> false;
         };
     return hasUnsavedWork
@@ -133,6 +134,10 @@ final class HostTimeouts {
   private void abandonStuckWorkload(Guest guest) {
     long nowMillis = transition.now.bootMillis();
     if (guest.bodyThere() && !guest.lease().isValidAt(nowMillis - KILL_TIMEOUT_MILLIS)) {
+      if (guest.isCompletingImage()) {
+        transition.addEffect(
+            new HostEffect.KillWorkload(guest.id(), guest.incarnation(), guest.why()));
+      }
       transition.put(guest.toBuilder().bodyThere(false));
     }
   }
@@ -155,7 +160,12 @@ final class HostTimeouts {
     if (!isMigrationTimedOut) {
       return;
     }
-    if (guest.phase() == Guest.Phase.ASKING) {
+    if (guest.phase() == Guest.Phase.ASKING && Image.isPartial(guest.image())) {
+      String failure = "the home has not confirmed that " + guest.move().node() + " runs the task";
+      transition.abandonMigration(guest, failure);
+      new DirectMigrations(transition)
+          .evictWithImage(guest, InterruptionReasons.migrationFailed(failure));
+    } else if (guest.phase() == Guest.Phase.ASKING) {
       // Reached only if the explorer has disabled the rule that the source waits for the home's
       // decision.
       transition.resume(guest);

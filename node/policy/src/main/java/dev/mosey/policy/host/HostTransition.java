@@ -210,7 +210,14 @@ final class HostTransition {
     Guest.Move move = guest.move();
     if (move != null) {
       send(move.node(), new OfferWithdrawn(guest.id(), guest.incarnation(), move.number()));
+      cancelCopy(guest);
       effects.add(HostEffect.MigrationFinished.checkpointFailed(guest.id(), move.target(), reason));
+    }
+  }
+
+  void cancelCopy(Guest guest) {
+    if (guest.copiesMemory()) {
+      effects.add(new HostEffect.CancelCopy(guest.id(), guest.incarnation()));
     }
   }
 
@@ -226,6 +233,7 @@ final class HostTransition {
 
   private void reportMigrationResult(
       Guest guest, Guest.Move move, String failure, StayReason obstacle) {
+    cancelCopy(guest);
     HostId target = move.target();
     long pauseMillis = move.pausedAtMillis() == 0 ? 0 : now.epochMillis() - move.pausedAtMillis();
     long imageBytes = guest.image() == null ? 0 : guest.image().blob().bytes();
@@ -266,7 +274,12 @@ final class HostTransition {
   }
 
   void markRunning(Guest guest) {
-    put(guest.toBuilder().phase(Guest.Phase.RUNNING).move(null).frozen(null));
+    put(
+        guest.toBuilder()
+            .phase(Guest.Phase.RUNNING)
+            .move(null)
+            .frozen(null)
+            .image(guest.checkpoint()));
   }
 
   /** Sends a home a report of its guests on this host. */
@@ -311,7 +324,8 @@ final class HostTransition {
         guest.lease().confirmed() ? guest.lease().shortened().id() : 0,
         table.gpus.indicesOf(guest, table.capacity),
         Objects.requireNonNullElse(guest.lastSignal(), ""),
-        guest.restoreFailure());
+        guest.restoreFailure(),
+        guest.copiesMemory() && guest.move().copy().round() > 0 ? guest.move().copy() : null);
   }
 
   private static GuestState toReportedState(GuestTable table, Guest guest) {
@@ -339,7 +353,8 @@ final class HostTransition {
       // A pre-copy image is meant for the target only. The home will get a newer one.
       case STARTING, RUNNING, OFFERING, PAUSING, PARKED, STOPPING ->
           new GuestState.Running(
-              guest.startedAtMillis(), guest.move() == null ? guest.image() : null);
+              guest.startedAtMillis(),
+              guest.move() == null || guest.copiesMemory() ? guest.checkpoint() : null);
       case PACKED, DRAINING ->
           new GuestState.Running(guest.startedAtMillis(), /* checkpoint= */ null);
       case FROZEN ->
@@ -357,7 +372,7 @@ final class HostTransition {
               guest.move().pausedMillis());
       case LEFT ->
           new GuestState.Left(
-              guest.image(),
+              guest.checkpoint(),
               guest.ends(),
               Reason.textOf(guest.why()),
               guest.cutOff(),

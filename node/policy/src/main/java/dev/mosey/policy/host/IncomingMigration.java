@@ -23,6 +23,7 @@ import dev.mosey.protocol.wire.Offer;
  * @param expiresAtMillis when the reservation expires, in boot-time milliseconds
  * @param task the offer's facts about the task; null from an older source
  * @param restoreFailure why the image cannot be restored here, or null
+ * @param directBytes the memory that is reserved for a direct migration, or 0
  */
 public record IncomingMigration(
     ProcessId id,
@@ -35,7 +36,8 @@ public record IncomingMigration(
     boolean isAcknowledged,
     long expiresAtMillis,
     Offer.Task task,
-    String restoreFailure) {
+    String restoreFailure,
+    long directBytes) {
 
   /** Returns the state after this host has accepted an offer. */
   static IncomingMigration reserved(Offer offer, NodeName source, long expiresAtMillis) {
@@ -50,7 +52,30 @@ public record IncomingMigration(
         /* isAcknowledged= */ false,
         expiresAtMillis,
         offer.task(),
-        /* restoreFailure= */ null);
+        /* restoreFailure= */ null,
+        /* directBytes= */ 0);
+  }
+
+  /** Changes the reserved memory and the expiry. */
+  IncomingMigration receiving(long bytes, long deadlineMillis) {
+    return new IncomingMigration(
+        id,
+        incarnation,
+        moveNumber,
+        source,
+        spec,
+        sourceImage,
+        image,
+        isAcknowledged,
+        deadlineMillis,
+        task,
+        restoreFailure,
+        bytes);
+  }
+
+  /** True during the rounds of a direct migration. */
+  boolean isReceiving() {
+    return directBytes > 0 && sourceImage == null;
   }
 
   /** Starts a transfer, which supersedes any image that was fetched earlier. */
@@ -85,7 +110,8 @@ public record IncomingMigration(
         /* isAcknowledged= */ true,
         expiresAtMillis,
         task,
-        failure);
+        failure,
+        directBytes);
   }
 
   /** Returns what the source has measured. */
@@ -116,6 +142,7 @@ public record IncomingMigration(
         isAcknowledged,
         expiresAtMillis,
         task,
-        restoreFailure);
+        restoreFailure,
+        directBytes);
   }
 }

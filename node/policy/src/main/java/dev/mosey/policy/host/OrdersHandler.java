@@ -98,7 +98,7 @@ final class OrdersHandler {
       }
       case Order.Renew renew -> onRenew(renew, guest, sentAt);
       case Order.Stop stop -> onStop(stop, guest);
-      case Order.Moved moved -> onMoved(guest);
+      case Order.Moved moved -> onMoved(guest, moved.needsImage());
       case Order.MoveAborted aborted -> onMoveAborted(guest, aborted);
       case Order.Drop drop -> drop(guest);
       case Order.PleaseMove ignored -> {}
@@ -212,7 +212,7 @@ final class OrdersHandler {
     boolean isMigration = incoming != null && incoming.incarnation() < start.incarnation();
     if (isMigration) {
       table.remove(incoming);
-      builder.cpuUsage(incoming.cpuUsage());
+      builder.cpuUsage(incoming.cpuUsage()).rssBytes(incoming.directBytes());
     } else if (!table.admits(start.id().home())) {
       transition.refuse(
           builder, RefusalCode.BLOCKED, table.self.node() + " is not accepting guests");
@@ -366,7 +366,7 @@ final class OrdersHandler {
             guest.id(), guest.incarnation(), stop.graceMillis(), stop.reason());
   }
 
-  private void onMoved(Guest guest) {
+  private void onMoved(Guest guest, boolean needsImage) {
     if (guest == null || guest.phase().isTerminal() || guest.phase() == Guest.Phase.DRAINING) {
       return;
     }
@@ -374,7 +374,11 @@ final class OrdersHandler {
     if (guest.move() != null) {
       transition.reportMigrationResult(guest, guest.move(), /* failure= */ null);
     }
-    transition.evict(guest, InterruptionReasons.migrated(target));
+    if (needsImage) {
+      new DirectMigrations(transition).evictWithImage(guest, InterruptionReasons.migrated(target));
+    } else {
+      transition.evict(guest, InterruptionReasons.migrated(target));
+    }
   }
 
   private void onMoveAborted(Guest guest, Order.MoveAborted aborted) {

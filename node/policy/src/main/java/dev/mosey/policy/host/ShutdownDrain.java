@@ -120,7 +120,7 @@ final class ShutdownDrain {
       // about the migration.
       case PACKED, ASKING, PARKED -> {
         transition.abandonMigration(guest, reason.text());
-        transition.evict(guest, reason);
+        new DirectMigrations(transition).evictWithImage(guest, reason);
       }
       case STARTING, FROZEN -> stop(guest, reason);
       case STOPPING, DRAINING, ENDED, LEFT, REFUSED -> {}

@@ -4,6 +4,7 @@ import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import dev.mosey.protocol.wire.ShortLease;
@@ -69,6 +70,10 @@ final class WorkloadEventHandler {
     GuestBuilder builder = guest.toBuilder().image(event.image()).ends(event.outputEnds());
     if (guest.move() != null) {
       new GuestMigrations(transition).onPaused(builder.build(), event.epochMillis());
+      return;
+    }
+    if (Image.isPartial(event.image())) {
+      new DirectMigrations(transition).discardPartialImage(builder.build());
       return;
     }
     if (guest.leaving() != null) {

@@ -6,6 +6,8 @@ package dev.mosey.policy.lease;
 public enum ProtocolRule {
   /** A migration's target restores a live command before the source requests the commit. */
   TARGET_RESTORES_FIRST,
+  /** The source of a direct migration keeps its copy until the target runs the task. */
+  SOURCE_AWAITS_TARGET,
   /** The home relies on a shortened lease only after the host has confirmed it. */
   HOST_CONFIRMS_SHORT_LEASE,
 

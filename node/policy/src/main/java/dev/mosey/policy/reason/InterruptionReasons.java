@@ -5,6 +5,7 @@ import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.MemoryCopy;
 import dev.mosey.protocol.job.Reason;
 import java.math.BigDecimal;
 import java.time.Instant;
@@ -169,5 +170,14 @@ public final class InterruptionReasons {
         image == null
             ? "restarting from the beginning"
             : "resuming from the checkpoint of " + Instant.ofEpochMilli(image.takenAtMillis()));
+  }
+
+  /** A running task's memory is being copied. */
+  public static Reason migrating(MemoryCopy copy) {
+    return new Reason(
+        Cause.MIGRATING,
+        "migrating to %s: round %s, %s of %s MiB copied"
+            .formatted(
+                copy.target(), copy.round(), copy.sentBytes() >> 20, copy.expectedBytes() >> 20));
   }
 }

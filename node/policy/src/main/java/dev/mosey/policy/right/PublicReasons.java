@@ -28,6 +28,7 @@ public final class PublicReasons {
           Cause.HOST_SHUTDOWN,
           Cause.HOST_FORGOTTEN,
           Cause.SUPERSEDED,
+          Cause.MIGRATING,
           Cause.MIGRATED,
           Cause.FROZEN,
           Cause.OWNER_ACTIVE,

@@ -190,11 +190,13 @@ final class BalanceFixtures {
         fields.dirtyBytes,
         Loads.demand(fields.request) + fields.undeclaredDemand,
         fields.forced,
-        fields.isOneWay);
+        fields.isOneWay,
+        fields.writeRate);
   }
 
   /** A mutable copy of the candidate fields that tests override. */
   private static final class CandidateFields {
+    WriteRate writeRate;
     Predicate<NodeState> isOneWay = Candidate.NEVER_ONE_WAY;
     private Resources request;
     private boolean isOnFirstHost;
@@ -228,5 +230,9 @@ final class BalanceFixtures {
   static BalanceInput balanceInput(NodeState self, List<NodeState> peers, Candidate... candidates) {
     return new BalanceInput(
         self, peers, List.of(candidates), new MoveCosts(0.5, 50 << 20, Map.of()), 100, false);
+  }
+
+  static Candidate writing(Candidate candidate, WriteRate rate) {
+    return copyWith(candidate, fields -> fields.writeRate = rate);
   }
 }

@@ -149,6 +149,28 @@ class ThresholdPolicyTest {
     assertThat(decision.departures().getFirst().gainSeconds()).isCloseTo(30, within(1e-9));
   }
 
+  private BalanceDecision decideForLargeJob(int residentSeconds, long changingBytes) {
+    long bytes = 9L << 30;
+    return decide(
+        balanceInput(
+            node("alpha", 9),
+            List.of(node("beta", 0)),
+            BalanceFixtures.writing(
+                candidate(1, residentSeconds, MoveMode.LIVE, bytes, 0),
+                new WriteRate(bytes, changingBytes, changingBytes, 0))));
+  }
+
+  @Test
+  void limitsOnlyTheChangingMemoryOfALargeJob() {
+    assertThat(decideForLargeJob(3_600, 1 << 20).departures()).hasSize(1);
+    assertThat(stayReason(decideForLargeJob(3_600, 5L << 30), 1)).isEqualTo(StayReason.TOO_BIG);
+  }
+
+  @Test
+  void keepsAJobThatIsExpectedToEndDuringItsCopy() {
+    assertThat(stayReason(decideForLargeJob(30, 0), 1)).isEqualTo(StayReason.GAIN_TOO_SMALL);
+  }
+
   @Test
   void reportsStayReasonForEachTask() {
     BalanceDecision decision =

@@ -8,11 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.policy.home.JobFixtures;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.MemoryCopy;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.ImageTaken;
@@ -193,5 +195,96 @@ class PreCopyTest {
     assertThat(reportedState()).isInstanceOf(GuestState.Running.class);
     acknowledgeImage();
     assertThat(reportedState()).isInstanceOf(GuestState.AsksToMove.class);
+  }
+
+  private void startDirectMigration(boolean targetAgrees) {
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0, /* isDirect= */ true));
+    assertThat(hasEffect(HostEffect.CheckpointWorkload.class)).isFalse();
+    handle(new HostInput.OfferAnswerReceived(new OfferAnswer(ID, 1, 1, GAMMA, null, targetAgrees)));
+  }
+
+  private void reportRound(int round) {
+    handle(new HostInput.MemoryCopying(ID, 1, 1, new MemoryCopy("gamma", round, 0, 0), 30));
+  }
+
+  private void pauseWithPartialImage() {
+    Image partial = new Image(image(1, 1).blob(), Image.partial("java/1"), BETA.node(), 0, 0, 1);
+    handle(new HostInput.WorkloadPaused(ID, 1, partial, OutputEnds.NONE, epochMillis()));
+  }
+
+  @Test
+  void olderTargetGetsAStoredImage() {
+    startDirectMigration(/* targetAgrees= */ false);
+    assertThat(hasEffect(HostEffect.CheckpointWorkload.class)).isTrue();
+    handle(new HostInput.WorkloadCheckpointed(ID, 1, image(1, epochMillis())));
+    assertThat(sentMessage(Offer.class).directBytes()).isZero();
+    assertThat(sentMessage(Offer.class).move()).isEqualTo(2);
+  }
+
+  @Test
+  void downtimeIncludesTheStopOfEachRound() {
+    startDirectMigration(/* targetAgrees= */ true);
+    reportRound(1);
+    reportRound(2);
+    handle(new HostInput.MemoryCopied(ID, 1, 1, null));
+    pauseWithPartialImage();
+    nowMillis += 200;
+    acknowledgeImage();
+    assertThat(((GuestState.AsksToMove) reportedState()).pausedMillis()).isEqualTo(260);
+  }
+
+  @Test
+  void shutdownDuringTheLastPassTakesACompleteImage() {
+    startDirectMigration(/* targetAgrees= */ true);
+    handle(new HostInput.MemoryCopied(ID, 1, 1, null));
+    handle(new HostInput.EvictAll(InterruptionReasons.HOST_SHUTDOWN));
+    pauseWithPartialImage();
+    assertThat(effects)
+        .containsSubsequence(
+            new HostEffect.ResumeWorkload(ID, 1), new HostEffect.PauseWorkload(ID, 1));
+    assertThat(hasEffect(HostEffect.KillWorkload.class)).isFalse();
+  }
+
+  @Test
+  void sourceCompletesTheImageBeforeItsLeaseExpires() {
+    startDirectMigration(/* targetAgrees= */ true);
+    handle(new HostInput.MemoryCopied(ID, 1, 1, null));
+    pauseWithPartialImage();
+    acknowledgeImage();
+    nowMillis += 5_000;
+    handle(new HostInput.Tick());
+    assertThat(hasEffect(HostEffect.CompleteImage.class)).isTrue();
+    assertThat(hasEffect(HostEffect.KillWorkload.class)).isFalse();
+    handle(new HostInput.ImageCompleted(ID, 1, image(2, 1).blob()));
+    assertThat(hasEffect(HostEffect.KillWorkload.class)).isTrue();
+    assertThat(host.guest(ID, 1).image()).isEqualTo(image(2, 1));
+  }
+
+  private OfferAnswer answerToOffer(int job, long mebibytes) {
+    JobSpec spec = JobFixtures.job().moveMode(MoveMode.LIVE).spec();
+    Offer offer =
+        new Offer(
+            new ProcessId(HOME, job, ProcessId.SINGLE),
+            1,
+            1,
+            spec,
+            0,
+            null,
+            false,
+            false,
+            new Offer.Task(null, true, 0),
+            mebibytes << 20);
+    handle(new HostInput.OfferReceived(GAMMA.node(), offer, null));
+    return sentMessage(OfferAnswer.class);
+  }
+
+  @Test
+  void targetReservesMemoryUntilTheSourceIsUnreachable() {
+    handle(new HostInput.FreeMemoryMeasured(1_000L << 20));
+    assertThat(answerToOffer(2, 600).direct()).isTrue();
+    assertThat(answerToOffer(3, 600).declined())
+        .isEqualTo("beta has 400 MiB of free memory, and the task uses 600 MiB");
+    handle(new HostInput.NodeUnreachable(GAMMA.node()));
+    assertThat(answerToOffer(3, 600).direct()).isTrue();
   }
 }

@@ -14,6 +14,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.MemoryCopy;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.KeptRoom;
@@ -100,6 +101,7 @@ class ReasonWordingTest {
                   new CopyStatus("alpha", "id", CopyStatus.State.COPYING, 40),
                   new CopyStatus("alpha", "id", CopyStatus.State.FAILED, 0))),
           Map.entry(Blob.class, List.of(BLOB)),
+          Map.entry(MemoryCopy.class, List.of(new MemoryCopy("beta", 2, 3 << 20, 40 << 20))),
           Map.entry(Image.class, Arrays.asList(null, new Image(BLOB, "x", BETA, 0, 0, TIME))),
           Map.entry(Reason.class, List.of(new Reason(Cause.OTHER, "<reason>"))),
           Map.entry(FrozenBy.class, List.of(FrozenBy.values())),

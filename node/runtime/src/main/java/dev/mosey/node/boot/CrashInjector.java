@@ -4,6 +4,7 @@ import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.host.HostEffect;
 import dev.mosey.protocol.wire.Report;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -65,7 +66,9 @@ final class CrashInjector implements Consumer<Object> {
         switch (effect) {
           case HomeEffect.SendOrders send -> send.orders().orders().stream();
           case HostEffect.Send(_, Report report) ->
-              report.guests().stream().map(Report.Guest::state);
+              report.guests().stream()
+                  .flatMap(guest -> Stream.of(guest.state(), guest.copy()))
+                  .filter(Objects::nonNull);
           case HostEffect.Send send -> Stream.of(send.message());
           case Object other -> Stream.empty();
         };

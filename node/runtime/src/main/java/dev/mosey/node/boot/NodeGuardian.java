@@ -36,6 +36,7 @@ import dev.mosey.node.store.blob.BlobReferences;
 import dev.mosey.node.store.disk.DataDirectory;
 import dev.mosey.node.stream.BlobFetcher;
 import dev.mosey.node.stream.BlobServer;
+import dev.mosey.node.stream.MemoryTransfers;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.host.Guests;
 import dev.mosey.protocol.id.NodeAddress;
@@ -237,7 +238,10 @@ final class NodeGuardian {
     NodeStore store = dependencies.store();
     StepRelay stepRelay = new StepRelay(services.fetcher()::open);
     services.blobServer().serveSteps((line, in, out, _) -> stepRelay.serve(line, in, out));
+    MemoryTransfers memoryTransfers = new MemoryTransfers(services.fetcher()::open);
+    services.blobServer().serveMemory(memoryTransfers::serve);
     return new HostDependencies(
+        memoryTransfers,
         stepRelay,
         this::addressOf,
         new GpuMonitor(

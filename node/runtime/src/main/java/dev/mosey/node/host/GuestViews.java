@@ -43,7 +43,7 @@ final class GuestViews {
     for (Guest guest : machine.allGuests()) {
       boolean isSuspended =
           guest.phase() == Guest.Phase.RUNNING && machine.isSuspendedForOwner(guest);
-      GuestActivity phase = isSuspended ? GuestActivity.SUSPENDED : phase(guest.phase());
+      GuestActivity phase = isSuspended ? GuestActivity.SUSPENDED : phase(guest);
       if (guest.spec() != null && phase != null) {
         views.add(
             view(
@@ -66,12 +66,12 @@ final class GuestViews {
   }
 
   /** Returns null for queued and finished guests, which the scheduler ignores. */
-  private static GuestActivity phase(Guest.Phase phase) {
-    return switch (phase) {
+  private static GuestActivity phase(Guest guest) {
+    return switch (guest.phase()) {
       case PREPARING, STARTING -> GuestActivity.PREPARING;
       case RUNNING, STOPPING -> GuestActivity.RUNNING;
       case FROZEN -> GuestActivity.FROZEN;
-      case OFFERING -> GuestActivity.OFFERED;
+      case OFFERING -> guest.move().target() == null ? GuestActivity.OFFERED : GuestActivity.MOVING;
       case PAUSING, PACKED, ASKING, PARKED -> GuestActivity.MOVING;
       case LEFT -> GuestActivity.LEFT;
       case QUEUED, DRAINING, ENDED, REFUSED -> null;
@@ -97,7 +97,9 @@ final class GuestViews {
         Math.min(imageBytes, changeRate.changedBytes(guest.id())),
         fileUse,
         guest.forced(),
-        code);
+        code,
+        guest.writeRate(),
+        guest.copiesMemory());
   }
 
   /** Returns the size of the latest image, else of the start image, else an upper estimate. */

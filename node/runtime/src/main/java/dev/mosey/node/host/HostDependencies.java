@@ -15,6 +15,7 @@ import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
+import dev.mosey.node.stream.MemoryTransfers;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.HostPolicySettings;
@@ -56,10 +57,12 @@ import java.util.function.Supplier;
  * @param mounts the mounts of running tasks; null for a host without any
  * @param rollback asks a task's home to roll its files back; null for a host without mounts
  * @param gpuSamples measures the GPUs
+ * @param memoryTransfers connects the hosts of direct migrations
  * @param stepRelay connects the nodes of multi-node tasks
  * @param nodeAddresses returns a node's host name or IP address, or null if it is unknown
  */
 public record HostDependencies(
+    MemoryTransfers memoryTransfers,
     StepRelay stepRelay,
     Function<NodeName, String> nodeAddresses,
     GpuSamples gpuSamples,

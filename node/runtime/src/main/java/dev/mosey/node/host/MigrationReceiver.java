@@ -1,7 +1,9 @@
 package dev.mosey.node.host;
 
 import dev.mosey.node.host.checkpoint.BaseImages;
+import dev.mosey.node.host.live.LiveProbe;
 import dev.mosey.node.host.workload.ErrorMessages;
+import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.stream.BaseCopy;
 import dev.mosey.node.user.Users;
@@ -18,6 +20,9 @@ import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.wire.Offer;
 import dev.mosey.protocol.wire.Report.RefusalCode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -27,19 +32,26 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Prepares this node for the tasks that migrate to it, and fetches their images. */
 final class MigrationReceiver {
   private final HostDependencies dependencies;
   private final WorkloadFactory workloads;
   private final HostResources resources;
+  private final Consumer<HostInput> hostInputs;
   private final GuestBlobs blobs;
   private final BaseImages baseImages;
   private final Executor blockingExecutor = Executors.newVirtualThreadPerTaskExecutor();
 
   MigrationReceiver(
-      HostDependencies dependencies, WorkloadFactory workloads, HostResources resources) {
+      HostDependencies dependencies,
+      WorkloadFactory workloads,
+      HostResources resources,
+      Consumer<HostInput> hostInputs) {
+    this.hostInputs = hostInputs;
     this.dependencies = dependencies;
     this.workloads = workloads;
     this.resources = resources;
@@ -93,10 +105,31 @@ final class MigrationReceiver {
     if (refusalReason != null) {
       return CompletableFuture.completedFuture(Optional.of(refusalReason));
     }
+    if (offer.directBytes() > 0) {
+      reportFreeMemory();
+    }
     return dependencies
         .jobFiles()
         .prepare(spec)
         .thenApply(access -> Optional.ofNullable(access.failureReason()));
+  }
+
+  /** Without this report, the host asks for a stored image instead. */
+  private void reportFreeMemory() {
+    HostSettings settings = dependencies.settings();
+    if (!settings.direct().isEnabled() || !LiveProbe.of(settings.live()).receivesMemory()) {
+      return;
+    }
+    try (Stream<String> lines = Files.lines(Path.of("/proc/meminfo"))) {
+      long kib =
+          lines
+              .filter(line -> line.startsWith("MemAvailable:") || line.startsWith("SwapFree:"))
+              .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+              .sum();
+      hostInputs.accept(new HostInput.FreeMemoryMeasured(kib << 10));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Prepares for an offered task in the background, and completes with a reason to refuse it. */

@@ -275,8 +275,13 @@ public final class ProcessHost {
             dependencies,
             workloadFactory.code(),
             () -> context.getSelf().tell(new NotifyWatchers()));
-    this.receiver = new MigrationReceiver(dependencies, workloadFactory, resources);
-    this.stagedRestores = new StagedRestores(workloadFactory);
+    this.receiver =
+        new MigrationReceiver(
+            dependencies,
+            workloadFactory,
+            resources,
+            input -> context.getSelf().tell(new MachineInput(input)));
+    this.stagedRestores = new StagedRestores(workloadFactory, dependencies.memoryTransfers());
     this.machine =
         new HostMachine(
             dependencies.transport().self(),
@@ -549,6 +554,10 @@ public final class ProcessHost {
       case HostEffect.StartWorkload start -> startGuest(start);
       case HostEffect.StageWorkload(var migration) ->
           stagedRestores.stage(migration).thenAccept(guestDependencies.hostInputs());
+      case HostEffect.ReceiveMemory(var migration) ->
+          stagedRestores.receive(migration).thenAccept(guestDependencies.hostInputs());
+      case HostEffect.MemoryEffect step ->
+          sendToGuest(step.id(), step.incarnation(), new ProcessCommand.Memory(step));
       case HostEffect.PauseWorkload pause ->
           sendToGuest(pause.id(), pause.incarnation(), toPauseCommand(pause));
       case HostEffect.CheckpointWorkload(var id, var incarnation) ->
@@ -716,7 +725,22 @@ public final class ProcessHost {
     migrationWaiters.computeIfAbsent(move.id(), id -> new ArrayList<>()).add(move.replyTo());
     handle(
         new HostInput.MoveOut(
-            move.id(), move.target(), move.reason(), move.predictedGainSeconds()));
+            move.id(),
+            move.target(),
+            move.reason(),
+            move.predictedGainSeconds(),
+            migratesDirectly(move.id())));
+  }
+
+  /** A home that announces no allowance is too old to tell a partial image from a checkpoint. */
+  private boolean migratesDirectly(ProcessId id) {
+    return workloadFactory.homeAllowances().of(id.home()).isPresent()
+        && machine.allGuests().stream()
+            .filter(guest -> guest.id().equals(id) && guest.phase() == Guest.Phase.RUNNING)
+            .anyMatch(
+                guest ->
+                    guest.spec().movesAsItIs()
+                        && dependencies.settings().direct().appliesTo(guest.rssBytes()));
   }
 
   private void onMigrationFinished(HostEffect.MigrationFinished result) {

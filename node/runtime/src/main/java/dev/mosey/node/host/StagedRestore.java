@@ -4,9 +4,11 @@ import dev.mosey.node.host.command.LiveWorkload;
 import dev.mosey.node.host.guest.ProcessCommand;
 import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.workload.WorkloadEvent;
+import dev.mosey.node.stream.MemoryChannel;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostEffect.StartWorkload;
 import dev.mosey.policy.host.IncomingMigration;
+import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +19,10 @@ import java.util.function.Consumer;
  * stay stopped until a guest's actor takes them over. Thread-safe.
  */
 final class StagedRestore {
-  private final IncomingMigration migration;
+  private volatile IncomingMigration migration;
+
+  /** Delivers the memory of a direct migration, before there is an image; otherwise null. */
+  private final MemoryChannel channel;
 
   /** Completes with the reason for a failure, or with null. */
   private final CompletableFuture<String> result = new CompletableFuture<>();
@@ -28,7 +33,8 @@ final class StagedRestore {
   private Consumer<WorkloadEvent> owner;
   private WorkloadEvent.Refused failure;
 
-  StagedRestore(IncomingMigration migration) {
+  StagedRestore(IncomingMigration migration, MemoryChannel channel) {
+    this.channel = channel;
     this.migration = migration;
   }
 
@@ -55,8 +61,32 @@ final class StagedRestore {
       return;
     }
     LiveWorkload command = (LiveWorkload) ready.factory().apply(this::onEvent);
-    command.stage();
+    if (channel == null) {
+      command.stage();
+    } else {
+      command.receive(channel);
+    }
     workload.complete(command);
+  }
+
+  /** Restores the fetched image if it belongs to the memory that this restore has received. */
+  boolean tryContinue(IncomingMigration fetched) {
+    boolean belongs =
+        channel != null
+            && migration.image() == null
+            && Image.isPartial(fetched.image())
+            && fetched.incarnation() == migration.incarnation()
+            && fetched.moveNumber() == migration.moveNumber();
+    if (belongs) {
+      migration = fetched;
+      workload.thenAccept(
+          command -> {
+            if (command != null) {
+              command.restoreReceived(fetched.image());
+            }
+          });
+    }
+    return belongs;
   }
 
   private synchronized void onEvent(WorkloadEvent event) {
@@ -67,7 +97,9 @@ final class StagedRestore {
     } else if (event instanceof WorkloadEvent.Refused refused) {
       failure = refused;
       result.complete(
-          refused.equals(CriuCheckpointer.STAGING_UNSUPPORTED) ? null : refused.reason());
+          channel == null && refused.equals(CriuCheckpointer.STAGING_UNSUPPORTED)
+              ? null
+              : refused.reason());
     } else if (event instanceof WorkloadEvent.Exited || event instanceof WorkloadEvent.Lost) {
       onEvent(new WorkloadEvent.Refused(RefusalCode.FULL, "the restored processes were killed"));
     }
@@ -109,6 +141,9 @@ final class StagedRestore {
 
   /** Kills the processes unless they have an owner, and completes when nothing is left of them. */
   CompletableFuture<Void> discard() {
+    if (channel != null) {
+      channel.close();
+    }
     return workload.thenCompose(
         command ->
             command == null || hasOwner()

@@ -90,7 +90,8 @@ public final class WorkloadFactory {
             new GuestCode(dependencies.users(), dependencies.peers()),
             files,
             dependencies.rollback(),
-            dependencies.nodeAddresses());
+            dependencies.nodeAddresses(),
+            dependencies.memoryTransfers());
     this.stepSocket =
         new StepSocket(files.stepSocket(), dependencies.directory(), dependencies.stepRelay());
     this.pool = new WorkerPool(dependencies.keeper(), dependencies.settings(), files);
@@ -168,6 +169,12 @@ public final class WorkloadFactory {
     String obstacle = start.image() == null ? null : restoreObstacle(start.image());
     if (obstacle != null) {
       onReady.accept(ProcessCommand.Ready.refused(RefusalCode.NOT_ABLE, obstacle));
+      return;
+    }
+    if (Image.isPartial(start.image())) {
+      onReady.accept(
+          ProcessCommand.Ready.refused(
+              RefusalCode.STALE, "the copy of the task's memory was lost"));
       return;
     }
     String missingSoftware = dependencies.software().prepare(start.id().jobId(), spec);

@@ -421,7 +421,8 @@ final class OutgoingMigrations {
         guest.dirtyBytes(),
         guest.demand(),
         guest.forced(),
-        requirements == null ? Candidate.NEVER_ONE_WAY : requirements::isOneWayTrip);
+        requirements == null ? Candidate.NEVER_ONE_WAY : requirements::isOneWayTrip,
+        guest.writeRate());
   }
 
   /** Returns null unless the guest is a live command. */
@@ -488,18 +489,9 @@ final class OutgoingMigrations {
       taskBackOff.recordSuccess(outcome.id());
       targetBackOff.recordSuccess(departure.target());
       declineBackOff.recordSuccess(departure.target());
-      setupByTarget =
-          costModel(tunes)
-              .withMeasurement(
-                  departure.target(),
-                  outcome.imageBytes(),
-                  dirtyBytes(outcome),
-                  outcome.pauseMillis() / 1_000)
-              .setupByTarget();
-      Double setupSeconds = setupByTarget.get(departure.target());
-      if (setupSeconds != null) {
-        costs.recordMigration(
-            departure.target(), setupSeconds, Instant.ofEpochMilli(now.epochMillis()));
+      // The pause of a direct migration depends on the task's write rate, not on its image.
+      if (!isCopying(outcome.id())) {
+        recordSetupTime(outcome, departure, tunes, now);
       }
       GuestView guest = guests.get(outcome.id());
       if (guest != null && migration.automatic()) {
@@ -528,6 +520,23 @@ final class OutgoingMigrations {
       auditor.track(departure, entry, outcome.pauseMillis() / 1_000, now.bootMillis());
     }
     migration.requesters().forEach(requester -> requester.tell(outcome));
+  }
+
+  private void recordSetupTime(
+      MoveOutcome outcome, Departure departure, Tunes tunes, ClockReading now) {
+    setupByTarget =
+        costModel(tunes)
+            .withMeasurement(
+                departure.target(),
+                outcome.imageBytes(),
+                dirtyBytes(outcome),
+                outcome.pauseMillis() / 1_000)
+            .setupByTarget();
+    Double setupSeconds = setupByTarget.get(departure.target());
+    if (setupSeconds != null) {
+      costs.recordMigration(
+          departure.target(), setupSeconds, Instant.ofEpochMilli(now.epochMillis()));
+    }
   }
 
   /** Returns the changed bytes of the transferred image, or its full size if they are unknown. */
@@ -579,12 +588,18 @@ final class OutgoingMigrations {
             migration ->
                 bootMillis - migration.startedAtMillis()
                     > settings.placement().migrationTimeout().toMillis())
+        .filter(migration -> !isCopying(migration.departure().id()))
         .map(
             migration ->
                 MoveOutcome.refused(
                     migration.departure().id(),
                     "timed out waiting for the result of the migration"))
         .toList();
+  }
+
+  /** A copy can take any time, and the host ends one that makes no progress. */
+  private boolean isCopying(ProcessId id) {
+    return guests.containsKey(id) && guests.get(id).isCopying();
   }
 
   MigrationAuditor auditor() {

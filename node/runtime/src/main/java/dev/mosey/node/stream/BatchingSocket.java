@@ -220,6 +220,11 @@ final class BatchingSocket extends Socket {
   }
 
   @Override
+  public void setSendBufferSize(int bytes) throws SocketException {
+    socket.setSendBufferSize(bytes);
+  }
+
+  @Override
   public void setSoTimeout(int millis) throws SocketException {
     socket.setSoTimeout(millis);
   }

@@ -78,6 +78,9 @@ public final class BlobServer implements AutoCloseable {
   /** The first word of a request to start tasks of a job step. */
   public static final String STEP = "STEP ";
 
+  /** The first word of a request to receive the memory of a migrating task. */
+  public static final String MEMORY = "MEMORY ";
+
   private BlobServer(
       Supplier<SSLContext> sslContext,
       BlobStore blobs,
@@ -156,6 +159,11 @@ public final class BlobServer implements AutoCloseable {
   /** Passes connections that begin with {@link #STEP} to a service. */
   public void serveSteps(Service service) {
     services.put(STEP, service);
+  }
+
+  /** Passes connections that begin with {@link #MEMORY} to a service. */
+  public void serveMemory(Service service) {
+    services.put(MEMORY, service);
   }
 
   public Attachments attachments() {

@@ -61,7 +61,7 @@ export function stateDetail(job) {
   return [
     counts.map(([state, size]) => size.toLocaleString("en") + " " + stateName(state)).join(", "),
     // Older homes keep the reason for a requeue while the task runs again.
-    (job.tasks || job.state !== "running") && (job.cause === "array_limit" ? "array limit reached" : local(job.reason)),
+    (job.tasks || job.state !== "running" || job.cause === "migrating") && (job.cause === "array_limit" ? "array limit reached" : local(job.reason)),
     job.starts && "starts in about " + until(job.starts),
     job.quiet_seconds > 0 && "no output for " + duration(job.quiet_seconds),
   ].filter(Boolean).join(" · ");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.software.JobSoftware;
+import dev.mosey.node.stream.MemoryTransfers;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.Report;
@@ -16,6 +17,7 @@ class OutgoingMessagesTest {
   void addsMachineIdToReport() {
     HostDependencies dependencies =
         new HostDependencies(
+            new MemoryTransfers((_, _) -> null),
             /* stepRelay= */ null,
             /* nodeAddresses= */ null,
             _ -> false,

@@ -17,6 +17,7 @@ import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.stream.FakeBlobStore;
+import dev.mosey.node.stream.MemoryTransfers;
 import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.host.Capacity;
@@ -99,6 +100,7 @@ public final class ProcessFixture implements AutoCloseable {
             CompletableFuture.failedFuture(new IllegalStateException("blob not found: " + blob));
     this.dependencies =
         new HostDependencies(
+            new MemoryTransfers((_, _) -> null),
             /* stepRelay= */ null,
             /* nodeAddresses= */ null,
             _ -> false,
@@ -221,7 +223,8 @@ public final class ProcessFixture implements AutoCloseable {
             /* forced= */ false,
             CpuUsage.NONE,
             /* lastSignal= */ null,
-            /* restoreFailure= */ null);
+            /* restoreFailure= */ null,
+            /* writeRate= */ null);
     HostHandoverState.GuestState guestState =
         new HostHandoverState.GuestState(guest, workloadState, OutputEnds.NONE, List.of(), null);
     process =

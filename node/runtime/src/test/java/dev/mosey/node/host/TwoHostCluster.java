@@ -11,6 +11,7 @@ import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.stream.FakeBlobStore;
+import dev.mosey.node.stream.MemoryTransfers;
 import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.host.Capacity;
@@ -87,6 +88,7 @@ final class TwoHostCluster implements AutoCloseable {
     return testKit.spawn(
         ProcessHost.create(
             new HostDependencies(
+                new MemoryTransfers((_, _) -> null),
                 /* stepRelay= */ null,
                 /* nodeAddresses= */ null,
                 _ -> false,

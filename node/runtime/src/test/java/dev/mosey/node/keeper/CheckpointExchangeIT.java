@@ -78,6 +78,8 @@ class CheckpointExchangeIT {
           .contains("cannot verify that /usr/lib/ld-linux-other");
       assertThat(intel.save("rotated", "(exec 5>log; ln log log.1; rm log; registers plain)"))
           .endsWith("unable the job has /tmp/log open, which was deleted but has another name");
+      assertMigratesDirectly(intel, VirtualMachine.AS_USER, "", "soft-dirty");
+      assertMigratesDirectly(intel, "", "aio", "hashes");
     }
     try (VirtualMachine amd = bootAmd()) {
       assertFinishes(amd, "returning", "mosey (unconfined)");
@@ -85,9 +87,19 @@ class CheckpointExchangeIT {
       for (String image : List.of("in-loader", "small-stack", "unknown")) {
         assertThat(amd.live("restore " + image).lines()).containsExactly(INTACT_REGISTERS, SUCCESS);
       }
+      assertMigratesDirectly(amd, VirtualMachine.AS_USER, "", "pagemap-scan");
       assertKeepsConfinedPrograms(amd);
       assertResumesUnderAnotherAccount(amd);
     }
+  }
+
+  private static void assertMigratesDirectly(
+      VirtualMachine machine, String prefix, String option, String tracker) throws IOException {
+    String script =
+        "mkdir -m 777 /tmp/%1$s; cd /tmp/%1$s; %2$s python3 /share/direct.py /share 2"
+            + " restless-memory 16 %3$s";
+    assertThat(machine.run(script.formatted(tracker, prefix, option)).lines())
+        .containsExactly(tracker, "every word is correct");
   }
 
   private static void assertResumesUnderAnotherAccount(VirtualMachine machine) throws IOException {

@@ -419,7 +419,8 @@ final class LiveDriver implements Driver, StepClock.Listener {
         bytes,
         cluster.usage(task).demand(request(task)),
         cluster.tasks.program(task).isForced(),
-        Candidate.NEVER_ONE_WAY);
+        Candidate.NEVER_ONE_WAY,
+        /* writeRate= */ null);
   }
 
   Resources request(int task) {

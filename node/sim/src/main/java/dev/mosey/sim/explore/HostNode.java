@@ -29,6 +29,9 @@ import java.util.TreeSet;
  * daemon is modelled by not passing it any input.
  */
 final class HostNode {
+  /** Tells the name of a completed image from that of the partial one. */
+  private static final int COMPLETED_OFFSET = 1 << 16;
+
   final NodeName name;
   HostMachine hostMachine;
   final List<ModelWorkload> workloads = new ArrayList<>();
@@ -40,6 +43,9 @@ final class HostNode {
 
   /** True if this machine lacks something that every checkpoint needs. */
   boolean failsRestores;
+
+  /** True once any workload has started here. */
+  boolean hasStarted;
 
   final TreeMap<ProcessId, TreeMap<Integer, Guest>> spool = new TreeMap<>();
   final TreeSet<String> images = new TreeSet<>();
@@ -64,6 +70,7 @@ final class HostNode {
     copy.partitionedWorkloads.addAll(partitionedWorkloads);
     copy.machineNumber = machineNumber;
     copy.failsRestores = failsRestores;
+    copy.hasStarted = hasStarted;
     copy.handledSignals = handledSignals;
     copy.hasHandledSigterm = hasHandledSigterm;
     spool.forEach((id, byIncarnation) -> copy.spool.put(id, new TreeMap<>(byIncarnation)));
@@ -206,6 +213,9 @@ final class HostNode {
   void handle(HostInput input, ModelEnvironment environment) {
     List<HostInput> inputs = new ArrayList<>(List.of(input));
     ClockReading now = environment.nowAt(name);
+    if (input instanceof HostInput.OfferReceived) {
+      inputs.addFirst(new HostInput.FreeMemoryMeasured(1L << 30));
+    }
     while (!inputs.isEmpty()) {
       for (HostEffect effect : hostMachine.handle(inputs.remove(0), now)) {
         HostInput response = execute(effect, environment, now);
@@ -240,7 +250,8 @@ final class HostNode {
           return checkpoint(e, now);
         }
       }
-      case HostEffect.SetTimeLimit e -> {}
+      case HostEffect.MemoryEffect e -> queueResult(e);
+      case HostEffect.SetTimeLimit _, HostEffect.ReceiveMemory _ -> {}
       case HostEffect.ResumeWorkload e -> {
         ModelWorkload workload = findWorkload(e.id(), e.incarnation());
         if (workload != null) {
@@ -281,6 +292,25 @@ final class HostNode {
     return null;
   }
 
+  /** These steps take long, so anything can happen before their results arrive. */
+  private void queueResult(HostEffect.MemoryEffect effect) {
+    ProcessId id = effect.id();
+    int incarnation = effect.incarnation();
+    switch (effect) {
+      case HostEffect.CopyMemory e ->
+          keeperEvents.add(
+              new HostInput.MemoryCopied(id, incarnation, e.move(), /* failure= */ null));
+      case HostEffect.CancelCopy _ -> {}
+      case HostEffect.CompleteImage _ -> {
+        String blob =
+            ImageName.of(
+                id, incarnation, COMPLETED_OFFSET + hostMachine.guest(id, incarnation).lastMove());
+        images.add(blob);
+        keeperEvents.add(new HostInput.ImageCompleted(id, incarnation, new Blob(blob, 1)));
+      }
+    }
+  }
+
   /** A signal to a paused copy is not in its image. */
   private boolean canHandleSignal(ProcessId id, int incarnation) {
     ModelWorkload workload = findWorkload(id, incarnation);
@@ -318,6 +348,7 @@ final class HostNode {
       return new HostInput.WorkloadStartFailed(
           effect.id(), effect.incarnation(), RefusalCode.RESTORE_FAILED, "a file is missing");
     }
+    hasStarted = true;
     workloads.add(ModelWorkload.startedBy(effect));
     return new HostInput.WorkloadStarted(effect.id(), effect.incarnation(), now.epochMillis());
   }
@@ -335,7 +366,7 @@ final class HostNode {
       image =
           new Image(
               new Blob(blob, 1),
-              "model/1",
+              guest.copiesMemory() ? Image.partial("model/1") : "model/1",
               name,
               0,
               0,

@@ -131,7 +131,10 @@ final class Actions {
                 next -> {
                   next.migrationsLeft--;
                   next.mutableHost(name)
-                      .handle(new HostInput.MoveOut(guest.id(), target, "hand", 0), next);
+                      .handle(
+                          new HostInput.MoveOut(
+                              guest.id(), target, "hand", 0, next.profile.migratesDirectly),
+                          next);
                 }));
       }
     }

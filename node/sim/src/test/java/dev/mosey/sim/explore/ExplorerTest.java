@@ -125,6 +125,7 @@ class ExplorerTest {
           assertNeeds(Profiles.ABSENT_HOME, rule, "work was lost");
       case HOST_CONFIRMS_SHORT_LEASE -> assertNeeds(Profiles.SHORT_LEASE, rule, runsTwice);
       case TARGET_RESTORES_FIRST -> assertNeeds(Profiles.FAILED_RESTORE, rule, "lost its host");
+      case SOURCE_AWAITS_TARGET -> assertNeeds(Profiles.DIRECT, rule, "work was lost");
       case PAUSED_GUESTS_DEFER_SIGNALS, SIGNALS_FOLLOW_TASK ->
           assertNeeds(Profiles.SIGNALS, rule, "a signal");
       case SOURCE_RESUMES_BEFORE_STOP, TARGET_STARTS_BEFORE_STOP ->
@@ -144,6 +145,30 @@ class ExplorerTest {
   @Test
   void taskKeepsItsHostWhenTargetCannotRestoreIt() {
     assertThat(assertInvariantsHold(Profiles.FAILED_RESTORE).isComplete()).isTrue();
+  }
+
+  @Test
+  void directMigrationKeepsProgressWhenItsTargetCrashes() {
+    assertThat(assertInvariantsHold(Profiles.DIRECT).isComplete()).isTrue();
+  }
+
+  @Test
+  void invariantsHoldOnWalksWithDirectMigrations() {
+    for (Profile profile :
+        List.of(
+            Profiles.ALL,
+            Profiles.ALL_ONE_NODE,
+            Profiles.ALL_SLOW_KILLS,
+            Profiles.ALL_EXTENDED,
+            Profiles.ALL_SIGNALS,
+            Profiles.SIGTERM,
+            Profiles.HAND_OVER,
+            Profiles.FREEZE_CRASH)) {
+      Explorer.Result result =
+          Explorer.walk(
+              profile.with(profile.name, copy -> copy.migratesDirectly = true), 1, 1_000, 150);
+      assertThat(result.violation()).as(result.describe(profile.name)).isNull();
+    }
   }
 
   static List<Profile> absenceProfiles() {

@@ -6,6 +6,7 @@ import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Image;
 
 /**
  * The invariants of every explored state. {@link HomeNode} checks the invariants of journal events.
@@ -18,6 +19,7 @@ final class Invariants {
     for (Job job : state.home.books().jobs()) {
       int runningCount = 0;
       checkJointStart(state, job);
+      checkPartialImages(state, job.taskState(0));
       for (HostNode host : state.hosts()) {
         for (ModelWorkload workload : host.workloads) {
           if (workload.id().job() == job.number() && workload.countsAsRunning()) {
@@ -51,6 +53,21 @@ final class Invariants {
     }
     if (state.home.books().jobs().size() != state.profile.tasks) {
       throw new InvariantViolation("an acknowledged job was lost");
+    }
+  }
+
+  private static void checkPartialImages(ExploredState state, TaskState task) {
+    if (task == null) {
+      return;
+    }
+    boolean isPending = task.phase() == TaskState.Phase.WAITING;
+    if (Image.isPartial(task.checkpoint()) || (isPending && Image.isPartial(task.image()))) {
+      throw new InvariantViolation("a partial image was taken for a checkpoint");
+    }
+    boolean mustKeepProgress =
+        state.profile.keepsProgress && state.hostA.id().session() == 1 && !state.hostB.hasStarted;
+    if (mustKeepProgress && isPending && task.image() == null) {
+      throw new InvariantViolation("work was lost: the migration failed after its commit");
     }
   }
 

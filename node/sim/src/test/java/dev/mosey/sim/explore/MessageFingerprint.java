@@ -25,7 +25,7 @@ record MessageFingerprint(
       case OfferAnswer response -> {
         addMigration(12, response.id(), response.incarnation(), response.move());
         numberSink.accept(response.target().session());
-        numberSink.accept(response.declined() == null ? 0 : 1);
+        numberSink.accept((response.declined() == null ? 0 : 1) + (response.direct() ? 2 : 0));
       }
       case TakeImage takeImage -> {
         addMigration(13, takeImage.id(), takeImage.incarnation(), takeImage.move());

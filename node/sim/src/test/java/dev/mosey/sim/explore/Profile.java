@@ -90,6 +90,12 @@ public final class Profile implements Cloneable {
   /** If true, the second host cannot restore the task, which must keep its process and slot. */
   boolean targetFailsRestores;
 
+  /** If true, migrations copy the memory first, and their images are partial. */
+  boolean migratesDirectly;
+
+  /** If true, the task must keep its progress unless the source fails or the target has run it. */
+  boolean keepsProgress;
+
   /** If true, every task needs both hosts at once. */
   boolean multiNode;
 

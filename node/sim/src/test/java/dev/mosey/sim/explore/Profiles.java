@@ -401,6 +401,21 @@ public final class Profiles {
             profile.statesMax = 100_000;
           });
 
+  /** A direct migration whose target crashes at any step. */
+  public static final Profile DIRECT =
+      Profile.of(
+          "direct",
+          profile -> {
+            profile.startsRunning = true;
+            profile.migratesDirectly = true;
+            profile.keepsProgress = true;
+            profile.leaseSteps = 10;
+            profile.migrations = 1;
+            profile.hostCrashes = 1;
+            profile.livenessInterval = 5;
+            profile.statesMax = 200_000;
+          });
+
   /** Signals arrive at any point of a migration. No lease expires. */
   public static final Profile SIGNALS =
       Profile.of(

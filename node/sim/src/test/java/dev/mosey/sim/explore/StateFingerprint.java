@@ -251,6 +251,7 @@ final class StateFingerprint {
       add(remainingMillis(incomingMigration.expiresAtMillis(), now));
     }
     add(host.machineNumber);
+    add(state.profile.keepsProgress && host.hasStarted ? 1 : 0);
     add(state.profile.expectsSigterm && host.hasHandledSigterm ? 1 : 0);
     addWorkloads(host.workloads, now);
     addWorkloads(host.partitionedWorkloads, now);
@@ -266,6 +267,8 @@ final class StateFingerprint {
       if (input instanceof HostInput.WorkloadExited ended) {
         addIncarnation(ended.id(), ended.incarnation());
         add(ended.exit().shellStatus());
+      } else {
+        add(input.toString().hashCode());
       }
     }
     add(host.booksByHome.isEmpty() ? 0 : host.booksByHome.firstEntry().getValue().opening());
@@ -406,7 +409,7 @@ final class StateFingerprint {
         add(3);
         add(stop.graceMillis());
       }
-      case Orders.Order.Moved moved -> add(4);
+      case Orders.Order.Moved moved -> add(moved.needsImage() ? 13 : 4);
       case Orders.Order.MoveAborted aborted -> {
         add(5);
         add(aborted.move());

@@ -59,7 +59,7 @@ final class AttemptLifecycle {
       throw new Errno(Errno.ESTALE);
     }
     switch (arguments[0]) {
-      case "enter" ->
+      case "enter", "refresh" ->
           attach(
               request.attempt,
               /* hasUnknownChanges= */ false,

@@ -433,9 +433,9 @@ public record TaskState(
     TaskStateBuilder builder = toBuilder();
     // Prefer the home's copy of the same image, because the host may fail. Also prefer a checkpoint
     // that arrived after the lease expired, because it is newer.
-    boolean isSameBlob = image != null && image.blob().equals(newCheckpoint.blob());
+    boolean isSameState = image != null && image.hasSameStateAs(newCheckpoint);
     boolean isLateCheckpoint = phase == Phase.WAITING && lapsed && imageIncarnation == incarnation;
-    builder.image(isSameBlob || isLateCheckpoint ? newCheckpoint : image);
+    builder.image(isSameState || isLateCheckpoint ? newCheckpoint : image);
     if (checkpoint != null && !checkpoint.blob().equals(newCheckpoint.blob())) {
       builder.earlier(checkpoint);
       builder.earlierOf(checkpointOf);
@@ -576,7 +576,7 @@ public record TaskState(
   public boolean canResumeFrom(int imageIncarnation, Image candidate) {
     boolean isFromLatestAttempt =
         imageIncarnation == incarnation && (phase == Phase.PLACED || lapsed);
-    return isFromLatestAttempt || image != null && image.blob().equals(candidate.blob());
+    return isFromLatestAttempt || image != null && image.hasSameStateAs(candidate);
   }
 
   /** True if the image is one of the two checkpoints stored at the home. */
@@ -589,7 +589,8 @@ public record TaskState(
    * beginning.
    */
   public Image resumeFrom() {
-    if (checkpoint != null && (checkpointOf == incarnation || image == null)) {
+    if (Image.isPartial(image)
+        || (checkpoint != null && (checkpointOf == incarnation || image == null))) {
       return checkpoint;
     }
     return image;

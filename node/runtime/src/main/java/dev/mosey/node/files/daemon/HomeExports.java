@@ -103,10 +103,13 @@ public final class HomeExports implements Home.PlacementListener {
       blockingExecutor.execute(() -> prepareUndoLog(task, spec.user()));
     }
     for (String host : hosts) {
-      grant(
-          grantName(task, hosts, host),
-          new Placement(incarnation, host, spec, image == null ? "" : image.blob().sha256()));
+      grant(grantName(task, hosts, host), new Placement(incarnation, host, spec, stateOf(image)));
     }
+  }
+
+  /** Identifies an image by its time, which stays the same when a partial one is completed. */
+  private static String stateOf(Image image) {
+    return image == null ? "" : Long.toString(image.takenAtMillis());
   }
 
   private static String grantName(ProcessId task, List<String> hosts, String host) {

@@ -261,10 +261,12 @@ public final class JobsApi {
 
   /**
    * Returns true if the task is too large for automatic migration. The size is known only once the
-   * task has a checkpoint.
+   * task has a checkpoint. For a live command it depends on the write rate, which only the host
+   * knows.
    */
   static boolean isLarge(JobView job, double imageBytesMax) {
     return job.cantMove() == null
+        && !("live".equals(job.move()) && job.className() == null)
         && job.checkpoint() != null
         && job.checkpoint().bytes() > imageBytesMax;
   }

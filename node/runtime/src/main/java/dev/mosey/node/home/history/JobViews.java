@@ -126,6 +126,9 @@ public final class JobViews {
     }
     TaskKey share = view.criticalShare(job, position, now);
     boolean isSuspended = isSuspendedForOwner(share.share() == 0 ? guest : view.guest(share));
+    if (state == State.RUNNING && guest != null && guest.copy() != null) {
+      effectiveReason = InterruptionReasons.migrating(guest.copy());
+    }
     if (isSuspended) {
       effectiveReason =
           InterruptionReasons.ownerActive(taskState.hosts().get(share.share()).node());

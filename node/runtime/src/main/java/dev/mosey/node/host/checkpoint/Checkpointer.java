@@ -269,6 +269,9 @@ public class Checkpointer {
                   readableBlob -> events.accept(imageReadableEvent(pauseId, readableBlob)))
               .blob();
       StoredImage checkpoint = new StoredImage(blob, format(), -1, -1);
+      if (isPartial()) {
+        checkpoints.reattachCommit();
+      }
       onSaveArchived(blob);
       events.accept(new WorkloadEvent.Paused(pauseId, checkpoint, pausedMillis()));
     } catch (IOException | RuntimeException e) {
@@ -284,6 +287,18 @@ public class Checkpointer {
       return;
     }
     deleteArchivedCommit();
+  }
+
+  /** Archives a partial image again once it is complete. Blocks, and needs no lock. */
+  protected final Blob archiveAgain() throws IOException {
+    synchronized (checkpoints) {
+      return checkpoints.archive(checkpoints.detachCommit(), _ -> {}).blob();
+    }
+  }
+
+  /** True if the saved checkpoint must stay in its directory, because it may be completed. */
+  protected boolean isPartial() {
+    return false;
   }
 
   /** A program that stays on this node would otherwise keep the dump's space. */

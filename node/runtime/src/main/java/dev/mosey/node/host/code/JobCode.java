@@ -103,6 +103,11 @@ public final class JobCode {
     lastingUse = lastingUse.plus(InstructionUse.Source.earlierProgram(sets));
   }
 
+  /** Adds the lasting sets of an image that has arrived after this tracker was created. */
+  public synchronized void inherit(InstructionUse earlierUse) {
+    lastingUse = earlierUse.lasting();
+  }
+
   /** Records an allocated key. A scan misses a job that finds glibc's functions with dlsym. */
   public synchronized void onProtectionKeysFound() {
     lastingUse = lastingUse.plus(InstructionUse.Source.PROTECTION_KEYS);

@@ -165,9 +165,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     this.leaseBootMillis = leaseBootMillis;
     Blob image = request.image() == null ? null : request.image().blob();
     if (launcher.needsDirectory()) {
-      preparation =
-          CompletableFuture.runAsync(
-              () -> prepareAndSpawn(image, /* isFirstSpawn= */ true), services.blockingExecutor());
+      prepareInBackground(() -> prepareAndSpawn(image, /* isFirstSpawn= */ true));
     } else if (launcher.hasInputFile()) {
       spawnInBackground();
     } else {
@@ -221,7 +219,19 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
             + " another version";
   }
 
+  /** Runs a step after the earlier ones, and before the directories are deleted. Needs the lock. */
+  final void prepareInBackground(Runnable step) {
+    preparation = preparation.thenRunAsync(step, services.blockingExecutor());
+  }
+
   private void prepareAndSpawn(Blob image, boolean isFirstSpawn) {
+    if (prepareDirectories(image, isFirstSpawn)) {
+      prepareProgramAndSpawn();
+    }
+  }
+
+  /** Returns false after reporting a refusal. Blocks. */
+  final boolean prepareDirectories(Blob image, boolean isFirstSpawn) {
     WorkloadEvent.Refused refusal = launcher.prepareDirectories(image, isFirstSpawn);
     if (refusal == null && image != null && isFirstSpawn) {
       refusal = restoreSignals();
@@ -230,10 +240,10 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
       synchronized (this) {
         previousCpuMillis += isFirstSpawn ? earlierUsage().cpuMillis() : 0;
       }
-      prepareProgramAndSpawn();
     } else {
       events.accept(refusal);
     }
+    return refusal == null;
   }
 
   /** Reads the signals of the start image, and returns why that failed, or null. Blocks. */
@@ -260,7 +270,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   }
 
   /** Runs without the lock, so that the guest's actor never waits for a disk. */
-  private void prepareProgramAndSpawn() {
+  final void prepareProgramAndSpawn() {
     try {
       launcher.prepareProgramFiles();
       spawn();
@@ -337,7 +347,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
    * Returns true if the program has run, here or elsewhere, and has not finished. Needs the lock.
    */
   final boolean isUnderway() {
-    return (request.image() != null || startup != Startup.STARTING) && finalExit == null;
+    return (hasRunElsewhere() || startup != Startup.STARTING) && finalExit == null;
   }
 
   /** Returns true if the processes were discarded or have failed to start. Needs the lock. */
@@ -352,7 +362,15 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     return keeperWorkload != null;
   }
 
-  private boolean awaitsRenewal() {
+  boolean hasRunElsewhere() {
+    return request.image() != null;
+  }
+
+  final boolean isSuspended() {
+    return isSuspended;
+  }
+
+  final boolean awaitsRenewal() {
     return request.awaitsRenewal(leaseBootMillis, services.bootMillis().getAsLong());
   }
 
@@ -718,7 +736,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
 
   final void onStartFailed(HelperStatus.NotStarted failure) {
     disposition = ExitDisposition.IGNORE; // The helper's exit is not the program's.
-    boolean isFirstStart = request.image() == null && startup == Startup.STARTING;
+    boolean isFirstStart = !hasRunElsewhere() && startup == Startup.STARTING;
     RefusalCode code =
         failure.code() == RefusalCode.RESTORE_FAILED && isFirstStart
             ? RefusalCode.NOT_ABLE

@@ -31,6 +31,15 @@ sealed interface HelperStatus {
   /** The program is paused, and the helper asks whether its code permits the dump. */
   record AwaitingApproval(String serial, boolean hasProtectionKeys) implements HelperStatus {}
 
+  /** A line about the copy of a direct migration, for {@link MemorySender}. */
+  record Copy(String keyword, String arguments) implements HelperStatus {}
+
+  /** The reply to the command {@code compare}. */
+  record Changed(long changedBytes, long memoryBytes, long otherBytes) implements HelperStatus {}
+
+  /** The partial image of the held program now has all of its memory. */
+  record Completed() implements HelperStatus {}
+
   /** The reply to the command {@code echo}. */
   record Echo(long number) implements HelperStatus {}
 
@@ -55,6 +64,12 @@ sealed interface HelperStatus {
       case "staged" -> new Staged();
       case "echo" -> new Echo(number(argument));
       case "oversized" -> new Oversized(number(argument));
+      case "copying", "copied", "uncopied" -> new Copy(keyword, argument);
+      case "changed" -> {
+        String[] sizes = (argument + "  ").split(" ", -1);
+        yield new Changed(number(sizes[0]), number(sizes[1]), number(sizes[2]));
+      }
+      case "completed" -> new Completed();
       case "kept" -> new Checkpointed();
       case "input" -> new AwaitingInput();
       case "segments" -> new AwaitingSegmentUsers(argument);

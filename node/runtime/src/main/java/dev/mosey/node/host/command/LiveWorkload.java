@@ -13,7 +13,13 @@ import dev.mosey.node.host.workload.WorkloadServices;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.SegmentUsers;
 import dev.mosey.node.keeper.WorkloadExit;
+import dev.mosey.node.stream.MemoryChannel;
+import dev.mosey.policy.balance.WriteRate;
+import dev.mosey.policy.host.HostEffect;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Image;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -23,7 +29,8 @@ import java.util.function.Consumer;
  * migration, both hosts have a stopped copy of the program, and the home decides which one resumes:
  *
  * <pre>
- *   source:  ACTIVE -> HELD -> ACTIVE if the migration is aborted; otherwise killed
+ *   source:  ACTIVE -> HELD -> ACTIVE if the migration is aborted; otherwise killed,
+ *            perhaps after COMPLETING
  *   target:  STAGING -> STAGED -> COMMITTED -> ACTIVE
  * </pre>
  *
@@ -41,11 +48,23 @@ public final class LiveWorkload extends CommandWorkload {
     /** This is the only copy that may run. */
     ACTIVE,
     /** The copy is dumped and stopped. The program may already run on the target. */
-    HELD
+    HELD,
+    /** The copy never runs again, and its memory is being added to its partial image. */
+    COMPLETING
   }
 
   private final CriuCheckpointer criu;
+  private final MemorySender sender = new MemorySender(this);
+  private final WriteRateMeter meter = new WriteRateMeter();
   private State state = State.ACTIVE;
+  private volatile long rssBytes;
+  private boolean isMetered;
+
+  /** True if the program has arrived by a direct migration, so that the request has no image. */
+  private boolean wasReceived;
+
+  /** True if the current pause has begun as the end of a direct migration. */
+  private boolean isPauseDirect;
 
   LiveWorkload(
       WorkloadRequest request,
@@ -64,6 +83,85 @@ public final class LiveWorkload extends CommandWorkload {
     state = State.STAGING;
     criu.stage();
     super.start(/* leaseBootMillis= */ 0);
+  }
+
+  /**
+   * Starts the receiver of a direct migration. {@link #restoreReceived} then stages the program.
+   */
+  public synchronized void receive(MemoryChannel channel) {
+    state = State.STAGING;
+    wasReceived = true;
+    prepareInBackground(
+        () -> {
+          WorkloadEvent.Refused refusal = criu.prepareToReceive(channel);
+          if (refusal == null) {
+            prepareProgramAndSpawn();
+          } else {
+            events.accept(refusal);
+          }
+        });
+  }
+
+  /** Like {@link #stage}, with the partial image that belongs to the received memory. */
+  public synchronized void restoreReceived(Image image) {
+    criu.inheritCode(image);
+    prepareInBackground(
+        () -> {
+          if (prepareDirectories(image.blob(), /* isFirstSpawn= */ true)) {
+            sendCommand("restore");
+          }
+        });
+  }
+
+  @Override
+  boolean hasRunElsewhere() {
+    return wasReceived || super.hasRunElsewhere();
+  }
+
+  synchronized void sendCommand(String command) {
+    if (processes() != null) {
+      CriuCheckpointer.sendCommand(processes(), command);
+    }
+  }
+
+  void report(HostInput.MemoryEvent event) {
+    events.accept(new WorkloadEvent.Memory(event));
+  }
+
+  @Override
+  public synchronized void execute(HostEffect.MemoryEffect effect) {
+    switch (effect) {
+      case HostEffect.CopyMemory order ->
+          sender.start(
+              order,
+              hasActiveProgram() && criu.relaysSignals()
+                  ? null
+                  : "the task is not running under this version's supervisor");
+      case HostEffect.CancelCopy _ -> sender.cancel();
+      case HostEffect.CompleteImage _ -> {
+        if (state == State.HELD && processes() != null) {
+          state = State.COMPLETING;
+          processes().thaw(); // While the program is held, this continues only its helper.
+          poll();
+        } else {
+          reportCompletion(/* image= */ null);
+        }
+      }
+    }
+  }
+
+  private void reportCompletion(Blob image) {
+    criu.releaseSpace();
+    report(new HostInput.ImageCompleted(request.id(), request.incarnation(), image));
+  }
+
+  @Override
+  public synchronized void setSuspended(boolean suspended) {
+    super.setSuspended(suspended);
+    if (state == State.COMPLETING && processes() != null) {
+      processes().thaw();
+    }
+    sender.skipRoundsIfSuspended();
   }
 
   @Override
@@ -111,7 +209,8 @@ public final class LiveWorkload extends CommandWorkload {
 
   @Override
   public synchronized void setMigrationTarget(NodeName target, EarlierUsage usage) {
-    criu.setMigrationTarget(target, usage);
+    isPauseDirect = sender.isActive();
+    criu.setMigrationTarget(target, usage, isPauseDirect);
   }
 
   @Override
@@ -195,6 +294,10 @@ public final class LiveWorkload extends CommandWorkload {
         criu.markUnsupported(notMigratable.reason());
         onProgramStarted(workload);
       }
+      case HelperStatus.Copy copy -> sender.onStatus(copy);
+      case HelperStatus.Changed changed -> meter.onReply(changed).ifPresent(this::reportWriteRate);
+      case HelperStatus.Completed _ ->
+          services.blockingExecutor().execute(() -> reportCompletion(criu.archiveCompleted()));
       case HelperStatus.Saved saved -> criu.onSaved();
       case HelperStatus.Echo(var number) -> events.accept(new WorkloadEvent.LeaseConfirmed(number));
       case HelperStatus.Held held -> onHeld();
@@ -245,7 +348,41 @@ public final class LiveWorkload extends CommandWorkload {
     if (hasActiveProgram() && !pause.isPending()) {
       criu.sampleCode(pid());
     }
-    super.poll();
+    if (state == State.COMPLETING && processes() != null) {
+      criu.requestCompletion(processes());
+    }
+    measureWriteRate();
+    if (!sender.isActive()) {
+      super.poll();
+    }
+  }
+
+  private void measureWriteRate() {
+    boolean isLarge = services.settings().direct().appliesTo(rssBytes);
+    boolean isRunning =
+        hasActiveProgram()
+            && criu.relaysSignals()
+            && criu.canDump()
+            && !pause.isPending()
+            && !isSuspended()
+            && !awaitsRenewal();
+    // A sample looks at the job's open files, which would block without their home.
+    if (isLarge
+        && isRunning
+        && !sender.isActive()
+        && services.attachments().isReachable(request.id().home())) {
+      meter.nextCommand(rssBytes, System.nanoTime()).ifPresent(this::sendCommand);
+    } else {
+      meter.restart();
+    }
+    if (isMetered && !isLarge) {
+      reportWriteRate(/* rate= */ null);
+    }
+  }
+
+  private void reportWriteRate(WriteRate rate) {
+    isMetered = rate != null;
+    report(new HostInput.WriteRateMeasured(request.id(), request.incarnation(), rate));
   }
 
   private void onHeld() {
@@ -276,11 +413,19 @@ public final class LiveWorkload extends CommandWorkload {
   }
 
   private void onDumpFailed(String reason) {
+    if (state == State.COMPLETING) {
+      events.accept(new WorkloadEvent.CheckpointFailed(reason));
+      reportCompletion(/* image= */ null);
+      return;
+    }
     criu.onDumpFailed();
     signals.endSave();
     streams.ifAttached(client -> client.setInputHeld(false));
     JobCode.Refusal refusal = criu.code().refusal();
-    if (refusal != null && refusal.mayRetry() && pause.isPending()) {
+    // A freeze or an eviction that replaces a migration ends the copy, and still needs an image.
+    boolean hasLostCopy = isPauseDirect && !sender.isActive();
+    isPauseDirect &= !hasLostCopy;
+    if ((hasLostCopy || (refusal != null && refusal.mayRetry())) && pause.isPending()) {
       pause.endSave();
       int pauseId = pause.pendingId();
       services.blockingExecutor().execute(() -> requestSaveWhenReady(pauseId));
@@ -293,6 +438,7 @@ public final class LiveWorkload extends CommandWorkload {
 
   @Override
   void onProcessesGone() {
+    sender.cancel();
     criu.onExited();
     super.onProcessesGone();
   }
@@ -305,7 +451,7 @@ public final class LiveWorkload extends CommandWorkload {
 
   @Override
   void onFinalExit(WorkloadExit exit, boolean failedToSave) {
-    if (state == State.HELD) {
+    if (state == State.HELD || state == State.COMPLETING) {
       reportKilled();
     } else {
       super.onFinalExit(exit, failedToSave);
@@ -322,6 +468,7 @@ public final class LiveWorkload extends CommandWorkload {
 
   @Override
   void onMemorySampled(long rssBytes) {
+    this.rssBytes = rssBytes;
     criu.onUsage(rssBytes);
     super.onMemorySampled(rssBytes);
   }

@@ -316,6 +316,7 @@ public final class GuestProcess {
               case ProcessCommand.Signal ignored -> Behaviors.same();
               case ProcessCommand.ConfirmLease ignored -> Behaviors.same();
               case ProcessCommand.Checkpoint ignored -> Behaviors.same();
+              case ProcessCommand.Memory ignored -> Behaviors.same();
               case ProcessCommand.OutputAcked ignored -> Behaviors.same();
               case ProcessCommand.HandOver ignored -> Behaviors.unhandled();
               case ProcessCommand.Forget ignored -> Behaviors.unhandled();
@@ -415,6 +416,10 @@ public final class GuestProcess {
                 workload.checkpoint();
                 yield Behaviors.same();
               }
+              case ProcessCommand.Memory(var effect) -> {
+                workload.execute(effect);
+                yield Behaviors.same();
+              }
               case ProcessCommand.OutputAcked ack -> {
                 grantOutput(outputSender.onAck(ack.ack()));
                 pauseTracker.reportIfReady(workload);
@@ -452,6 +457,7 @@ public final class GuestProcess {
     switch (event) {
       case WorkloadEvent.Started ignored -> onStarted();
       case WorkloadEvent.Staged ignored -> {}
+      case WorkloadEvent.Memory(var input) -> dependencies.hostInputs().accept(input);
       case WorkloadEvent.LeaseConfirmed(var leaseId) ->
           dependencies.hostInputs().accept(new HostInput.LeaseConfirmed(id, incarnation, leaseId));
       case WorkloadEvent.Refused refusal -> {
@@ -822,6 +828,7 @@ public final class GuestProcess {
               case ProcessCommand.Signal ignored -> Behaviors.same();
               case ProcessCommand.ConfirmLease ignored -> Behaviors.same();
               case ProcessCommand.Checkpoint ignored -> Behaviors.same();
+              case ProcessCommand.Memory ignored -> Behaviors.same();
               case ProcessCommand.Internal ignored -> Behaviors.same();
             });
   }

@@ -4,6 +4,7 @@ import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.Workload;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.policy.host.Guest;
+import dev.mosey.policy.host.HostEffect;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.SignalTarget;
@@ -80,6 +81,9 @@ public sealed interface ProcessCommand {
 
   /** Takes a checkpoint and leaves the workload running. */
   record Checkpoint() implements ProcessCommand {}
+
+  /** Executes a step of a direct migration. */
+  record Memory(HostEffect.MemoryEffect effect) implements ProcessCommand {}
 
   /** The home has acknowledged output. */
   record OutputAcked(OutputTaken ack) implements ProcessCommand {}

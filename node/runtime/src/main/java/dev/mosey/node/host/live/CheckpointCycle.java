@@ -31,6 +31,7 @@ final class CheckpointCycle {
   private int consecutiveFailures;
   private long dumpStartNanos;
   private long dueNanos;
+  private long savedAtNanos;
 
   /** When the program started, or the last dump ended. */
   private long idleSinceNanos;
@@ -64,7 +65,13 @@ final class CheckpointCycle {
     return idleNanos(nowNanos) >= RUN_TIME_PER_COST * (lastDumpNanos + NANOS_PER_BYTE * bytes);
   }
 
+  /** Returns the time since the program's state was last stored, or since it started. */
+  synchronized long unsavedNanos(long nowNanos) {
+    return nowNanos - savedAtNanos;
+  }
+
   synchronized void scheduleFirst(long nowNanos) {
+    savedAtNanos = nowNanos;
     idleSinceNanos = nowNanos;
     dueNanos = nowNanos + pace.intervalNanos();
   }
@@ -104,6 +111,7 @@ final class CheckpointCycle {
 
   private void finish(boolean hasSucceeded) {
     state = State.IDLE;
+    savedAtNanos = hasSucceeded ? idleSinceNanos : savedAtNanos;
     consecutiveFailures = hasSucceeded ? 0 : consecutiveFailures + 1;
     int doublings = Math.clamp(consecutiveFailures - FAILURES_BEFORE_BACKOFF, 0, 10);
     long interval = pace.intervalNanos();

@@ -18,6 +18,7 @@ import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.node.stream.MemoryChannel;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.checkpoint.CheckpointRules;
 import dev.mosey.policy.eligibility.InstructionUse;
@@ -67,6 +68,15 @@ public final class CriuCheckpointer extends Checkpointer {
   /** The file that marks an incremental image. */
   private static final String CHANGES_FILE = "changes";
 
+  /** The file that marks a partial image. */
+  private static final String PLACEMENT_FILE = "placement";
+
+  /** Holds the nanoseconds since the last checkpoint, which a partial image does not replace. */
+  private static final String UNSAVED_FILE = "unsaved";
+
+  /** Holds the hash of the partial image, by which the undo log knows a completed one. */
+  private static final String PARTIAL_HASH_FILE = "partial";
+
   /** Limits the code scans that can delay an eviction, as before a shutdown or sleep. */
   private static final Duration URGENT_SCAN_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(1));
 
@@ -84,7 +94,9 @@ public final class CriuCheckpointer extends Checkpointer {
     /** The changes since the most recent full image, in the format that all releases read. */
     DIFFERENTIAL,
     /** The changes since an image that may be incremental too. */
-    CHAINED
+    CHAINED,
+    /** All but the memory that a direct migration has copied. */
+    PARTIAL
   }
 
   private final LiveTools tools;
@@ -150,6 +162,20 @@ public final class CriuCheckpointer extends Checkpointer {
 
   /** The target may have had other system files, although its libraries are the same. */
   private boolean hasFailedMigration;
+
+  /** True if the next save ends a direct migration. */
+  private volatile boolean isDirect;
+
+  /** The socket from which the next spawn receives the program's memory, or null. */
+  private volatile Path memorySocket;
+
+  /** The latest partial image, or null. */
+  private volatile Blob partialImage;
+
+  private boolean isCompletionRequested;
+
+  /** How long the restored program had run since its last checkpoint. */
+  private volatile long unsavedNanos;
 
   private volatile long saveStartNanos;
   private volatile long rssBytes;
@@ -233,6 +259,10 @@ public final class CriuCheckpointer extends Checkpointer {
     if (isStaged) {
       command.add("-h");
     }
+    if (memorySocket != null) {
+      command.addAll(List.of("-r", request.visiblePath(memorySocket).toString()));
+      memorySocket = null;
+    }
     if (request.spec().options().startsPlain()) {
       command.addAll(List.of("-n", services.node().value()));
     }
@@ -273,6 +303,52 @@ public final class CriuCheckpointer extends Checkpointer {
     isStaged = true;
   }
 
+  /** Like {@link #stage}, before there is an image. Returns a refusal or null. Blocks. */
+  public WorkloadEvent.Refused prepareToReceive(MemoryChannel channel) {
+    stage();
+    try {
+      services.files().createGuestDirectory(request);
+      super.prepareDirectory(/* image= */ null);
+      memorySocket = channel.listen(request.directory());
+      // A recorded mark asks only for access to the files.
+      return request.files() == null ? null : requestFiles("0", /* wasRecorded= */ true);
+    } catch (IOException | RuntimeException e) {
+      return WorkloadEvent.Refused.ofPreparation(e);
+    }
+  }
+
+  /** Takes the job's instruction sets from the partial image that has followed its memory. */
+  public void inheritCode(Image image) {
+    code.inherit(MachineCompatibility.ofImage(image.format()).code());
+  }
+
+  /** Asks for the held program's partial image to be completed, once there is space for that. */
+  public void requestCompletion(KeeperWorkload workload) {
+    if (!isCompletionRequested) {
+      OptionalLong limit = account.tryReserve(fullBytes(), Purpose.MIGRATION);
+      isCompletionRequested = limit.isPresent();
+      limit.ifPresent(bytes -> sendCommand(workload, "complete " + bytes));
+    }
+  }
+
+  /** Stores the completed image, or returns null. Blocks, and needs no lock. */
+  public Blob archiveCompleted() {
+    try {
+      checkpoints.addToCommit(UNSAVED_FILE, Json.bytes(0));
+      checkpoints.addToCommit(
+          PARTIAL_HASH_FILE, partialImage.sha256().getBytes(StandardCharsets.US_ASCII));
+      return archiveAgain();
+    } catch (IOException | RuntimeException e) {
+      events.accept(new WorkloadEvent.CheckpointFailed(ErrorMessages.of(e)));
+      return null;
+    }
+  }
+
+  @Override
+  protected boolean isPartial() {
+    return content == Content.PARTIAL;
+  }
+
   /** Continues a program that is staged, or held after a save. */
   public void resume(KeeperWorkload workload) {
     hasFailedMigration |= !isStaged;
@@ -286,7 +362,8 @@ public final class CriuCheckpointer extends Checkpointer {
     return earlierUsage;
   }
 
-  public void setMigrationTarget(NodeName target, EarlierUsage usage) {
+  public void setMigrationTarget(NodeName target, EarlierUsage usage, boolean isDirect) {
+    this.isDirect = isDirect;
     departingUsage = target == null ? null : usage;
     holdsProgram = target != null;
     if (target != null) {
@@ -334,6 +411,11 @@ public final class CriuCheckpointer extends Checkpointer {
       // The private directory is restored from the image.
       users().runAs(user(), () -> Trees.delete(privateDirectory));
       chain.unpack(image, checkpoints);
+      byte[] unsaved = checkpoints.takeFile(UNSAVED_FILE);
+      unsavedNanos = unsaved == null ? 0 : Json.parse(unsaved, Long.class);
+      if (users().callAs(user(), () -> Files.exists(checkpoints.path().resolve(PLACEMENT_FILE)))) {
+        chain.endWith(/* newFullImage= */ null);
+      }
       byte[] usage = checkpoints.takeFile(USAGE_FILE);
       earlierUsage = usage == null ? EarlierUsage.NONE : Json.parse(usage, EarlierUsage.class);
     }
@@ -350,15 +432,19 @@ public final class CriuCheckpointer extends Checkpointer {
     if (request.files() == null && (isStaged || mark == null && !isNewAttempt)) {
       return null;
     }
-    String id = mark == null ? image.sha256() : new String(mark, StandardCharsets.US_ASCII);
+    byte[] id = mark == null ? checkpoints.takeFile(PARTIAL_HASH_FILE) : mark;
+    return requestFiles(
+        id == null ? image.sha256() : new String(id, StandardCharsets.US_ASCII), mark != null);
+  }
+
+  private WorkloadEvent.Refused requestFiles(String id, boolean wasRecorded) {
     try {
       String stagingHost = isStaged ? services.node().value() : null;
       Resumption.Answer answer =
           services
               .rollback()
               .apply(
-                  new Resumption(
-                      request.id(), request.incarnation(), id, mark != null, stagingHost))
+                  new Resumption(request.id(), request.incarnation(), id, wasRecorded, stagingHost))
               .join();
       if (answer.unsupported()) {
         return STAGING_UNSUPPORTED;
@@ -390,7 +476,7 @@ public final class CriuCheckpointer extends Checkpointer {
       code.prepareSave(pid);
     }
     Blob base = chain.fullImage();
-    if (base != null && base.bytes() >= CheckpointRules.BASE_BYTES_MIN) {
+    if (!isDirect && base != null && base.bytes() >= CheckpointRules.BASE_BYTES_MIN) {
       exposedBase = new ExposedBase(base, baseArgument(base));
     }
   }
@@ -404,12 +490,15 @@ public final class CriuCheckpointer extends Checkpointer {
     saveStartNanos = System.nanoTime();
     Blob base = chain.fullImage();
     boolean useBase =
-        isHelperCurrent && base != null && base.bytes() >= CheckpointRules.BASE_BYTES_MIN;
+        !isDirect
+            && isHelperCurrent
+            && base != null
+            && base.bytes() >= CheckpointRules.BASE_BYTES_MIN;
     ExposedBase exposed = exposedBase;
     if (useBase && (exposed == null || !exposed.image().equals(base))) {
       return false;
     }
-    if (!tryReserveSpace(workload, savePurpose)) {
+    if (!tryReserveSpace(workload, isDirect ? privateFiles.bytes() : fullBytes(), savePurpose)) {
       return false;
     }
     if (savePurpose != Purpose.FOR_HOME) {
@@ -445,7 +534,8 @@ public final class CriuCheckpointer extends Checkpointer {
     return phase == Phase.SAVED;
   }
 
-  private boolean canDump() {
+  /** True if the program has started, and no checkpoint is in progress. */
+  public boolean canDump() {
     return phase != Phase.STARTING && cycle.isIdle();
   }
 
@@ -518,7 +608,8 @@ public final class CriuCheckpointer extends Checkpointer {
       events.accept(new WorkloadEvent.CheckpointFailed(unsupportedReason));
       return true;
     }
-    if (!tryReserveSpace(workload, isPeriodic ? Purpose.FOR_HOME : Purpose.MIGRATION)) {
+    if (!tryReserveSpace(
+        workload, fullBytes(), isPeriodic ? Purpose.FOR_HOME : Purpose.MIGRATION)) {
       return false;
     }
     cycle.onDumpRequested(System.nanoTime());
@@ -529,8 +620,8 @@ public final class CriuCheckpointer extends Checkpointer {
     return true;
   }
 
-  private boolean tryReserveSpace(KeeperWorkload workload, Purpose purpose) {
-    OptionalLong limit = account.tryReserve(fullBytes(), purpose);
+  private boolean tryReserveSpace(KeeperWorkload workload, long expectedBytes, Purpose purpose) {
+    OptionalLong limit = account.tryReserve(expectedBytes, purpose);
     limit.ifPresent(bytes -> sendCommand(workload, "limit " + bytes));
     return limit.isPresent();
   }
@@ -598,6 +689,9 @@ public final class CriuCheckpointer extends Checkpointer {
     }
     String format =
         (includesLibraries ? requirements.withBundledLibraries() : requirements).format();
+    if (isPartial()) {
+      return Image.partial(format);
+    }
     // Nodes without incremental images read this format as a different C library and reject it.
     return content == Content.FULL ? format : Image.building(format, baseTakenAtMillis);
   }
@@ -656,13 +750,17 @@ public final class CriuCheckpointer extends Checkpointer {
       checkpoints.addToCommit(USAGE_FILE, Json.bytes(departingUsage));
     }
     content = checkpoints.commitContains(CHANGES_FILE) ? Content.DIFFERENTIAL : Content.FULL;
-    if (content == Content.DIFFERENTIAL) {
+    if (checkpoints.commitContains(PLACEMENT_FILE)) {
+      content = Content.PARTIAL;
+      checkpoints.addToCommit(UNSAVED_FILE, Json.bytes(cycle.unsavedNanos(System.nanoTime())));
+    } else if (content == Content.DIFFERENTIAL) {
       checkpoints.addToCommit(DirectoryImage.OLDER, DirectoryImage.older(chain.fullImage()));
     }
   }
 
   @Override
   protected void onSaveArchived(Blob image) {
+    partialImage = isPartial() ? image : null;
     if (image != null && content == Content.FULL) {
       chain.endWith(image);
       baseTakenAtMillis = System.currentTimeMillis();
@@ -672,7 +770,7 @@ public final class CriuCheckpointer extends Checkpointer {
 
   /** Sends a line to {@code mosd-live}. The caller holds the workload's lock. */
   public static void sendCommand(KeeperWorkload workload, String command) {
-    byte[] line = (command + "\n").getBytes(StandardCharsets.US_ASCII);
+    byte[] line = (command + "\n").getBytes(StandardCharsets.UTF_8);
     if (workload.inputCapacity(WorkloadStream.CONTROL) >= line.length) {
       workload.write(WorkloadStream.CONTROL, line);
     }
@@ -683,7 +781,7 @@ public final class CriuCheckpointer extends Checkpointer {
     phase = Phase.RUNNING;
     isSaving = false;
     account.release();
-    cycle.scheduleFirst(System.nanoTime());
+    cycle.scheduleFirst(System.nanoTime() - unsavedNanos);
   }
 
   /**

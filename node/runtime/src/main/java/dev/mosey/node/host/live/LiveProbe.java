@@ -28,15 +28,24 @@ import org.slf4j.LoggerFactory;
  * @param criuVersion the CRIU version, or null if the test failed
  * @param xsaveBytes the size of the CPU's register save area, or 0 if the test failed
  * @param newerSets see {@link MachineCompatibility#newerSets}
+ * @param receivesMemory true if this CRIU can be the target of a direct migration
  */
 public record LiveProbe(
-    String failure, String fix, String criuVersion, int xsaveBytes, int newerSets) {
+    String failure,
+    String fix,
+    String criuVersion,
+    int xsaveBytes,
+    int newerSets,
+    boolean receivesMemory) {
   private static final Logger LOG = LoggerFactory.getLogger(LiveProbe.class);
   private static final Duration FIRST_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(10));
   private static final int ATTEMPTS_MAX = 3;
 
-  /** The test starts, saves and restores a program, and then asks for CRIU's version. */
-  private static final int STEPS = 4;
+  /**
+   * The test starts, saves and restores a program, migrates it directly, and asks for CRIU's
+   * version.
+   */
+  private static final int STEPS = 7;
 
   private static final LiveProbe TIMED_OUT =
       failed("the test migration timed out repeatedly", "wait until the machine is less busy");
@@ -53,7 +62,12 @@ public record LiveProbe(
 
   private static LiveProbe failed(String failure, String fix) {
     return new LiveProbe(
-        failure, fix, /* criuVersion= */ null, /* xsaveBytes= */ 0, /* newerSets= */ 0);
+        failure,
+        fix,
+        /* criuVersion= */ null,
+        /* xsaveBytes= */ 0,
+        /* newerSets= */ 0,
+        /* receivesMemory= */ false);
   }
 
   /** Returns the properties that determine which images this machine can restore. */
@@ -133,7 +147,8 @@ public record LiveProbe(
           /* fix= */ null,
           parts.length < 2 ? null : parts[1],
           Integer.parseInt(cpu[0]),
-          cpu.length < 2 ? 0 : Integer.parseInt(cpu[1]));
+          cpu.length < 2 ? 0 : Integer.parseInt(cpu[1]),
+          cpu.length > 2 && cpu[2].equals("direct"));
     }
     String fix = parts.length < 3 || parts[2].isBlank() ? null : parts[2];
     return failed(

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.mosey.node.stream.BlobConnectionPool.Duplex;
 import dev.mosey.node.stream.BlobServer;
+import dev.mosey.node.stream.StreamConnector;
 import dev.mosey.protocol.id.NodeName;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,17 +25,12 @@ public final class StepRelay {
   /** How long a request and an agent wait for each other. */
   private static final long WAIT_MILLIS = 3_000;
 
-  /** Opens a stream connection to a node; returns null if the node declines it. */
-  public interface Connector {
-    Duplex open(NodeName node, String line) throws IOException;
-  }
-
   private record Request(String attempt, String text) {}
 
-  private final Connector connector;
+  private final StreamConnector connector;
   private final List<Request> waiting = new ArrayList<>();
 
-  public StepRelay(Connector connector) {
+  public StepRelay(StreamConnector connector) {
     this.connector = connector;
   }
 

@@ -2,19 +2,17 @@ package dev.mosey.node.host.step;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.mosey.node.stream.LocalSockets;
 import dev.mosey.protocol.attach.StepPlanner;
 import dev.mosey.protocol.id.NodeName;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import java.time.Duration;
 import java.util.Map;
@@ -77,29 +75,12 @@ public final class StepSocket implements AutoCloseable {
     try {
       ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
       server = channel;
-      bind(channel);
+      LocalSockets.bind(channel, path);
       Thread.ofVirtual().name("step-planner").start(() -> serve(channel, planner));
     } catch (IOException e) {
       LOG.warn("event=step-socket-failed path={} reason=\"{}\"", path, e.toString());
       close();
     }
-  }
-
-  /** Binds through a short link, because a socket address has only 108 bytes. */
-  private void bind(ServerSocketChannel channel) throws IOException {
-    Path newSocket = path.resolveSibling(path.getFileName() + ".new");
-    Files.createDirectories(path.getParent());
-    Files.deleteIfExists(newSocket);
-    Path link = Files.createTempDirectory(Path.of("/tmp"), "mosey-").resolve("link");
-    try {
-      Files.createSymbolicLink(link, path.getParent());
-      channel.bind(UnixDomainSocketAddress.of(link.resolve(newSocket.getFileName())));
-    } finally {
-      Files.deleteIfExists(link);
-      Files.delete(link.getParent());
-    }
-    Files.setPosixFilePermissions(newSocket, PosixFilePermissions.fromString("rw-rw-rw-"));
-    Files.move(newSocket, path, StandardCopyOption.ATOMIC_MOVE);
   }
 
   private void serve(ServerSocketChannel listener, StepPlanner planner) {

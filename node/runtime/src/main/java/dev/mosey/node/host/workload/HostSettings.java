@@ -35,7 +35,16 @@ public record HostSettings(
     int imageInlineBytes,
     Java java,
     Gpus gpus,
-    LiveTools live) {
+    LiveTools live,
+    Direct direct) {
+  /** The settings for direct migrations. */
+  public record Direct(boolean isEnabled, long bytesMin) {
+    /** True if a job with this much memory tries a direct migration. */
+    public boolean appliesTo(long rssBytes) {
+      return isEnabled && rssBytes >= bytesMin;
+    }
+  }
+
   /** The settings under {@code gpu}. An interval of zero turns measurements off. */
   public record Gpus(Duration interval, double occupiedAbove, boolean hidesUnrequested) {}
 
@@ -114,7 +123,10 @@ public record HostSettings(
         readJava(host.subsection("java")),
         new Gpus(gpu.duration("measure-every"), gpu.number("occupied-above"), gpu.flag("hide")),
         LiveTools.locate(
-            host.subsection("live").text("criu"), mosd.subsection("users").flag("shared")));
+            host.subsection("live").text("criu"), mosd.subsection("users").flag("shared")),
+        new Direct(
+            host.subsection("live").flag("direct"),
+            host.subsection("live").bytes("direct-bytes-min")));
   }
 
   /** Returns the output window, capped at the buffer limit for an unreachable home. */

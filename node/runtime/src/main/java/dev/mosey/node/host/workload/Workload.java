@@ -1,6 +1,7 @@
 package dev.mosey.node.host.workload;
 
 import dev.mosey.node.host.workload.WorkloadEvent.StoredImage;
+import dev.mosey.policy.host.HostEffect;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Exit;
 
@@ -134,4 +135,7 @@ public interface Workload {
   default boolean isBlockedOnFiles() {
     return false;
   }
+
+  /** Executes a step of a direct migration, which only live commands get. */
+  default void execute(HostEffect.MemoryEffect effect) {}
 }

@@ -3,6 +3,7 @@ package dev.mosey.node.host.workload;
 import dev.mosey.node.keeper.StartFailure;
 import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
@@ -16,6 +17,9 @@ public sealed interface WorkloadEvent {
 
   /** The program is restored and stopped, ahead of the commit of its migration. */
   record Staged() implements WorkloadEvent {}
+
+  /** An event of a direct migration, which only the host acts on. */
+  record Memory(HostInput.MemoryEvent event) implements WorkloadEvent {}
 
   /** The keeper has applied every deadline that was set before the request with this ID. */
   record LeaseConfirmed(long shortLeaseId) implements WorkloadEvent {}

@@ -6,6 +6,7 @@ import dev.mosey.node.host.code.GuestCode;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.stream.Attachments;
+import dev.mosey.node.stream.MemoryTransfers;
 import dev.mosey.protocol.id.NodeName;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +30,7 @@ import java.util.function.Supplier;
  * @param code finds the instruction sets that live commands can use
  * @param files manages the guests' directories
  * @param rollback asks a task's home to roll its files back
+ * @param memoryTransfers connects the hosts of direct migrations
  */
 public record WorkloadServices(
     NodeName node,
@@ -43,4 +45,5 @@ public record WorkloadServices(
     GuestCode code,
     GuestFiles files,
     Function<Resumption, CompletableFuture<Resumption.Answer>> rollback,
-    Function<NodeName, String> nodeAddresses) {}
+    Function<NodeName, String> nodeAddresses,
+    MemoryTransfers memoryTransfers) {}

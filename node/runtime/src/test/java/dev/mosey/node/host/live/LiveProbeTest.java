@@ -18,9 +18,9 @@ class LiveProbeTest {
     assertThat(LiveProbe.parse("able\t4.1.1\t832\n").compatibility().xsaveBytes()).isEqualTo(832);
     assertThat(LiveProbe.parse("able\t4.1.1\t832\t17\n").compatibility().newerSets()).isEqualTo(17);
     assertThat(LiveProbe.parse("unable\tno namespaces\tsysctl -w x=1\n"))
-        .isEqualTo(new LiveProbe("no namespaces", "sysctl -w x=1", null, 0, 0));
+        .isEqualTo(new LiveProbe("no namespaces", "sysctl -w x=1", null, 0, 0, false));
     assertThat(LiveProbe.parse("unable\tthe test stalled\t\n"))
-        .isEqualTo(new LiveProbe("the test stalled", null, null, 0, 0));
+        .isEqualTo(new LiveProbe("the test stalled", null, null, 0, 0, false));
     assertThat(LiveProbe.parse("").isSupported()).isFalse();
   }
 

@@ -91,7 +91,8 @@ class HandoverCompatibilityTest {
         /* forced= */ false,
         CpuUsage.NONE,
         /* lastSignal= */ null,
-        /* restoreFailure= */ null);
+        /* restoreFailure= */ null,
+        /* writeRate= */ null);
   }
 
   private static byte[] readGolden(String name, byte[] currentBytes) throws IOException {

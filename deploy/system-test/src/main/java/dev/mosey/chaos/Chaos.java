@@ -120,6 +120,7 @@ public final class Chaos {
     // The disks are small.
     lines.add("mosd.store.space { ballast = 4M, reserve = 16M, critical = 8M, floor = 2M }");
     lines.add("mosd.system.paths = [/etc]");
+    lines.add("mosd.processes.live.direct-bytes-min = 8M");
     if (database != null) {
       lines.addAll(database.settings());
       lines.add("mosd.store.postgresql.right = " + Math.round(options.leaseSeconds()) + "s");
@@ -277,6 +278,7 @@ public final class Chaos {
     faultInjector
         .undetectedCorruptions()
         .forEach(description -> violations.add(new Violation(CORRUPT_STARTUP, "", description)));
+    violations.addAll(corruptedTasks());
     report(checkResult, violations);
     List<String> gaps =
         MigrationDriver.findGaps(
@@ -285,6 +287,20 @@ public final class Chaos {
       throw new TestbedException("the run tested too little: " + String.join("; ", gaps));
     }
     return violations;
+  }
+
+  private List<Violation> corruptedTasks() throws IOException {
+    Path reports = directory.resolve("witness" + WitnessLog.CORRUPTION_SUFFIX);
+    return Files.exists(reports)
+        ? Files.readAllLines(reports).stream()
+            .map(
+                id ->
+                    new Violation(
+                        HistoryChecker.Guarantee.OUTPUT,
+                        id,
+                        "the task found a wrong word in its memory"))
+            .toList()
+        : List.of();
   }
 
   private int migrationCount(CheckResult checkResult) {

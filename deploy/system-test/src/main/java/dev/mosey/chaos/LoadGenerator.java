@@ -327,6 +327,16 @@ final class LoadGenerator implements Runnable {
         boolean isDriven = submission.steps == MIGRATING_TASK_STEPS;
         request.put(
             "not", kind == Kind.LIVE || isDriven ? List.of() : List.of(submission.node.name()));
+        // The checker's memory makes these tasks migrate directly.
+        if (isDriven && submission.key.hashCode() % 5 != 0) {
+          command.addAll(
+              0,
+              List.of(
+                  "perl",
+                  "-e",
+                  WitnessLog.MEMORY_CHECKER,
+                  jobFiles.log + WitnessLog.CORRUPTION_SUFFIX));
+        }
         command.addAll(0, List.of("env", "LIVE=yes"));
         // The other jobs are live through the recommended tune.
         if (submission.key.hashCode() % 3 == 0) {

@@ -20,7 +20,10 @@ final class MigrationDriver {
   static final List<String> STEPS =
       List.of(
           "Offer",
+          "ReceiveMemory",
           "OfferAnswer",
+          "CopyMemory",
+          "MemoryCopy",
           "PauseWorkload",
           "TakeImage",
           "FetchImage",

@@ -68,6 +68,33 @@ final class WitnessLog {
       exit "$status"
       """;
 
+  /** Appended to the log's name for the file that lists tasks with corrupt memory. */
+  static final String CORRUPTION_SUFFIX = ".corrupt";
+
+  /**
+   * A Perl program that runs a command while it keeps changing 8 MiB of memory, and verifies every
+   * word of it. Arguments: the file for reports, and the command.
+   */
+  static final String MEMORY_CHECKER =
+      """
+      my $report = shift; my $child = fork // exit 1; exec @ARGV unless $child;
+      my @seeds = 1 .. 2048; my $memory = "";
+      sub page { pack("Q", $seeds[shift]) x 512 }
+      $memory .= page($_) for 0 .. $#seeds;
+      sub verify {
+        return unless grep substr($memory, $_ << 12, 4096) ne page($_), @_;
+        open my $file, ">>", $report; print $file "$ENV{MOSEY_ID}\\n"; exit 1;
+      }
+      until (waitpid $child, 1) {
+        for my $page (map int(rand @seeds), 1 .. 16) {
+          verify($page); $seeds[$page] += @seeds; substr($memory, $page << 12, 4096, page($page));
+        }
+        select undef, undef, undef, 0.02;
+      }
+      verify(0 .. $#seeds);
+      kill $? & 127, $$; exit $? >> 8;
+      """;
+
   /** Marks the environment of a job that lease expiry suspends. */
   static final String SUSPENDS_VARIABLE = "SUSPENDS=yes";
 

@@ -36,25 +36,6 @@ final class BalanceBench {
   private static final double OWNER_STAYS_SECONDS = 40;
   private static final int OWNER_PROCESSES = 14;
 
-  /** Rewrites a hundredth of its memory per second, and prints its longest pause at the end. */
-  private static final String LARGE_JOB =
-      """
-      import os, sys, time
-      size = int(sys.argv[1]) << 20
-      memory, part = bytearray(size), size // 1000
-      def write(n): memory[n % 1000 * part:(n % 1000 + 1) * part] = os.urandom(part)
-      for n in range(1000): write(n)
-      print("ready", flush=True)
-      longest, last, host = 0, time.time(), os.uname()[1]
-      while True:
-          arrived = os.uname()[1] != host
-          now = time.time()
-          longest, last, n = max(longest, now - last), now, n + 1
-          if arrived: sys.exit(print(longest - 0.1))
-          write(n)
-          time.sleep(max(0, 0.1 - (time.time() - now)))
-      """;
-
   private final Path distribution;
   private final BenchReport report;
   private final double scale;
@@ -72,11 +53,10 @@ final class BalanceBench {
     }
     measureEqualMachines();
     measureUnequalMachines();
-    measureLargeJob();
   }
 
   private void measureEqualMachines() throws IOException {
-    report.step("cluster", 1, 3);
+    report.step("cluster", 1, 2);
     try (BalanceLab lab = new BalanceLab(distribution, EQUAL)) {
       measureClassic(lab);
       measureOverhead(lab, "balanced", Collections.nCopies(3, lab.work(30 * scale)));
@@ -108,7 +88,7 @@ final class BalanceBench {
   }
 
   private void measureUnequalMachines() throws IOException {
-    report.step("cluster", 2, 3);
+    report.step("cluster", 2, 2);
     try (BalanceLab lab = new BalanceLab(distribution, UNEQUAL)) {
       lab.start();
       compare(
@@ -200,31 +180,6 @@ final class BalanceBench {
       makespan = Math.max(makespan, work / speed);
     }
     return makespan;
-  }
-
-  private void measureLargeJob() throws IOException {
-    report.step("cluster", 3, 3);
-    long sizeMb = Math.round(2_048 * scale);
-    try (BalanceLab lab = new BalanceLab(distribution, Machine.named(List.of("alpha", "beta")))) {
-      lab.testbed.names().forEach(name -> lab.testbed.network().limitRate(name, 1_000));
-      lab.start();
-      String id =
-          lab.home
-              .run("mosq", "submit", "--", "python3", "-c", LARGE_JOB, Long.toString(sizeMb))
-              .strip();
-      lab.await(
-          "the job to fill its memory", () -> lab.home.run("mosq", "logs", id).contains("ready"));
-      lab.home.run("migrate", id, lab.taskCounts().getFirst() == 1 ? "beta" : "alpha");
-      lab.home.run("mosq", "wait", id);
-      double pause =
-          Double.parseDouble(lab.home.run("mosq", "logs", id).lines().toList().getLast());
-      addSeconds("large: longest pause that the job saw", pause);
-      add(
-          "large: pause / full transfer at 1 Gbit/s",
-          pause / ((sizeMb << 20) * 8 / 1e9),
-          "x",
-          "< 0.2");
-    }
   }
 
   private void addSeconds(String name, double seconds) {

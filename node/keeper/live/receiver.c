@@ -75,6 +75,13 @@ static void read_fully(int fd, void *to, size_t size) {
   }
 }
 
+/* Under a limit on virtual memory, the source must learn before its first round that it needs a stored image. */
+static bool has_address_space(void) {
+  size_t size = (size_t)1 << 40;
+  char *start = map_aligned(size, PROT_READ | PROT_WRITE);
+  return start != MAP_FAILED && munmap(start, size) == 0;
+}
+
 static bool allows_huge_pages(void) {
   char setting[64] = "";
   int fd = open("/sys/kernel/mm/transparent_hugepage/enabled", O_RDONLY | O_CLOEXEC);
@@ -137,7 +144,7 @@ __attribute__((constructor)) static void receive(int count, char **arguments) {
   int stream = next_number(&descriptors), supervisor = next_number(&descriptors);
   close(next_number(&descriptors));
   unsetenv("LD_PRELOAD");
-  require(write(stream, "", 1) == 1);
+  require(has_address_space() && write(stream, "", 1) == 1);
   receive_memory(stream);
   close(stream);
   require(write(supervisor, "", 1) == 1);

@@ -126,7 +126,7 @@ public enum Tune {
       4_096,
       0,
       1_000_000_000,
-      "largest checkpoint that migrates automatically; larger ones only manually"),
+      "largest checkpoint, or changing memory of a live job, that migrates automatically"),
   MOVE(
       "move",
       "name",

@@ -58,7 +58,7 @@ const char *arrival_receive(const struct options *options) {
   if (read(control, &byte, 1) != 1) return "the job's memory did not arrive completely";
   while (!next_command(command, -1) || strcmp(command, "restore") != 0)
     if (command_descriptor() < 0) _exit(0);
-  return image_exists(options->source) ? refresh_mount(options) : "the checkpoint is damaged";
+  return placement_exists(options->source) ? refresh_mount(options) : "the checkpoint is damaged";
 }
 
 bool arrival_restore(const char *const *argv) {

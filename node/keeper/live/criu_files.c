@@ -218,7 +218,6 @@ enum { MEMORY_MAPPING = 14, MAPPING_START = 1, MAPPING_END = 2, MAPPING_FLAGS = 
 enum { REGULAR = 1, FILE_PRIVATE = 1 << 6, ANONYMOUS_PRIVATE = 1 << 9, AIO_RING = 1 << 13 };
 
 #define USER_ADDRESS_END (1ULL << 47)
-#define CARRIER_DISTANCE (1ULL << 40)
 
 static struct carrier *added_carriers;
 static size_t added_count;
@@ -258,14 +257,26 @@ static struct gap find_largest_gap(const uint8_t *entry, const uint8_t *end) {
 }
 
 /* Each process gets other addresses, because CRIU would pass a mapping with the same ones from parent to child. */
+static uint64_t claim_addresses(uint64_t address) {
+  static LIST(struct gap) claimed;
+  uint64_t size = HUGE_PAGE;
+  for (size_t i = 0; i < added_count; i++) size += added_carriers[i].to - added_carriers[i].from;
+  for (size_t i = 0; i < claimed.count;) {
+    bool overlaps = claimed.items[i].from < address + size && address < claimed.items[i].to;
+    if (overlaps) address = claimed.items[i].to;
+    i = overlaps ? 0 : i + 1;
+  }
+  *APPEND(claimed) = (struct gap){.from = address, .to = address + size};
+  return address + HUGE_PAGE;
+}
+
 static void write_memory_with_carriers(FILE *out, const uint8_t *entry, uint32_t size) {
-  static uint64_t processes;
   char *mappings = NULL;
   size_t mappings_size = 0;
   FILE *buffer = open_memstream(&mappings, &mappings_size);
   if (!buffer) abort();
   struct gap gap = find_largest_gap(entry, entry + size);
-  uint64_t address = (gap.from / CARRIER_DISTANCE + 1) * CARRIER_DISTANCE + ++processes * HUGE_PAGE, padding = -gap.private_bytes % HUGE_PAGE;
+  uint64_t address = claim_addresses((gap.from / HUGE_PAGE + 1) * HUGE_PAGE), padding = -gap.private_bytes % HUGE_PAGE;
   if (padding) write_mapping(buffer, address - padding, address, 0);
   for (struct carrier *carrier = added_carriers; carrier < added_carriers + added_count && address + (carrier->to - carrier->from) < gap.to; carrier++) {
     carrier->address = address;

@@ -33,8 +33,6 @@ enum {
   DUMPS_MAX = 4,
 };
 
-const char TOO_LARGE[] = "the checkpoint is too large";
-
 static const char *join_path(const char *directory, const char *name) { return format("%s/%s", directory, name); }
 
 /* ---- CRIU errors and options ---- */

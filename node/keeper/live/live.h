@@ -367,12 +367,17 @@ const char *tree_rebuild(const char *root, const char *manifest);
 
 /* size.c */
 
+/* The reason if the image needs more space than the request allows. */
+extern const char TOO_LARGE[];
+
 struct image_size {
   int64_t memory; /* private pages, which an incremental image can omit */
   int64_t other;  /* shared memory and files */
 };
 
 struct image_size size_estimate(const struct options *options);
+/* Unlike an image, this counts a page once even if several processes share it. */
+int64_t size_in_memory(void);
 
 /* memory.c: saves and restores memory without CRIU */
 
@@ -394,7 +399,7 @@ int base_image_descriptor(void);
 
 const char *precopy_obstacle(void);
 /* The arguments are a serial number and the path of the daemon's socket. */
-void precopy_start(const struct options *options, const char *arguments);
+void precopy_start(const char *arguments);
 bool precopy_is_active(void);
 /* Returns the event after which to call precopy_step. */
 struct pollfd precopy_event(void);
@@ -450,9 +455,6 @@ struct image_request {
   bool may_be_full;          /* there is space for a full image, in case an incremental one fails */
   int64_t changes_bytes_max; /* the space for the pages of an incremental image */
 };
-
-/* The reason if the image needs more space than the request allows. */
-extern const char TOO_LARGE[];
 
 bool image_exists(const char *directory);
 /* Reads the IDs that the job has. Leaves them unchanged if there is no image, or it does not name them. */

@@ -97,14 +97,13 @@ static bool read_stored(uint32_t pid, uint64_t address, uint64_t pages) {
   return true;
 }
 
-/* /proc/PID/mem copies each page twice, but also reaches the pages that the process has protected. */
 static bool read_process(uint32_t pid, uint64_t address, uint64_t pages) {
-  return read_memory((pid_t)pid, address, page_buffer, pages * PAGE) || pread(memory_fd, page_buffer, pages * PAGE, (off_t)address) == (ssize_t)(pages * PAGE);
+  return read_memory((pid_t)pid, address, page_buffer, pages * PAGE);
 }
 
-static bool open_memory(uint32_t pid, int flags) {
+static bool open_memory(uint32_t pid) {
   close_file(&memory_fd);
-  memory_fd = open(format("/proc/%u/mem", pid), flags | O_CLOEXEC);
+  memory_fd = open(format("/proc/%u/mem", pid), O_RDWR | O_CLOEXEC);
   return memory_fd >= 0;
 }
 
@@ -211,8 +210,7 @@ bool memory_write(const char *images, const struct image_request *request, int s
             archive_list(&full_base, base_image_descriptor()) && archive_read_extents(sources.items[1], &stored) && read_pagemaps(&maps, images);
   EACH(map, maps) {
     if (!ok || map->pages_id > (unsigned)skipped) continue;
-    ok = map->pid && open_memory(extents_owner(map), O_RDONLY) &&
-         (request->is_chained ? diff_pagemap(map) : split_pagemap(&maps, map, images, read_process, diff_run));
+    ok = map->pid && (request->is_chained ? diff_pagemap(map) : split_pagemap(&maps, map, images, read_process, diff_run));
   }
   ok = ok && write_changes(images, request->base_image);
   free_maps(&maps);
@@ -297,7 +295,7 @@ bool memory_fill(void) {
   bool ok = true;
   EACH(range, unfilled) {
     bool is_open = range != unfilled.items && range[-1].pid == range->pid;
-    ok = ok && (is_open || open_memory(range->pid, O_RDWR)) && fill_range(range);
+    ok = ok && (is_open || open_memory(range->pid)) && fill_range(range);
   }
   CLEAR(unfilled);
   release();

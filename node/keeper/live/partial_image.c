@@ -8,7 +8,6 @@
 #include "remote.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -20,13 +19,12 @@ static unsigned skipped_files;
 
 static int64_t bytes_left;
 
-/* /proc/PID/mem also reaches the pages that the process has protected. */
-static bool write_pages(int memory, const struct extent *part, FILE *to) {
+static bool write_pages(const struct extent *part, FILE *to) {
   static uint8_t pages[BATCH_PAGES * PAGE];
   for (uint64_t address = part->address, end = address + part->pages * (uint64_t)PAGE, size; address < end; address += size) {
     size = end - address < sizeof pages ? end - address : sizeof pages;
     bytes_left -= (int64_t)size;
-    bool is_read = read_memory((pid_t)part->pid, address, pages, size) || pread(memory, pages, size, (off_t)address) == (ssize_t)size;
+    bool is_read = read_memory((pid_t)part->pid, address, pages, size);
     if (bytes_left < 0 || !is_read || fwrite(pages, size, 1, to) != 1) return false;
   }
   return true;
@@ -46,17 +44,15 @@ static bool close_written(FILE *file) {
 
 static bool write_process(const char *images, const struct pagemap *map, const struct extents *omitted) {
   FILE *pages = replace_file(format("%s/pages-%u.img", images, map->pages_id)), *pagemap = replace_file(format("%s/%s", images, map->name));
-  int memory = open(format("/proc/%d/mem", map->pid), O_RDONLY | O_CLOEXEC);
-  bool ok = pages && pagemap && memory >= 0 && fwrite(map->data, map->header_size, 1, pagemap) == 1;
+  bool ok = pages && pagemap && fwrite(map->data, map->header_size, 1, pagemap) == 1;
   for (size_t i = 0; ok && i < map->count; i++) {
     const struct page_run *run = &map->runs[i];
     for (uint64_t done = 0; ok && run->is_present && done < run->pages;) {
       struct extent part = extents_find(omitted, (uint32_t)map->pid, run->address + done * PAGE, run->pages - done);
-      if (part.depth == NOT_STORED) ok = write_page_run(pagemap, part.address, part.pages) && write_pages(memory, &part, pages);
+      if (part.depth == NOT_STORED) ok = write_page_run(pagemap, part.address, part.pages) && write_pages(&part, pages);
       done += part.pages;
     }
   }
-  if (memory >= 0) close(memory);
   ok &= close_written(pages);
   return close_written(pagemap) && ok;
 }

@@ -62,12 +62,12 @@ const char *precopy_obstacle(void) {
   return reason;
 }
 
-void precopy_start(const struct options *options, const char *arguments) {
+void precopy_start(const char *arguments) {
   char *path;
   precopy_cancel(NULL);
   copy.serial = strtol(arguments, &path, 10);
   copy.phase = GREETING;
-  copy.expected = size_estimate(options).memory;
+  copy.expected = size_in_memory();
   const char *reason = precopy_obstacle();
   copy.socket = reason ? -1 : connect_socket(path + (*path == ' '));
   struct greeting greeting = {TRANSFER_VERSION, getuid(), getgid()};

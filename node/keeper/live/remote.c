@@ -5,6 +5,7 @@
 #include "snapshot.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,7 +43,18 @@ static struct rseq_configuration rseq_of(pid_t thread) {
 
 long rseq_address(pid_t thread) { return rseq_of(thread).address; }
 
+static bool read_pages(pid_t thread, uint64_t address, void *to, size_t size) {
+  char path[32];
+  snprintf(path, sizeof path, "/proc/%d/mem", thread);
+  int memory = open(path, O_RDONLY | O_CLOEXEC);
+  bool is_read = memory >= 0 && pread(memory, to, size, (off_t)address) == (ssize_t)size;
+  if (memory >= 0) close(memory);
+  return is_read;
+}
+
+/* process_vm_readv is faster, but pins the pages. Since Linux 5.19, that copies each page that a fork has shared. */
 bool read_memory(pid_t thread, uint64_t address, void *to, size_t size) {
+  if (size >= PAGE) return read_pages(thread, address, to, size);
   struct iovec local = {to, size}, remote = {(void *)address, size};
   return process_vm_readv(thread, &local, 1, &remote, 1, 0) == (ssize_t)size;
 }

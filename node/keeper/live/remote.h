@@ -29,6 +29,7 @@ long rseq_address(pid_t thread);
 bool rseq_unregister(pid_t process);
 bool rseq_register_again(void);
 
+/* A read of a page or more also reaches memory that the process has protected. */
 bool read_memory(pid_t thread, uint64_t address, void *to, size_t size);
 bool write_memory(pid_t thread, uint64_t address, const void *from, size_t size);
 

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+const char TOO_LARGE[] = "the checkpoint is too large";
+
 static int64_t private_kib, shared_kib;
 
 /* CRIU saves each process's private pages, even those that a fork has shared, and shared memory once. */
@@ -38,4 +40,23 @@ struct image_size size_estimate(const struct options *options) {
   if (layout.kind != SANDBOX) files += tree_bytes(TMP_DIR) + tree_bytes(SHM_DIR);
   /* Shared memory is usually among the files. */
   return (struct image_size){private_kib << 10, files > shared_kib << 10 ? files : shared_kib << 10};
+}
+
+static int64_t proportional_kib;
+
+static int add_proportional_size(pid_t pid) {
+  static const char *const fields[] = {"\nPss_Anon:", "\nPss_Shmem:", "\nSwapPss:"};
+  char text[2048];
+  read_proc_file(pid, "smaps_rollup", text, sizeof text);
+  for (size_t i = 0; i < LENGTH(fields); i++) {
+    const char *line = strstr(text, fields[i]);
+    if (line) proportional_kib += strtoll(line + strlen(fields[i]), NULL, 10);
+  }
+  return 0;
+}
+
+int64_t size_in_memory(void) {
+  proportional_kib = 0;
+  each_process(add_proportional_size);
+  return proportional_kib << 10;
 }

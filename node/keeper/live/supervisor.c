@@ -344,7 +344,7 @@ static void handle_commands(void) {
     if (strcmp(command, "ask") == 0) conditions.needs_approval = true;
     if (strcmp(command, "hold") == 0) conditions.may_hold = true;
     if (strcmp(command, "locks") == 0) includes_locks = options->export;
-    if (starts_with(command, "copy ")) precopy_start(options, command + strlen("copy "));
+    if (starts_with(command, "copy ")) precopy_start(command + strlen("copy "));
     if (strcmp(command, "sample") == 0) write_rate_sample(options);
     if (strcmp(command, "compare") == 0) write_rate_report();
     if (!saves && !keeps) continue;

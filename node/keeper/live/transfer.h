@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-enum { TRANSFER_VERSION = 1, WINDOWS_MAX = 256, HUGE_PAGE = 2 << 20 };
+enum { TRANSFER_VERSION = 1, WINDOWS_MAX = 4096, HUGE_PAGE = 2 << 20 };
 
 /* Starts the stream. The target answers with one byte once CRIU can receive records. */
 struct greeting {

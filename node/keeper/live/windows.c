@@ -12,7 +12,11 @@
 #include <unistd.h>
 
 /* A window has space for its first region to grow, and for the neighbouring ones. Unused addresses cost no memory. */
-#define WINDOW_MARGIN (64ULL << 30)
+#define MARGIN_BYTES_MAX (64ULL << 30)
+enum { MARGIN_FACTOR = 256 };
+
+/* Node.js scatters small mappings over the whole address space. They must leave windows for the large ones. */
+enum { SMALL_REGION_BYTES = 4 << 20, SMALL_WINDOWS_MAX = WINDOWS_MAX - 512 };
 
 static struct window windows[WINDOWS_MAX];
 static uint32_t window_count;
@@ -63,11 +67,12 @@ static struct window *window_for(const struct region *region) {
   struct window *window = windows;
   for (; window < windows + window_count; window++)
     if (window->pid == region->pid && fits(window, region)) return window;
-  if (window_count == WINDOWS_MAX) return NULL;
+  uint64_t size = region->to - region->from, margin = size * MARGIN_FACTOR < MARGIN_BYTES_MAX ? size * MARGIN_FACTOR / HUGE_PAGE * HUGE_PAGE : MARGIN_BYTES_MAX;
+  if (window_count >= (size < SMALL_REGION_BYTES ? SMALL_WINDOWS_MAX : WINDOWS_MAX)) return NULL;
   *window = (struct window){.id = window_count,
                             .pid = region->pid,
-                            .from = region->from / HUGE_PAGE * HUGE_PAGE - WINDOW_MARGIN,
-                            .to = region->to / HUGE_PAGE * HUGE_PAGE + WINDOW_MARGIN};
+                            .from = region->from / HUGE_PAGE * HUGE_PAGE - margin,
+                            .to = region->to / HUGE_PAGE * HUGE_PAGE + margin};
   window->hashes = mmap(NULL, table_bytes(window), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (window->hashes == MAP_FAILED) return NULL;
   madvise(window->hashes, table_bytes(window), MADV_NOHUGEPAGE);
@@ -83,13 +88,25 @@ static uint64_t overlap(const struct region *a, const struct region *b) {
   return from < to ? to - from : 0;
 }
 
+struct ancestors {
+  pid_t descendant;
+  LIST(pid_t) pids; /* the parent comes first */
+};
+
+static void list_ancestors(struct ancestors *ancestors, pid_t descendant) {
+  if (ancestors->descendant == descendant) return;
+  ancestors->descendant = descendant;
+  CLEAR(ancestors->pids);
+  for (pid_t pid = parent_of(descendant); pid > 1 && pid != getpid(); pid = parent_of(pid)) *APPEND(ancestors->pids) = pid;
+}
+
 /* Chooses the ancestor that has most of the region's addresses, and among equals the oldest. */
-static struct window *ancestor_window(const struct region *region) {
+static struct window *ancestor_window(const struct region *region, const struct ancestors *ancestors) {
   struct window *best = NULL;
   uint64_t best_bytes = 1;
-  for (pid_t pid = parent_of(region->pid); pid > 1 && pid != getpid(); pid = parent_of(pid)) {
+  EACH(pid, ancestors->pids) {
     EACH(other, regions) {
-      if (other->pid != pid || overlap(region, other) < best_bytes || !fits(other->window, region)) continue;
+      if (other->pid != *pid || overlap(region, other) < best_bytes || !fits(other->window, region)) continue;
       best = other->window;
       best_bytes = overlap(region, other);
     }
@@ -116,13 +133,16 @@ static void drop_unmapped_parts(const struct region *earlier) {
 
 const struct regions *windows_update(void) {
   struct regions earlier = regions, found = regions_find();
+  struct ancestors ancestors = {0};
   regions = (struct regions){0};
   EACH(region, found) {
     region->window = window_for(region);
-    region->ancestor = ancestor_window(region);
+    list_ancestors(&ancestors, region->pid);
+    region->ancestor = ancestor_window(region, &ancestors);
     if (region->window) *APPEND(regions) = *region;
   }
   EACH(region, earlier) drop_unmapped_parts(region);
+  CLEAR(ancestors.pids);
   CLEAR(earlier);
   CLEAR(found);
   return &regions;

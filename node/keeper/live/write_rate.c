@@ -5,7 +5,6 @@
 #include "remote.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 enum { SAMPLES = 1024 };
@@ -24,19 +23,7 @@ static int64_t stride;
 /* The size of what a direct migration cannot copy in advance. */
 static int64_t other_bytes;
 
-static int64_t proportional_kib;
-
-/* This counts a page that several processes share once in all. */
-static int add_proportional_size(pid_t pid) {
-  static const char *const fields[] = {"\nPss_Anon:", "\nPss_Shmem:", "\nSwapPss:"};
-  char text[2048];
-  read_proc_file(pid, "smaps_rollup", text, sizeof text);
-  for (size_t i = 0; i < LENGTH(fields); i++) {
-    const char *line = strstr(text, fields[i]);
-    if (line) proportional_kib += strtoll(line + strlen(fields[i]), NULL, 10);
-  }
-  return 0;
-}
+static int64_t memory_bytes;
 
 static page_hash hash_at(pid_t pid, uint64_t address) {
   uint64_t page[PAGE / sizeof(uint64_t)];
@@ -65,16 +52,15 @@ void write_rate_sample(const struct options *options) {
   int64_t resident = 0, next = 0;
   CLEAR(samples);
   stride = size.memory / PAGE / SAMPLES + 1;
+  if (precopy_obstacle()) CLEAR(regions);
   EACH(region, regions) sample_region(region, &resident, &next);
   CLEAR(regions);
-  proportional_kib = 0;
-  each_process(add_proportional_size);
+  memory_bytes = size_in_memory();
   other_bytes = size.other + (size.memory > resident * PAGE ? size.memory - resident * PAGE : 0);
-  if (precopy_obstacle()) other_bytes = size.other + size.memory;
 }
 
 void write_rate_report(void) {
   int64_t changed = 0;
   EACH(sample, samples) changed += hash_at(sample->pid, sample->address) != sample->hash;
-  reply("changed %ld %ld %ld", changed * stride * PAGE, proportional_kib << 10, other_bytes);
+  reply("changed %ld %ld %ld", changed * stride * PAGE, memory_bytes, other_bytes);
 }

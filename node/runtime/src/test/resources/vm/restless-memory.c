@@ -18,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { PAGE = 4096, WORDS = PAGE / 8, THREADS = 4, SMALL_PAGES = 256, WRITABLE = PROT_READ | PROT_WRITE };
+enum { PAGE = 4096, WORDS = PAGE / 8, THREADS = 4, SCATTERED_AREAS = 100, SMALL_PAGES = 256, WRITABLE = PROT_READ | PROT_WRITE };
 
 struct area {
   uint64_t *words;
@@ -29,6 +29,7 @@ struct area {
 
 static size_t thread_pages;
 static bool uses_aio;
+static struct area constant, scattered[SCATTERED_AREAS]; /* never written after the fork */
 
 static void require(bool condition, const char *failure) {
   if (condition) return;
@@ -42,6 +43,12 @@ static void *map(size_t pages) {
   void *start = mmap(NULL, pages * PAGE, WRITABLE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   require(start != MAP_FAILED, "mmap");
   return start;
+}
+
+static void *map_apart(size_t number, size_t pages) {
+  void *address = (void *)((number + 8) << 37);
+  require(mmap(address, pages * PAGE, WRITABLE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) == address, "mmap");
+  return address;
 }
 
 static void generate(uint64_t *words, uint32_t seed) {
@@ -138,6 +145,19 @@ static void *run_thread(void *number) {
   return NULL;
 }
 
+/* Reads the bit "exclusively mapped" of each page. */
+static void require_shared(const struct area *area) {
+  size_t exclusive = 0;
+  int pagemap = open("/proc/self/pagemap", O_RDONLY);
+  for (size_t page = 0; page < area->pages; page++) {
+    uint64_t entry;
+    require(pread(pagemap, &entry, sizeof entry, (off_t)(((uintptr_t)area->words / PAGE + page) * sizeof entry)) == sizeof entry, "pagemap");
+    exclusive += entry >> 56 & 1;
+  }
+  close(pagemap);
+  require(exclusive < area->pages / 2, "constant pages are no longer shared");
+}
+
 static void run_process(struct area *shared, unsigned depth) {
   _Alignas(PAGE) uint64_t stack[SMALL_PAGES * WORDS];
   unsigned long context = 0;
@@ -147,9 +167,12 @@ static void run_process(struct area *shared, unsigned depth) {
   while (continues()) {
     change_page(shared);
     change_page(&on_stack);
+    if (depth == 2 && below(&on_stack, 20) == 0) require_shared(&constant);
   }
   verify(shared, 0, shared->pages);
   verify(&on_stack, 0, on_stack.pages);
+  verify(&constant, 0, constant.pages);
+  for (size_t i = 0; i < SCATTERED_AREAS; i++) verify(&scattered[i], 0, 1);
   free(on_stack.seeds);
 }
 
@@ -164,6 +187,8 @@ int main(int count, char **arguments) {
   thread_pages = pages / THREADS;
   char *heap = sbrk((intptr_t)((pages + 1) * PAGE));
   struct area shared = create(heap + -(uintptr_t)heap % PAGE, pages, 100);
+  constant = create(map_apart(0, SMALL_PAGES), SMALL_PAGES, 101);
+  for (size_t i = 1; i <= SCATTERED_AREAS; i++) scattered[i - 1] = create(map_apart(i, SMALL_PAGES), 1, (unsigned)i);
   while (depth < 2 && (child = fork()) == 0) depth++;
   for (uintptr_t i = 0; depth == 0 && i < THREADS; i++) pthread_create(&threads[i], NULL, run_thread, (void *)(i + 10));
   if (depth == 0) close(creat("started", 0600));

@@ -68,11 +68,15 @@ final class PartialImages {
 
   private boolean runsOnTarget(TaskKey task, TaskState state) {
     return reportedOn(state.host().node(), task)
-        .anyMatch(
-            guest ->
-                guest.incarnation() == state.incarnation()
-                    && guest.state() instanceof GuestState.Running running
-                    && running.startedAtMillis() > 0);
+        .anyMatch(guest -> guest.incarnation() == state.incarnation() && hasStarted(guest.state()));
+  }
+
+  private static boolean hasStarted(GuestState state) {
+    return switch (state) {
+      case GuestState.Running running -> running.startedAtMillis() > 0;
+      case GuestState.AsksToMove _, GuestState.Ended _ -> true;
+      case GuestState.Preparing _, GuestState.Left _, GuestState.Refused _ -> false;
+    };
   }
 
   /**

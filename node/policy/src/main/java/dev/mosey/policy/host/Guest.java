@@ -257,6 +257,7 @@ public record Guest(
    * @param pausedMillis the sum of the pauses until the commit was requested. Before that, only
    *     those for pre-copy checkpoints, or null
    * @param copy the progress of a direct migration, or null for one through a stored image
+   * @param needsImage true if a checkpoint was requested during the pause of a direct migration
    */
   public record Move(
       int number,
@@ -267,7 +268,22 @@ public record Guest(
       long until,
       long pausedAtMillis,
       Long pausedMillis,
-      @JsonInclude(JsonInclude.Include.NON_NULL) MemoryCopy copy) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) MemoryCopy copy,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean needsImage) {
+    Move withImageNeeded() {
+      return new Move(
+          number,
+          node,
+          target,
+          reason,
+          gainSeconds,
+          until,
+          pausedAtMillis,
+          pausedMillis,
+          copy,
+          /* needsImage= */ true);
+    }
+
     Move withCopy(MemoryCopy progress, long deadlineMillis) {
       return new Move(
           number,
@@ -278,7 +294,8 @@ public record Guest(
           deadlineMillis,
           pausedAtMillis,
           pausedMillis,
-          progress);
+          progress,
+          needsImage);
     }
 
     Move withTarget(HostId host, long deadlineMillis) {
@@ -291,7 +308,8 @@ public record Guest(
           deadlineMillis,
           pausedAtMillis,
           pausedMillis,
-          copy);
+          copy,
+          needsImage);
     }
 
     Move withPauseTime(long epochMillis, long deadlineMillis) {
@@ -304,7 +322,8 @@ public record Guest(
           deadlineMillis,
           epochMillis,
           pausedMillis,
-          copy);
+          copy,
+          needsImage);
     }
 
     long earlierPauseMillis() {
@@ -321,7 +340,8 @@ public record Guest(
           until,
           pausedAtMillis,
           earlierPauseMillis() + millis,
-          copy);
+          copy,
+          needsImage);
     }
 
     Move withCommitRequest(long epochMillis, long deadlineMillis) {
@@ -334,7 +354,8 @@ public record Guest(
           deadlineMillis,
           pausedAtMillis,
           Math.max(0, epochMillis - pausedAtMillis),
-          copy);
+          copy,
+          needsImage);
     }
   }
 }

@@ -62,7 +62,8 @@ final class GuestMigrations {
             /* pausedMillis= */ null,
             request.isDirect()
                 ? new MemoryCopy(request.target().value(), /* round= */ 0, 0, 0)
-                : null));
+                : null,
+            /* needsImage= */ false));
     table.put(builder.build());
     transition.markChanged();
     if (!request.isDirect() && needsPreCopyCheckpoint(guest)) {

@@ -160,12 +160,20 @@ final class OrdersHandler {
   private void onCheckpoint(Order.Save save, Guest guest) {
     boolean canCheckpoint =
         guest != null
-            && guest.phase() == Guest.Phase.RUNNING
+            && (guest.phase() == Guest.Phase.RUNNING || guest.copiesMemory())
             && guest.spec().move().saves()
             && !transition.isSuspendedForHome(guest);
-    if (canCheckpoint && table.markRequestSeen(save.request(), guest.id())) {
+    if (!canCheckpoint || !table.markRequestSeen(save.request(), guest.id())) {
+      return;
+    }
+    if (guest.phase().mayLeave()) {
+      // A direct migration is about to end, and would leave no checkpoint.
+      table.put(guest.toBuilder().move(guest.move().withImageNeeded()).build());
+    } else {
+      transition.abortMigration(guest, "the task is being checkpointed");
       table.put(
           guest.toBuilder()
+              .move(null)
               .phase(Guest.Phase.PAUSING)
               .savedAtMillis(transition.now.bootMillis())
               .build());
@@ -374,7 +382,7 @@ final class OrdersHandler {
     if (guest.move() != null) {
       transition.reportMigrationResult(guest, guest.move(), /* failure= */ null);
     }
-    if (needsImage) {
+    if (needsImage || (guest.move() != null && guest.move().needsImage())) {
       new DirectMigrations(transition).evictWithImage(guest, InterruptionReasons.migrated(target));
     } else {
       transition.evict(guest, InterruptionReasons.migrated(target));

@@ -181,7 +181,7 @@ final class WorkloadEventHandler {
   }
 
   private void recordExit(Guest guest, HostInput.WorkloadExited event, Exit exit) {
-    transition.abandonMigration(guest, "the task finished");
+    transition.abandonMigration(guest, "the task has ended");
     GuestBuilder builder = withoutWorkload(guest);
     boolean isLeaseExpired =
         exit.signal() != null && !guest.lease().isValidAt(transition.now.bootMillis());

@@ -260,6 +260,25 @@ class PreCopyTest {
     assertThat(host.guest(ID, 1).image()).isEqualTo(image(2, 1));
   }
 
+  @Test
+  void checkpointRequestEndsTheRounds() {
+    startDirectMigration(/* targetAgrees= */ true);
+    sendOrder(new Order.Save(ID, 1, "request"));
+    assertThat(effects)
+        .containsSubsequence(new HostEffect.CancelCopy(ID, 1), new HostEffect.PauseWorkload(ID, 1));
+  }
+
+  @Test
+  void checkpointRequestDuringTheLastPassCompletesTheImage() {
+    startDirectMigration(/* targetAgrees= */ true);
+    handle(new HostInput.MemoryCopied(ID, 1, 1, null));
+    sendOrder(new Order.Save(ID, 1, "request"));
+    pauseWithPartialImage();
+    acknowledgeImage();
+    sendOrder(new Order.Moved(ID, 1, 1));
+    assertThat(hasEffect(HostEffect.CompleteImage.class)).isTrue();
+  }
+
   private OfferAnswer answerToOffer(int job, long mebibytes) {
     JobSpec spec = JobFixtures.job().moveMode(MoveMode.LIVE).spec();
     Offer offer =

@@ -26,7 +26,7 @@ final class CallGraph {
       Pattern.compile(
           "java\\.util\\.concurrent\\.\\w+\\.(execute|submit|schedule\\w*|\\w+Async)\\(.*"
               + "|java\\.lang\\.Thread.*Runnable.*"
-              + "|dev\\.mosey\\..*readAfterWrites\\(.*");
+              + "|dev\\.mosey\\..*(readAfterWrites|prepareInBackground)\\(.*");
 
   private CallGraph() {}
 

@@ -137,7 +137,7 @@ class MonIT {
     sendKeys("n");
     awaitScreen("nothing was done");
     sendKeys("M", target, "Enter", "y");
-    awaitScreen(id + " migrated from " + source + " to " + target + " in ");
+    awaitScreen(id + " migrated from " + source + " to " + target + " with a pause");
     sendKeys("Enter");
     awaitScreen("host " + target + ", home ");
     awaitScreen(

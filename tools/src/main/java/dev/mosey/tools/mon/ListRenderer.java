@@ -146,7 +146,11 @@ final class ListRenderer {
 
   private static String commandWithProgress(JsonValue json) {
     String migration = new JobText(json).migrationProgress();
-    String progress = migration == null ? new JobText(json).progress() : "(" + migration + ")";
+    // The column is narrow, and the details name the target.
+    String progress =
+        migration == null
+            ? new JobText(json).progress()
+            : "(" + migration.substring(migration.indexOf(':') + 1).strip() + ")";
     String command = new JobText(json).nameAndCommand();
     if (progress != null && json.has(JobKey.NAME)) {
       return json.text(JobKey.NAME) + ": " + progress + " " + new JobText(json).command();

@@ -261,7 +261,9 @@ public final class Migrate {
         .put("to", to)
         .put("moved", true)
         .put("pause_seconds", entry.get("pause_seconds"))
-        .put("message", id + " migrated from " + from + " to " + to + " in " + millis + " ms");
+        .put(
+            "message",
+            id + " migrated from " + from + " to " + to + " with a pause of " + millis + " ms");
   }
 
   private static boolean isSuccessful(CommandContext context, JsonValue result) {

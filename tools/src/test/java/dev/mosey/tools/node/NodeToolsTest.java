@@ -509,6 +509,7 @@ class NodeToolsTest extends ToolTestBase {
     node.on("GET /moves?limit=1&id=alpha.3", entry.formatted(2001, "refused").replace('\'', '"'));
     node.on("GET /moves?limit=1&id=alpha.3", entry.formatted(2999, "moved").replace('\'', '"'));
     assertThat(cli.run("migrate alpha.3 beta"))
-        .isEqualTo(new CliResult(0, "alpha.3 migrated from alpha to beta in 2000 ms\n", ""));
+        .isEqualTo(
+            new CliResult(0, "alpha.3 migrated from alpha to beta with a pause of 2000 ms\n", ""));
   }
 }

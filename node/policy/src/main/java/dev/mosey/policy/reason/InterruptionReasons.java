@@ -178,6 +178,9 @@ public final class InterruptionReasons {
         Cause.MIGRATING,
         "migrating to %s: round %s, %s of %s MiB copied"
             .formatted(
-                copy.target(), copy.round(), copy.sentBytes() >> 20, copy.expectedBytes() >> 20));
+                copy.target(),
+                copy.round(),
+                copy.sentBytes() >> 20,
+                Math.max(1, copy.expectedBytes() >> 20)));
   }
 }

@@ -378,7 +378,7 @@ public final class MigrateApi {
     String message =
         String.format(
             Locale.ROOT,
-            "%s migrated from %s to %s in %.0f ms",
+            "%s migrated from %s to %s with a pause of %.0f ms",
             outcome.id(),
             self,
             targetName,

@@ -17,6 +17,7 @@ import dev.mosey.protocol.api.WhyView;
 import dev.mosey.protocol.api.WhyView.Stays;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.json.Json;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -145,7 +146,7 @@ final class MigrationExplainer {
       Stay stay = Stay.because(StayReason.CANNOT_MOVE, job.options().liveObstacle());
       return CompletableFuture.completedFuture(new StayResponse(toView(stay), Map.of()));
     }
-    if (!isRunning || job.host() == null || job.id() == null) {
+    if (!isRunning || job.cause() == Cause.MIGRATING || job.host() == null || job.id() == null) {
       return CompletableFuture.completedFuture(StayResponse.NONE);
     }
     NodeName host = NodeName.of(job.host());

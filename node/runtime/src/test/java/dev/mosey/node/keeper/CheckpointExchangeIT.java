@@ -96,8 +96,11 @@ class CheckpointExchangeIT {
   private static void assertMigratesDirectly(
       VirtualMachine machine, String prefix, String option, String tracker) throws IOException {
     String script =
-        "mkdir -m 777 /tmp/%1$s; cd /tmp/%1$s; %2$s python3 /share/direct.py /share 2"
-            + " restless-memory 16 %3$s".formatted(tracker, prefix, option);
+        """
+        mkdir -m 777 /tmp/%1$s; cd /tmp/%1$s
+        %2$s python3 /share/direct.py /share 2 restless-memory 16 %3$s
+        """
+            .formatted(tracker, prefix, option);
     assertThat(machine.run(script).lines()).containsExactly(tracker, "every word is correct");
   }
 

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -25,7 +26,12 @@ static struct {
   uint64_t size;
 } windows[WINDOWS_MAX];
 
-static bool has_received;
+static bool has_received, uses_huge_pages;
+
+/* Where huge pages are the default, as on Debian, a write to a sparse window would take 2 MiB. */
+static void permit_huge_pages(bool is_permitted) {
+  if (uses_huge_pages) prctl(PR_SET_THP_DISABLE, (long)!is_permitted, 0L, 0L, 0L);
+}
 
 static void *kernel_mmap(void *address, size_t size, long protection, long flags, long fd, off_t offset) {
   return (void *)syscall(SYS_mmap, address, size, protection, flags, fd, offset);
@@ -46,7 +52,9 @@ static void *map_carrier(char *address, size_t size, uint64_t tag) {
   if (id >= WINDOWS_MAX || offset + size > windows[id].size) return MAP_FAILED;
   if (mremap(windows[id].start + offset, size, size, MREMAP_MAYMOVE | MREMAP_FIXED, address) != address) return MAP_FAILED;
   windows[id].start = address - offset; /* for the process's children */
+  permit_huge_pages(false);
   memcpy(address, &tag, sizeof tag);
+  permit_huge_pages(true);
   return address;
 }
 
@@ -87,12 +95,13 @@ static bool allows_huge_pages(void) {
   int fd = open("/sys/kernel/mm/transparent_hugepage/enabled", O_RDONLY | O_CLOEXEC);
   bool is_read = fd >= 0 && read(fd, setting, sizeof setting - 1) > 0;
   if (fd >= 0) close(fd);
-  return is_read && !strstr(setting, "[never]");
+  return is_read && !strstr(setting, "[never]") && prctl(PR_GET_THP_DISABLE, 0L, 0L, 0L, 0L) == 0;
 }
 
 /* Huge pages make CRIU's forks cheap. Unlike MADV_HUGEPAGE, a collapse leaves no flag on the job's mapping. */
 static void receive_memory(int stream) {
-  bool uses_huge_pages = allows_huge_pages();
+  uses_huge_pages = allows_huge_pages();
+  permit_huge_pages(false);
   struct record record;
   for (read_fully(stream, &record, sizeof record); record.kind != RECORD_END; read_fully(stream, &record, sizeof record)) {
     require(record.window < WINDOWS_MAX);
@@ -109,11 +118,14 @@ static void receive_memory(int stream) {
       continue;
     }
     if (uses_huge_pages && record.size == HUGE_PAGE) {
+      permit_huge_pages(true);
       *pages = 1; /* Linux collapses no empty range. */
       madvise(pages, HUGE_PAGE, ADVICE_COLLAPSE);
+      permit_huge_pages(false);
     }
     read_fully(stream, pages, record.size);
   }
+  permit_huge_pages(true);
 }
 
 static int next_number(const char **text) {

@@ -70,11 +70,21 @@ def copy_output():
         os.write(1, data)
 
 
+def anonymous_kib(pid):
+    with contextlib.suppress(OSError, IndexError):
+        own = Path(f"/proc/{pid}/status").read_text().split("RssAnon:")[1].split()[0]
+        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+        return int(own) + sum(map(anonymous_kib, children))
+    return 0
+
+
 def stage(source, number):
     path = Path(f"socket-{number}").absolute()
     in_background(relay, socket.create_server(str(path), family=socket.AF_UNIX))
     target = Host(f"images-{number}", "-r", path)
     source.request(f"copy {number} {path}", f"copied {number}")
+    if anonymous_kib(target.process.pid) > 2 * anonymous_kib(source.process.pid):
+        sys.exit("the target uses far more memory than the job")
     time.sleep(0.3)  # The last pass must have changes to find.
     source.request("hold\nsave", "held")
     if not (source.images / "commit/placement").exists():

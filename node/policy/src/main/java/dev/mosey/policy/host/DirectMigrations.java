@@ -44,7 +44,7 @@ final class DirectMigrations {
   /** Returns the memory that the target must reserve. The RSS counts shared pages repeatedly. */
   static long memoryBytes(Guest guest) {
     return Math.max(
-        1, guest.writeRate() == null ? guest.rssBytes() : guest.writeRate().memoryBytes());
+        1, guest.writeRate() == null ? guest.estimatedBytes() : guest.writeRate().memoryBytes());
   }
 
   private void onWriteRate(HostInput.WriteRateMeasured measured) {

@@ -141,6 +141,12 @@ public record Guest(
     return phase == Phase.LEFT && bodyThere && Image.isPartial(image);
   }
 
+  /** Estimates a live command's size. Its RSS is too low during and just after a restore. */
+  public long estimatedBytes() {
+    Image last = lastImage();
+    return Math.max(rssBytes, last == null ? 0 : last.blob().bytes());
+  }
+
   /** True during a direct migration. */
   public boolean copiesMemory() {
     return move != null && move.copy() != null;

@@ -55,7 +55,7 @@ final class GuestMigrations {
             transition.now.bootMillis()
                 + preCopyWaitMillis(guest)
                 + (guest.spec().movesAsItIs()
-                    ? HostPolicySettings.preCopyMillis(guest.rssBytes())
+                    ? HostPolicySettings.preCopyMillis(guest.estimatedBytes())
                     : 0)
                 + table.settings.offerTimeoutMillis(),
             /* pausedAtMillis= */ 0,

@@ -279,6 +279,15 @@ class PreCopyTest {
     assertThat(hasEffect(HostEffect.CompleteImage.class)).isTrue();
   }
 
+  @Test
+  void taskThatWasJustRestoredIsAsLargeAsItsImage() {
+    Blob large = new Blob(image(1, 1).blob().sha256(), 1L << 30);
+    handle(new HostInput.WorkloadCheckpointed(ID, 1, new Image(large, "x", BETA.node(), 0, 0, 1)));
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0, /* isDirect= */ true));
+    assertThat(sentMessage(Offer.class).directBytes()).isEqualTo(1L << 30);
+    assertThat(host.guest(ID, 1).move().until()).isGreaterThan(nowMillis + 100_000);
+  }
+
   private OfferAnswer answerToOffer(int job, long mebibytes) {
     JobSpec spec = JobFixtures.job().moveMode(MoveMode.LIVE).spec();
     Offer offer =

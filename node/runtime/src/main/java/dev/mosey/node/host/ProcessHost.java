@@ -740,7 +740,7 @@ public final class ProcessHost {
             .anyMatch(
                 guest ->
                     guest.spec().movesAsItIs()
-                        && dependencies.settings().direct().appliesTo(guest.rssBytes()));
+                        && dependencies.settings().direct().appliesTo(guest.estimatedBytes()));
   }
 
   private void onMigrationFinished(HostEffect.MigrationFinished result) {

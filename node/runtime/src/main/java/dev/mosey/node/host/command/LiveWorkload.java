@@ -60,6 +60,9 @@ public final class LiveWorkload extends CommandWorkload {
   private volatile long rssBytes;
   private boolean isMetered;
 
+  /** A copy that waits for the program to be restored after a checkpoint, or null. */
+  private HostEffect.CopyMemory deferredCopy;
+
   /** True if the program has arrived by a direct migration, so that the request has no image. */
   private boolean wasReceived;
 
@@ -131,13 +134,11 @@ public final class LiveWorkload extends CommandWorkload {
   @Override
   public synchronized void execute(HostEffect.MemoryEffect effect) {
     switch (effect) {
-      case HostEffect.CopyMemory order ->
-          sender.start(
-              order,
-              hasActiveProgram() && criu.relaysSignals()
-                  ? null
-                  : "the task is not running under this version's supervisor");
-      case HostEffect.CancelCopy _ -> sender.cancel();
+      case HostEffect.CopyMemory order -> startCopy(order);
+      case HostEffect.CancelCopy _ -> {
+        deferredCopy = null;
+        sender.cancel();
+      }
       case HostEffect.CompleteImage _ -> {
         if (state == State.HELD && processes() != null) {
           state = State.COMPLETING;
@@ -147,6 +148,17 @@ public final class LiveWorkload extends CommandWorkload {
           reportCompletion(/* image= */ null);
         }
       }
+    }
+  }
+
+  private void startCopy(HostEffect.CopyMemory order) {
+    deferredCopy = criu.isRestoring() ? order : null;
+    if (deferredCopy == null) {
+      sender.start(
+          order,
+          hasActiveProgram() && criu.relaysSignals()
+              ? null
+              : "the task is not running under this version's supervisor");
     }
   }
 
@@ -289,6 +301,9 @@ public final class LiveWorkload extends CommandWorkload {
         onProgramStarted(workload);
         // Early output may already have reported the start.
         connectSignals(/* isRestart= */ false);
+        if (deferredCopy != null) {
+          startCopy(deferredCopy);
+        }
       }
       case HelperStatus.NotMigratable notMigratable -> {
         criu.markUnsupported(notMigratable.reason());

@@ -662,6 +662,11 @@ public final class CriuCheckpointer extends Checkpointer {
     return isHelperCurrent && phase == Phase.RUNNING;
   }
 
+  /** Returns true from a save that has ended the program until it runs again. */
+  public boolean isRestoring() {
+    return phase != Phase.RUNNING && unsupportedReason == null;
+  }
+
   /** Signals the program's process group, before any later dump. Needs no lock. */
   public static void sendSignal(KeeperWorkload workload, int number) {
     sendCommand(workload, "signal " + number);

@@ -124,6 +124,8 @@ class ReadmeIT {
 
   /** Hides the choice of nodes and the duration of a migration. */
   private static String normalize(String line) {
-    return line.strip().replaceAll("alpha|beta|gamma", "NODE").replaceAll(" in [\\d.]+ m?s$", "");
+    return line.strip()
+        .replaceAll("alpha|beta|gamma", "NODE")
+        .replaceAll(" (in|with a pause of) [\\d.]+ m?s$", "");
   }
 }

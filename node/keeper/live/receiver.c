@@ -135,7 +135,7 @@ static int next_number(const char **text) {
   return number;
 }
 
-/* The message has a timeout in seconds, a variable, and the arguments that replace the first placeholders. */
+/* The message has a timeout in seconds, an environment variable, and CRIU's arguments, which overwrite those in argv. */
 static void receive_arguments(int supervisor, int count, char **arguments) {
   static char message[ARGUMENT_BYTES_MAX];
   ssize_t size = read(supervisor, message, sizeof message - 1);

@@ -16,7 +16,7 @@ import java.util.OptionalLong;
  * completes the image before it kills them, unless the home says that the target runs the task.
  */
 final class DirectMigrations {
-  /** How long a source waits for that word before it completes the image anyway. */
+  /** How long a source waits for that confirmation before it completes the image. */
   private static final long CONFIRMATION_MILLIS = 20_000;
 
   private final HostTransition transition;

@@ -251,6 +251,7 @@ public sealed interface BooksEvent {
    * @param notBefore the earliest time of the next start, or 0 for no delay
    * @param frozen the initiator of the freeze, or null if the task was not frozen
    * @param cause the code for {@code why}
+   * @param unsaved true if the host could not save the task, so that the image is an older one
    */
   record Requeued(
       long job,
@@ -264,9 +265,9 @@ public sealed interface BooksEvent {
       long hostLostAt,
       long notBefore,
       FrozenBy frozen,
-      Cause cause)
+      Cause cause,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean unsaved)
       implements BooksEvent {
-
     /** Derives the cause from the text if an older version wrote no code. */
     public Requeued {
       cause = Cause.resolve(cause, why);
@@ -297,7 +298,8 @@ public sealed interface BooksEvent {
           hostLostAt,
           notBefore,
           frozen,
-          /* cause= */ null);
+          /* cause= */ null,
+          /* unsaved= */ false);
     }
 
     /** Creates the event for a task that was not frozen. */

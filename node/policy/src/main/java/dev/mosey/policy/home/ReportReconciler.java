@@ -330,7 +330,8 @@ final class ReportReconciler {
         new Requeue(task, taskState, Proof.HOST_WORD, reasonOf(left, taskState))
             .resumingFrom(resumeImage)
             .delayedBy(backoffMillis)
-            .frozenBy(frozenBy));
+            .frozenBy(frozenBy)
+            .unsaved(left.image() == null));
   }
 
   private void onRefused(TaskKey task, TaskState taskState, GuestState.Refused refused) {

@@ -23,6 +23,7 @@ final class Requeue {
   private long hostLostAt;
   private long delayMillis;
   private FrozenBy frozenBy;
+  private boolean isUnsaved;
 
   Requeue(TaskKey task, TaskState taskState, Proof proof, Reason reason) {
     this.task = task;
@@ -38,6 +39,12 @@ final class Requeue {
   /** Resumes the next attempt from the image, unless the image is null. */
   Requeue resumingFrom(Image resumeImage) {
     image = resumeImage;
+    return this;
+  }
+
+  /** Records whether the host has failed to save the task's latest state. */
+  Requeue unsaved(boolean hasFailed) {
+    isUnsaved = hasFailed;
     return this;
   }
 
@@ -82,6 +89,7 @@ final class Requeue {
         hostLostAt,
         notBefore,
         frozenBy,
-        Reason.causeOf(reason));
+        Reason.causeOf(reason),
+        isUnsaved);
   }
 }

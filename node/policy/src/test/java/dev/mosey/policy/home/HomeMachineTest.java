@@ -34,6 +34,7 @@ import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import dev.mosey.protocol.wire.Report.RefusalCode;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -556,7 +557,8 @@ class HomeMachineTest {
                 task.why(),
                 null,
                 null,
-                Cause.FAILED));
+                Cause.FAILED,
+                List.of()));
     home.restart();
     assertThat(home.task(jobNumber, 0).attempts()).isEqualTo(task.attempts());
   }

@@ -119,6 +119,7 @@ public record TaskState(
    * @param resumedFromMillis the creation time of the image from which the next attempt resumed; 0
    *     if that attempt started from the beginning, null if it has not been placed
    * @param cause the code for {@code why}
+   * @param earlierHosts the nodes from which the task had migrated directly since that image
    */
   public record Attempt(
       NodeName host,
@@ -128,10 +129,12 @@ public record TaskState(
       String why,
       @JsonInclude(JsonInclude.Include.NON_NULL) Interruption interruption,
       @JsonInclude(JsonInclude.Include.NON_NULL) Long resumedFromMillis,
-      Cause cause) {
+      Cause cause,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<NodeName> earlierHosts) {
 
     /** Derives the cause from the text if an older version wrote no code. */
     public Attempt {
+      earlierHosts = earlierHosts == null ? List.of() : List.copyOf(earlierHosts);
       cause = Cause.resolve(cause, why);
     }
 
@@ -144,7 +147,8 @@ public record TaskState(
           newReason,
           interruption,
           newResumedFromMillis,
-          cause);
+          cause,
+          earlierHosts);
     }
   }
 
@@ -363,7 +367,8 @@ public record TaskState(
               e.why(),
               interruption(e),
               /* resumedFromMillis= */ null,
-              e.cause());
+              e.cause(),
+              sourcesSince(e.image()));
       builder.attempts(appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX));
     } else if (arrivedByMigration()) {
       // The target never ran the task, so the history records an interruption instead of a
@@ -376,9 +381,10 @@ public record TaskState(
               sinceMillis,
               e.at(),
               failure.text(),
-              Interruption.SAVED,
+              sourcesSince(e.image()).isEmpty() ? Interruption.SAVED : Interruption.LOST,
               /* resumedFromMillis= */ null,
-              failure.cause());
+              failure.cause(),
+              sourcesSince(e.image()));
       builder.attempts(appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX));
       builder.moves(moves.subList(0, moves.size() - 1));
       builder.movesCount(movesCount - 1);
@@ -412,11 +418,23 @@ public record TaskState(
     return builder.build();
   }
 
+  /** Returns the sources of the direct migrations that have followed this checkpoint. */
+  private List<NodeName> sourcesSince(Image resumeImage) {
+    if (!Image.isPartial(image) || checkpoint == null || !checkpoint.equals(resumeImage)) {
+      return List.of();
+    }
+    return moves.reversed().stream()
+        .limit(incarnation - checkpointOf)
+        .map(record -> record.from().node())
+        .distinct()
+        .toList();
+  }
+
   private Interruption interruption(BooksEvent.Requeued e) {
     if (again || e.countsAsFailure()) {
       return null;
     }
-    return e.proof() == Proof.HOST_WORD && e.hostLostAt() == 0 && e.image() != null
+    return e.proof() == Proof.HOST_WORD && e.hostLostAt() == 0 && e.image() != null && !e.unsaved()
         ? Interruption.SAVED
         : Interruption.LOST;
   }
@@ -483,7 +501,8 @@ public record TaskState(
               past.why(),
               /* interruption= */ null,
               /* resumedFromMillis= */ null,
-              past.cause());
+              past.cause(),
+              List.of());
       builder.attempts(appendBounded(builder.attempts(), attempt, ATTEMPT_HISTORY_MAX));
     }
     return builder.build();

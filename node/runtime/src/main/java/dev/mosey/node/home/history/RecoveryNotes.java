@@ -2,7 +2,6 @@ package dev.mosey.node.home.history;
 
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.TaskState;
-import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.JobSpec;
@@ -75,7 +74,7 @@ final class RecoveryNotes {
       return "resumed from its checkpoint of "
           + time(resumedFromMillis)
           + cause
-          + (spec.staging() == null ? "; " + fileChangesNote(spec, attempt.host()) : "");
+          + (spec.staging() == null ? "; " + fileChangesNote(spec, attempt) : "");
     }
     return null;
   }
@@ -84,17 +83,17 @@ final class RecoveryNotes {
    * Describes what happened to file changes made after the checkpoint. The text is conditional
    * because the job's spec does not record whether a node that joined later shares the directory.
    */
-  private static String fileChangesNote(JobSpec spec, NodeName host) {
+  private static String fileChangesNote(JobSpec spec, TaskState.Attempt attempt) {
     DirectoryOrigin origin = spec.origin();
     if (spec.exports() == null
         || origin.mountingNodes() == 0
         || !origin.isExported()
-        || host.equals(origin.node())
-        || origin.sharedWith().contains(host)) {
+        || Stream.concat(Stream.of(attempt.host()), attempt.earlierHosts().stream())
+            .anyMatch(host -> host.equals(origin.node()) || origin.sharedWith().contains(host))) {
       return "changes to files after that time may have been applied twice";
     }
     return "later changes to the exported files were rolled back, unless "
-        + host
+        + attempt.host()
         + " shares the directory";
   }
 

@@ -59,6 +59,9 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
   /** Marks nodes that suspend guests for their owner. Works like a label, but is not displayed. */
   public static final String HAS_OWNER = "node:owner";
 
+  /** Marks possible targets of a direct migration. Works like a label, but is not displayed. */
+  public static final String RECEIVES_MEMORY = "node:direct";
+
   private static final String GPU_TYPE_PREFIX = GPU + ":";
 
   /** Names that users choose never contain a colon. */

@@ -57,6 +57,7 @@ final class BalanceRound {
   private final RandomGenerator random;
   private final double differential;
   private final double margin;
+  private final double imageBytesMax;
   private final MemoryThresholds memoryThresholds;
   private final PricingContext pricing;
   private final WideJobGuard wideJobGuard;
@@ -82,6 +83,7 @@ final class BalanceRound {
     this.random = random;
     this.differential = tunes.number(Tune.DIFFERENTIAL);
     this.margin = tunes.number(Tune.COST_MARGIN) * input.marginFactor();
+    this.imageBytesMax = tunes.bytes(Tune.COST_IMAGE_MAX);
     this.memoryThresholds = MemoryThresholds.of(tunes);
     this.self = input.self();
     this.targets = new ArrayList<>(freshPeers());
@@ -184,13 +186,17 @@ final class BalanceRound {
     if (!candidate.onFirstHost() && candidate.residentMillis() < tunes.millis(Tune.RESIDENCY)) {
       return StayReason.RESIDENT_TOO_SHORT;
     }
-    if (candidate.limitedBytes() > tunes.bytes(Tune.COST_IMAGE_MAX)) {
+    if (isTooBig(candidate)) {
       return StayReason.TOO_BIG;
     }
     if (candidate.backingOff()) {
       return StayReason.BACKING_OFF;
     }
     return targets.isEmpty() ? StayReason.NO_FRESH_PEER : null;
+  }
+
+  private boolean isTooBig(Candidate candidate) {
+    return candidate.limitedBytes() > imageBytesMax;
   }
 
   private List<NodeState> freshPeers() {
@@ -287,11 +293,13 @@ final class BalanceRound {
   }
 
   private double cost(Candidate candidate, NodeState target) {
-    return input.costs().estimateSeconds(candidate, target.name());
+    return input.costs().estimateSeconds(candidate.towards(target), target.name());
   }
 
   private boolean canAccept(NodeState target, Candidate candidate) {
-    return candidate.fits(target) && memoryThresholds.canFit(target, candidate.rssMb());
+    return candidate.fits(target)
+        && !isTooBig(candidate.towards(target))
+        && memoryThresholds.canFit(target, candidate.rssMb());
   }
 
   private void balanceLoad() {
@@ -469,7 +477,9 @@ final class BalanceRound {
     // The task stays here while its memory is copied.
     double secondsOnTarget =
         Math.max(
-            0, candidate.remainingSeconds() - input.costs().copySeconds(candidate, target.name()));
+            0,
+            candidate.remainingSeconds()
+                - input.costs().copySeconds(candidate.towards(target), target.name()));
     double gain = secondsOnTarget * gainFunction.gain(self, candidate, target, pricing);
     return new MoveOption(candidate, target, gain, cost(candidate, target));
   }
@@ -499,6 +509,12 @@ final class BalanceRound {
   private Stay explainStay(Candidate candidate) {
     List<NodeState> eligibleTargets = targetsOf(candidate);
     if (eligibleTargets.isEmpty()) {
+      if (targets.stream()
+          .filter(candidate::fits)
+          .map(candidate::towards)
+          .anyMatch(this::isTooBig)) {
+        return Stay.because(StayReason.TOO_BIG);
+      }
       return candidate
           .explainNoTarget(targets)
           .withClosedNodes(input.peers().stream().filter(candidate.eligibility()::allows).toList());

@@ -8,6 +8,7 @@ import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -35,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * @param isOneWay true for a desktop from which the task could not come back
  * @param writeRate the measurement for a task that migrates directly, or null
  */
+@RecordBuilder
+@RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
 public record Candidate(
     ProcessId id,
     Resources request,
@@ -151,6 +154,13 @@ public record Candidate(
   /** Resident memory in MiB. */
   public double rssMb() {
     return rssBytes / (double) (1 << 20);
+  }
+
+  /** Returns the task as it would migrate to the node, which may need a stored image. */
+  Candidate towards(NodeState node) {
+    return writeRate == null || node.totalResources().get(Resources.RECEIVES_MEMORY) > 0
+        ? this
+        : CandidateBuilder.builder(this).writeRate(null).build();
   }
 
   /** Returns the size to which the tune {@code cost.image-max} applies. */

@@ -65,7 +65,7 @@ public final class Evacuation {
               candidate.request(),
               reason,
               0,
-              costs.estimateSeconds(candidate, target.name()),
+              costs.estimateSeconds(candidate.towards(target), target.name()),
               Map.of(
                   "load_there", target.load(),
                   "load_there_after", candidate.loadOn(target),

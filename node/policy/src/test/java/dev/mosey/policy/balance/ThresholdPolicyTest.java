@@ -150,11 +150,19 @@ class ThresholdPolicyTest {
   }
 
   private BalanceDecision decideForLargeJob(int residentSeconds, long changingBytes) {
-    long bytes = 9L << 30;
+    return decideForLargeJob(
+        residentSeconds,
+        9L << 30,
+        changingBytes,
+        Resources.NONE.with(Resources.RECEIVES_MEMORY, 1));
+  }
+
+  private BalanceDecision decideForLargeJob(
+      int residentSeconds, long bytes, long changingBytes, Resources ofTarget) {
     return decide(
         balanceInput(
             node("alpha", 9),
-            List.of(node("beta", 0)),
+            List.of(node("beta", 0).withTotalResources(ofTarget)),
             BalanceFixtures.writing(
                 candidate(1, residentSeconds, MoveMode.LIVE, bytes, 0),
                 new WriteRate(bytes, changingBytes, changingBytes, 0))));
@@ -164,6 +172,18 @@ class ThresholdPolicyTest {
   void limitsOnlyTheChangingMemoryOfALargeJob() {
     assertThat(decideForLargeJob(3_600, 1 << 20).departures()).hasSize(1);
     assertThat(stayReason(decideForLargeJob(3_600, 5L << 30), 1)).isEqualTo(StayReason.TOO_BIG);
+  }
+
+  @Test
+  void countsAllMemoryForATargetThatNeedsAStoredImage() {
+    assertThat(stayReason(decideForLargeJob(3_600, 9L << 30, 0, Resources.NONE), 1))
+        .isEqualTo(StayReason.TOO_BIG);
+    assertThat(
+            decideForLargeJob(3_600, 1L << 30, 0, Resources.NONE)
+                .departures()
+                .getFirst()
+                .costSeconds())
+        .isGreaterThan(5);
   }
 
   @Test

@@ -200,7 +200,11 @@ public final class MosdMain {
         NodeCapacity.advertise(settings)
             .withGpus(gpus.names(), gpus.labels())
             .withGpuTypes(gpus.types());
-    LiveProbe probe = LiveProbe.of(HostSettings.from(settings.effectiveConfig()).live());
+    HostSettings host = HostSettings.from(settings.effectiveConfig());
+    LiveProbe probe = LiveProbe.of(host.live());
+    if (host.direct().isEnabled() && probe.receivesMemory()) {
+      machine = machine.withResources(Map.of(Resources.RECEIVES_MEMORY, Resources.PLENTY));
+    }
     if (probe.isSupported()) {
       return settings.withMachine(
           machine.withLabel(Resources.MOVES_ANY, probe.compatibility().toResources()));

@@ -373,7 +373,9 @@ public final class LiveWorkload extends CommandWorkload {
   }
 
   private void measureWriteRate() {
-    boolean isLarge = services.settings().direct().appliesTo(rssBytes);
+    boolean migratesDirectly =
+        services.settings().direct().appliesTo(rssBytes)
+            && services.homeAllowances().of(request.id().home()).isPresent();
     boolean isRunning =
         hasActiveProgram()
             && criu.relaysSignals()
@@ -382,7 +384,7 @@ public final class LiveWorkload extends CommandWorkload {
             && !isSuspended()
             && !awaitsRenewal();
     // A sample looks at the job's open files, which would block without their home.
-    if (isLarge
+    if (migratesDirectly
         && isRunning
         && !sender.isActive()
         && services.attachments().isReachable(request.id().home())) {
@@ -390,7 +392,7 @@ public final class LiveWorkload extends CommandWorkload {
     } else {
       meter.restart();
     }
-    if (isMetered && !isLarge) {
+    if (isMetered && !migratesDirectly) {
       reportWriteRate(/* rate= */ null);
     }
   }

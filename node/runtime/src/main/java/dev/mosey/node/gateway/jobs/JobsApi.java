@@ -247,28 +247,17 @@ public final class JobsApi {
         .thenCombine(
             queries.queryLoads(view -> new Tunes(view.tuneSet()).bytes(Tune.COST_IMAGE_MAX)),
             (page, imageBytesMax) ->
-                ApiResponse.ok(
-                    page.withItems(
+                ClusterQueries.allOf(
                         page.items().stream()
                             .filter(job -> node.isEmpty() || isOn(node.get(), job))
-                            .map(job -> isLarge(job, imageBytesMax) ? job.fixed("large") : job)
-                            .toList())));
+                            .map(job -> migrationExplainer.markIfLarge(job, imageBytesMax))
+                            .toList())
+                    .thenApply(page::withItems))
+        .thenCompose(page -> page.thenApply(ApiResponse::ok));
   }
 
   private static boolean isOn(NodeName node, JobView job) {
     return job.allHosts().contains(node.value());
-  }
-
-  /**
-   * Returns true if the task is too large for automatic migration. The size is known only once the
-   * task has a checkpoint. For a live command it depends on the write rate, which only the host
-   * knows.
-   */
-  static boolean isLarge(JobView job, double imageBytesMax) {
-    return job.cantMove() == null
-        && !("live".equals(job.move()) && job.className() == null)
-        && job.checkpoint() != null
-        && job.checkpoint().bytes() > imageBytesMax;
   }
 
   private CompletableFuture<ApiResponse> listHistory(ApiRequest originalRequest) {

@@ -11,6 +11,8 @@ import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.StayReason;
+import dev.mosey.policy.balance.WriteRate;
+import dev.mosey.policy.host.GuestView;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.api.WhyView;
@@ -38,7 +40,7 @@ final class MigrationExplainer {
   private static final int NODES_MAX = 8;
   private static final int LEDGER_ENTRIES_MAX = 32;
 
-  /** How long a job lookup waits for the ledgers of former hosts. */
+  /** How long a job lookup waits for other nodes. */
   private static final long LOOKUP_DELAY_MILLIS_MAX = 300;
 
   private final ActorQueries queries;
@@ -99,6 +101,20 @@ final class MigrationExplainer {
         .completeOnTimeout(job, LOOKUP_DELAY_MILLIS_MAX, TimeUnit.MILLISECONDS);
   }
 
+  /** Marks a task with a large checkpoint, unless its host finds that little of it changes. */
+  CompletableFuture<JobView> markIfLarge(JobView job, double imageBytesMax) {
+    if (job.cantMove() != null
+        || job.cause() == Cause.MIGRATING
+        || job.checkpoint() == null
+        || job.checkpoint().bytes() <= imageBytesMax) {
+      return CompletableFuture.completedFuture(job);
+    }
+    return fetchStayReason(job)
+        .thenApply(StayResponse::changingBytes)
+        .completeOnTimeout(null, LOOKUP_DELAY_MILLIS_MAX, TimeUnit.MILLISECONDS)
+        .thenApply(bytes -> bytes == null || bytes > imageBytesMax ? job.fixed("large") : job);
+  }
+
   private CompletableFuture<List<MoveView>> fetchLedgers(Stream<String> sources, String id) {
     return ClusterQueries.allOf(
             sources
@@ -114,9 +130,12 @@ final class MigrationExplainer {
    *
    * @param stays why the task is not migrating, or null
    * @param missingInstructions why nodes cannot run the task's code, by name
+   * @param changingBytes the size to which {@code cost.image-max} applies if the task migrates
+   *     directly, or null
    */
-  record StayResponse(Stays stays, Map<String, String> missingInstructions) {
-    static final StayResponse NONE = new StayResponse(/* stays= */ null, Map.of());
+  record StayResponse(Stays stays, Map<String, String> missingInstructions, Long changingBytes) {
+    static final StayResponse NONE =
+        new StayResponse(/* stays= */ null, Map.of(), /* changingBytes= */ null);
 
     StayResponse {
       missingInstructions = Objects.requireNonNullElse(missingInstructions, Map.of());
@@ -128,7 +147,11 @@ final class MigrationExplainer {
         view ->
             new StayResponse(
                 view.stayDecision(id).map(MigrationExplainer::toView).orElse(null),
-                view.missingInstructions(id)));
+                view.missingInstructions(id),
+                view.guest(id)
+                    .map(GuestView::writeRate)
+                    .map(WriteRate::changingBytes)
+                    .orElse(null)));
   }
 
   private static Stays toView(Stay stay) {
@@ -144,7 +167,8 @@ final class MigrationExplainer {
     if (job.options().liveObstacle() != null && (isRunning || "starting".equals(job.state()))) {
       // The host's balancer reports the same reason, but only after its next round.
       Stay stay = Stay.because(StayReason.CANNOT_MOVE, job.options().liveObstacle());
-      return CompletableFuture.completedFuture(new StayResponse(toView(stay), Map.of()));
+      return CompletableFuture.completedFuture(
+          new StayResponse(toView(stay), Map.of(), /* changingBytes= */ null));
     }
     if (!isRunning || job.cause() == Cause.MIGRATING || job.host() == null || job.id() == null) {
       return CompletableFuture.completedFuture(StayResponse.NONE);

@@ -6,7 +6,9 @@ import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.WhyView;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.json.Json;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -36,5 +38,16 @@ class MigrationExplainerTest {
         new MigrationExplainer(null, null).addMigrationDetails(explanation, job).join();
 
     assertThat(result.summary()).contains("the job uses a GPU");
+  }
+
+  @Test
+  void taskIsLargeWhenCheckpointExceedsLimit() {
+    String job = "{\"id\":\"alpha.1\",\"move\":\"live\",\"checkpoint\":{\"bytes\":101}}";
+    JobView view = Json.parse(job.getBytes(StandardCharsets.UTF_8), JobView.class);
+    MigrationExplainer explainer = new MigrationExplainer(null, null);
+    assertThat(explainer.markIfLarge(view, 100).join().cantMove()).isEqualTo("large");
+    assertThat(explainer.markIfLarge(view, 101).join().cantMove()).isNull();
+    assertThat(explainer.markIfLarge(view.fixed("locked"), 100).join().cantMove())
+        .isEqualTo("locked");
   }
 }

@@ -23,6 +23,7 @@ import dev.mosey.protocol.job.JobSpec;
  * @param task the state that the target needs before the commit; null from older nodes
  * @param directBytes the memory to reserve for a direct migration, or 0 for one through a stored
  *     image. The source repeats such an offer during the copy, which extends the reservation
+ * @param copiedBytes the part of that memory which has been sent
  */
 public record Offer(
     ProcessId id,
@@ -34,7 +35,8 @@ public record Offer(
     boolean byBalancer,
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean forFiles,
     @JsonInclude(JsonInclude.Include.NON_NULL) Task task,
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) long directBytes)
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) long directBytes,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) long copiedBytes)
     implements WireMessage {
   /**
    * The facts about a task that are not in its job's specification.
@@ -66,7 +68,8 @@ public record Offer(
         byBalancer,
         forFiles,
         task,
-        /* directBytes= */ 0);
+        /* directBytes= */ 0,
+        /* copiedBytes= */ 0);
   }
 
   /** Creates an offer as an older node sends it. */

@@ -2,6 +2,7 @@ package dev.mosey.policy.host;
 
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.MemoryCopy;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Offer;
 import dev.mosey.protocol.wire.OfferAnswer;
@@ -45,6 +46,12 @@ final class DirectMigrations {
   static long memoryBytes(Guest guest) {
     return Math.max(
         1, guest.writeRate() == null ? guest.estimatedBytes() : guest.writeRate().memoryBytes());
+  }
+
+  /** Later rounds overwrite what the first one has sent. */
+  static long copiedBytes(Guest guest) {
+    MemoryCopy copy = guest.move().copy();
+    return copy.round() > 1 ? memoryBytes(guest) : copy.sentBytes();
   }
 
   private void onWriteRate(HostInput.WriteRateMeasured measured) {
@@ -164,8 +171,8 @@ final class DirectMigrations {
   String missingMemoryReason(Offer offer) {
     long reservedBytes =
         table.incomingMigrations().stream()
-            .filter(other -> other.isReceiving() && !other.id().equals(offer.id()))
-            .mapToLong(IncomingMigration::directBytes)
+            .filter(other -> !other.id().equals(offer.id()))
+            .mapToLong(IncomingMigration::pendingBytes)
             .sum();
     long freeBytes = Math.max(0, table.freeMemoryBytes.orElse(0) - reservedBytes);
     return !canReceive(offer) || offer.directBytes() <= freeBytes
@@ -183,9 +190,10 @@ final class DirectMigrations {
     // The last pass can send all of the memory again, and no offers arrive meanwhile.
     incoming =
         incoming.receiving(
-            offer.directBytes(),
+            Math.max(1, offer.directBytes() - offer.copiedBytes()),
             expiryMillis(incoming) + HostPolicySettings.preCopyMillis(offer.directBytes()));
     table.put(incoming);
+    transition.markChanged();
     if (!isDuplicate) {
       transition.addEffect(new HostEffect.ReceiveMemory(incoming));
     }

@@ -137,7 +137,8 @@ final class GuestMigrations {
             Departure.isAutomatic(guest.move().reason()),
             Departure.FILES.equals(guest.move().reason()),
             new Offer.Task(guest.entry(), guest.forced(), guest.cpuUsage().wantedCores()),
-            guest.copiesMemory() ? DirectMigrations.memoryBytes(guest) : 0));
+            guest.copiesMemory() ? DirectMigrations.memoryBytes(guest) : 0,
+            guest.copiesMemory() ? DirectMigrations.copiedBytes(guest) : 0));
   }
 
   private void sendImage(Guest guest, Image image) {

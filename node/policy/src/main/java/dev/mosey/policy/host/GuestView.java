@@ -15,7 +15,7 @@ import dev.mosey.protocol.job.JobSpec;
  * @param phase the current phase
  * @param arrivedAtMillis the arrival time on this node, in epoch milliseconds
  * @param cpuUsage the recent use of the CPU
- * @param rssBytes the resident memory
+ * @param rssBytes the resident memory; for an arriving task, the memory that is yet to come
  * @param imageBytes the size of the latest image, or an estimate
  * @param dirtyBytes the bytes changed since the previous image; the full size if unknown
  * @param fileUse how the guest uses its home's files

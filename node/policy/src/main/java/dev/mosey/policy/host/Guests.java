@@ -38,6 +38,15 @@ public record Guests(
     this(guests, free, freeSlots, prefetchSlots, placedByHome, false, GpuUse.NONE);
   }
 
+  /** Returns the memory that direct migrations to this host have reserved, but not yet filled. */
+  public long arrivingMemoryMb() {
+    return guests.stream()
+            .filter(guest -> guest.phase() == GuestActivity.ARRIVING)
+            .mapToLong(GuestView::rssBytes)
+            .sum()
+        >> 20;
+  }
+
   /** Returns the number of occupied slots. */
   public int usedSlots() {
     return (int) guests.stream().filter(guest -> guest.phase().usesSlot()).count();

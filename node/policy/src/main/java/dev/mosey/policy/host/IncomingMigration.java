@@ -6,6 +6,7 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Offer;
+import io.soabase.recordbuilder.core.RecordBuilder;
 
 /**
  * A capacity reservation for a task that is migrating to this host. A migration starts as {@link
@@ -23,8 +24,11 @@ import dev.mosey.protocol.wire.Offer;
  * @param expiresAtMillis when the reservation expires, in boot-time milliseconds
  * @param task the offer's facts about the task; null from an older source
  * @param restoreFailure why the image cannot be restored here, or null
- * @param directBytes the memory that is reserved for a direct migration, or 0
+ * @param directBytes the memory that a direct migration has yet to send, but at least 1; otherwise
+ *     0
  */
+@RecordBuilder
+@RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
 public record IncomingMigration(
     ProcessId id,
     int incarnation,
@@ -58,24 +62,20 @@ public record IncomingMigration(
 
   /** Changes the reserved memory and the expiry. */
   IncomingMigration receiving(long bytes, long deadlineMillis) {
-    return new IncomingMigration(
-        id,
-        incarnation,
-        moveNumber,
-        source,
-        spec,
-        sourceImage,
-        image,
-        isAcknowledged,
-        deadlineMillis,
-        task,
-        restoreFailure,
-        bytes);
+    return IncomingMigrationBuilder.builder(this)
+        .directBytes(bytes)
+        .expiresAtMillis(deadlineMillis)
+        .build();
   }
 
   /** True during the rounds of a direct migration. */
   boolean isReceiving() {
     return directBytes > 0 && sourceImage == null;
+  }
+
+  /** Returns the memory that is reserved, but that the kernel still counts as free. */
+  public long pendingBytes() {
+    return isReceiving() ? directBytes : 0;
   }
 
   /** Starts a transfer, which supersedes any image that was fetched earlier. */
@@ -99,19 +99,10 @@ public record IncomingMigration(
 
   /** Records the result of the restore, which also answers repeated requests. */
   IncomingMigration restored(String failure) {
-    return new IncomingMigration(
-        id,
-        incarnation,
-        moveNumber,
-        source,
-        spec,
-        sourceImage,
-        image,
-        /* isAcknowledged= */ true,
-        expiresAtMillis,
-        task,
-        failure,
-        directBytes);
+    return IncomingMigrationBuilder.builder(this)
+        .isAcknowledged(true)
+        .restoreFailure(failure)
+        .build();
   }
 
   /** Returns what the source has measured. */
@@ -131,18 +122,11 @@ public record IncomingMigration(
 
   private IncomingMigration with(
       Image sourceImage, Image image, boolean isAcknowledged, long expiresAtMillis) {
-    return new IncomingMigration(
-        id,
-        incarnation,
-        moveNumber,
-        source,
-        spec,
-        sourceImage,
-        image,
-        isAcknowledged,
-        expiresAtMillis,
-        task,
-        restoreFailure,
-        directBytes);
+    return IncomingMigrationBuilder.builder(this)
+        .sourceImage(sourceImage)
+        .image(image)
+        .isAcknowledged(isAcknowledged)
+        .expiresAtMillis(expiresAtMillis)
+        .build();
   }
 }

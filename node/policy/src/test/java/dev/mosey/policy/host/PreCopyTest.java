@@ -289,6 +289,10 @@ class PreCopyTest {
   }
 
   private OfferAnswer answerToOffer(int job, long mebibytes) {
+    return answerToOffer(job, mebibytes, 0);
+  }
+
+  private OfferAnswer answerToOffer(int job, long mebibytes, long copiedMebibytes) {
     JobSpec spec = JobFixtures.job().moveMode(MoveMode.LIVE).spec();
     Offer offer =
         new Offer(
@@ -301,7 +305,8 @@ class PreCopyTest {
             false,
             false,
             new Offer.Task(null, true, 0),
-            mebibytes << 20);
+            mebibytes << 20,
+            copiedMebibytes << 20);
     handle(new HostInput.OfferReceived(GAMMA.node(), offer, null));
     return sentMessage(OfferAnswer.class);
   }
@@ -314,5 +319,15 @@ class PreCopyTest {
         .isEqualTo("beta has 400 MiB of free memory, and the task uses 600 MiB");
     handle(new HostInput.NodeUnreachable(GAMMA.node()));
     assertThat(answerToOffer(3, 600).direct()).isTrue();
+  }
+
+  @Test
+  void memoryThatHasArrivedIsNoLongerReserved() {
+    handle(new HostInput.FreeMemoryMeasured(1_000L << 20));
+    answerToOffer(2, 600);
+    handle(new HostInput.FreeMemoryMeasured(500L << 20));
+    answerToOffer(2, 600, 500);
+    assertThat(answerToOffer(3, 401).declined()).isNotNull();
+    assertThat(answerToOffer(3, 400).direct()).isTrue();
   }
 }

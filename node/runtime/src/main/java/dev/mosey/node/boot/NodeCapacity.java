@@ -5,6 +5,7 @@ import dev.mosey.node.config.MachineSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.load.CpuTopology;
 import dev.mosey.node.load.LinuxMachine;
+import dev.mosey.node.load.MachineProbe;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.load.SpeedCurve;
 import dev.mosey.protocol.job.Resources;
@@ -69,6 +70,16 @@ final class NodeCapacity {
     double memoryMb = from(settings).resources().memoryMb();
     return settings.withMachine(
         LocalShare.of(settings).divide(settings.machine(), memoryMb, ownResources));
+  }
+
+  /** Returns the free memory and swap, within the limits of the node's cgroups. */
+  static long freeMemoryBytes() {
+    try (LinuxMachine machine = new LinuxMachine()) {
+      MachineProbe.Sample sample = machine.sample();
+      return sample.memoryTotalMb() == 0
+          ? Long.MAX_VALUE
+          : (sample.memoryFreeMb() + sample.swapFreeMb()) << 20;
+    }
   }
 
   private static int slots(NodeSettings settings) {

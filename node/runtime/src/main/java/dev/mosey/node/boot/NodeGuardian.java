@@ -242,6 +242,7 @@ final class NodeGuardian {
     services.blobServer().serveMemory(memoryTransfers::serve);
     return new HostDependencies(
         memoryTransfers,
+        NodeCapacity::freeMemoryBytes,
         stepRelay,
         this::addressOf,
         new GpuMonitor(

@@ -132,7 +132,7 @@ final class GuestViews {
         GuestActivity.ARRIVING,
         /* arrivedAtMillis= */ 0,
         arrival.cpuUsage(),
-        /* rssBytes= */ 0,
+        arrival.pendingBytes(),
         bytes);
   }
 

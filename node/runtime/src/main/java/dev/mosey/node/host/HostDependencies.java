@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -58,11 +59,13 @@ import java.util.function.Supplier;
  * @param rollback asks a task's home to roll its files back; null for a host without mounts
  * @param gpuSamples measures the GPUs
  * @param memoryTransfers connects the hosts of direct migrations
+ * @param freeMemoryBytes measures the free memory and swap; blocks
  * @param stepRelay connects the nodes of multi-node tasks
  * @param nodeAddresses returns a node's host name or IP address, or null if it is unknown
  */
 public record HostDependencies(
     MemoryTransfers memoryTransfers,
+    LongSupplier freeMemoryBytes,
     StepRelay stepRelay,
     Function<NodeName, String> nodeAddresses,
     GpuSamples gpuSamples,

@@ -20,9 +20,6 @@ import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.wire.Offer;
 import dev.mosey.protocol.wire.Report.RefusalCode;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +31,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** Prepares this node for the tasks that migrate to it, and fetches their images. */
 final class MigrationReceiver {
@@ -117,18 +113,9 @@ final class MigrationReceiver {
   /** Without this report, the host asks for a stored image instead. */
   private void reportFreeMemory() {
     HostSettings settings = dependencies.settings();
-    if (!settings.direct().isEnabled() || !LiveProbe.of(settings.live()).receivesMemory()) {
-      return;
-    }
-    try (Stream<String> lines = Files.lines(Path.of("/proc/meminfo"))) {
-      long kib =
-          lines
-              .filter(line -> line.startsWith("MemAvailable:") || line.startsWith("SwapFree:"))
-              .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-              .sum();
-      hostInputs.accept(new HostInput.FreeMemoryMeasured(kib << 10));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    if (settings.direct().isEnabled() && LiveProbe.of(settings.live()).receivesMemory()) {
+      hostInputs.accept(
+          new HostInput.FreeMemoryMeasured(dependencies.freeMemoryBytes().getAsLong()));
     }
   }
 

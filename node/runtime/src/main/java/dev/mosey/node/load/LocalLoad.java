@@ -173,6 +173,7 @@ final class LocalLoad {
         ++seq,
         guestLoads.exported() + externalLoads.exported(),
         externalLoads.exported(),
+        Math.max(0, sample.memoryFreeMb() - guests.arrivingMemoryMb()),
         wallMillis);
   }
 
@@ -182,11 +183,12 @@ final class LocalLoad {
         seq,
         guestLoads.internal() + externalLoads.internal(),
         externalLoads.internal(),
+        sample.memoryFreeMb(),
         wallMillis);
   }
 
   private LoadReport buildReport(
-      long sequenceNumber, double load, double externalLoad, long wallMillis) {
+      long sequenceNumber, double load, double externalLoad, long memoryFreeMb, long wallMillis) {
     int usedSlots = guests.usedSlots();
     return new LoadReport(
         self,
@@ -199,7 +201,7 @@ final class LocalLoad {
         usedSlots,
         guests.reportedFree().plus(copies),
         sample.memoryTotalMb(),
-        sample.memoryFreeMb(),
+        memoryFreeMb,
         sample.pressureCpu(),
         sample.pressureMemory(),
         sample.pressureIo(),

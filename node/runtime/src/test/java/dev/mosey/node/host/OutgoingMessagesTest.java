@@ -18,6 +18,7 @@ class OutgoingMessagesTest {
     HostDependencies dependencies =
         new HostDependencies(
             new MemoryTransfers((_, _) -> null),
+            () -> Long.MAX_VALUE,
             /* stepRelay= */ null,
             /* nodeAddresses= */ null,
             _ -> false,

@@ -101,6 +101,7 @@ public final class ProcessFixture implements AutoCloseable {
     this.dependencies =
         new HostDependencies(
             new MemoryTransfers((_, _) -> null),
+            () -> Long.MAX_VALUE,
             /* stepRelay= */ null,
             /* nodeAddresses= */ null,
             _ -> false,

@@ -89,6 +89,7 @@ final class TwoHostCluster implements AutoCloseable {
         ProcessHost.create(
             new HostDependencies(
                 new MemoryTransfers((_, _) -> null),
+                () -> Long.MAX_VALUE,
                 /* stepRelay= */ null,
                 /* nodeAddresses= */ null,
                 _ -> false,

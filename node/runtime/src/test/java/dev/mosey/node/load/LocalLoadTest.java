@@ -6,6 +6,7 @@ import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.host.Guests;
+import dev.mosey.policy.load.CpuUsage;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
@@ -73,5 +74,19 @@ class LocalLoadTest {
     LocalLoad load = new LocalLoad(new HostId(NodeName.of("alpha"), 1), 1, 1, sample.apply(0));
     IntStream.of(2, 0, 3, 1, 0, 0, 0).mapToObj(sample).forEach(load::onSample);
     assertThat(load.nextReport(0).load()).isGreaterThan(1);
+  }
+
+  @Test
+  void reservedMemoryIsNotOfferedToOtherTasks() {
+    MachineProbe.Sample sample =
+        new MachineProbe.Sample(0, 1, 0, 1_000, 900, 0, 0, 0, 0, 0, "pc", List.of());
+    LocalLoad load = new LocalLoad(new HostId(NodeName.of("alpha"), 1), 1, 1, sample);
+    JobSpec spec = GuestSamples.spec(MoveMode.LIVE, Resources.NONE);
+    GuestView arrival =
+        new GuestView(
+            GuestSamples.id(1), 1, spec, GuestActivity.ARRIVING, 0, CpuUsage.NONE, 600 << 20, 0);
+    load.updateGuests(new Guests(List.of(arrival), Resources.NONE, 1, 0, Map.of()));
+    assertThat(load.nextReport(0).memoryFreeMb()).isEqualTo(300);
+    assertThat(load.internalReport(0).memoryFreeMb()).as("for evictions").isEqualTo(900);
   }
 }

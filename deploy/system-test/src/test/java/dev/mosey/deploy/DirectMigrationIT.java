@@ -130,7 +130,7 @@ class DirectMigrationIT {
     run("start -A 1h -- ./job 128; migrate last beta >result 2>&1 & await_copy");
     restartBeta(Map.of());
     assertThat(run("await '[ -s result ]'; cat result; finish"))
-        .contains("stays on alpha", NO_CHECKPOINT)
+        .contains("did not migrate", NO_CHECKPOINT)
         .doesNotContain("restarted from")
         .endsWith(VERIFIED);
   }

@@ -251,7 +251,7 @@ public final class Migrate {
     String to = entry.text("to");
     if (!entry.text("outcome").equals("moved")) {
       throw Failure.refused(
-          id + " stays on " + from + ": " + entry.text("outcome"),
+          id + " did not migrate: " + entry.text("outcome"),
           "run 'mosq why " + id + "' for details");
     }
     long millis = Math.round(1_000 * entry.number("pause_seconds"));

@@ -54,6 +54,15 @@ final class DirectMigrations {
     return copy.round() > 1 ? memoryBytes(guest) : copy.sentBytes();
   }
 
+  /** Returns null unless the guest is migrating directly. */
+  static MemoryCopy progressOf(Guest guest) {
+    if (!guest.copiesMemory()) {
+      return null;
+    }
+    MemoryCopy copy = guest.move().copy();
+    return guest.phase() == Guest.Phase.OFFERING ? copy : copy.afterRounds();
+  }
+
   private void onWriteRate(HostInput.WriteRateMeasured measured) {
     Guest guest = table.guest(measured.id(), measured.incarnation());
     if (guest != null) {

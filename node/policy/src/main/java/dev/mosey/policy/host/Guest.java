@@ -265,6 +265,8 @@ public record Guest(
    * @param copy the progress of a direct migration, or null for one through a stored image
    * @param needsImage true if a checkpoint was requested during the pause of a direct migration
    */
+  @RecordBuilder
+  @RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
   public record Move(
       int number,
       NodeName node,
@@ -277,59 +279,22 @@ public record Guest(
       @JsonInclude(JsonInclude.Include.NON_NULL) MemoryCopy copy,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean needsImage) {
     Move withImageNeeded() {
-      return new Move(
-          number,
-          node,
-          target,
-          reason,
-          gainSeconds,
-          until,
-          pausedAtMillis,
-          pausedMillis,
-          copy,
-          /* needsImage= */ true);
+      return GuestMoveBuilder.builder(this).needsImage(true).build();
     }
 
     Move withCopy(MemoryCopy progress, long deadlineMillis) {
-      return new Move(
-          number,
-          node,
-          target,
-          reason,
-          gainSeconds,
-          deadlineMillis,
-          pausedAtMillis,
-          pausedMillis,
-          progress,
-          needsImage);
+      return GuestMoveBuilder.builder(this).copy(progress).until(deadlineMillis).build();
     }
 
     Move withTarget(HostId host, long deadlineMillis) {
-      return new Move(
-          number,
-          node,
-          host,
-          reason,
-          gainSeconds,
-          deadlineMillis,
-          pausedAtMillis,
-          pausedMillis,
-          copy,
-          needsImage);
+      return GuestMoveBuilder.builder(this).target(host).until(deadlineMillis).build();
     }
 
     Move withPauseTime(long epochMillis, long deadlineMillis) {
-      return new Move(
-          number,
-          node,
-          target,
-          reason,
-          gainSeconds,
-          deadlineMillis,
-          epochMillis,
-          pausedMillis,
-          copy,
-          needsImage);
+      return GuestMoveBuilder.builder(this)
+          .pausedAtMillis(epochMillis)
+          .until(deadlineMillis)
+          .build();
     }
 
     long earlierPauseMillis() {
@@ -337,31 +302,14 @@ public record Guest(
     }
 
     Move withEarlierPause(long millis) {
-      return new Move(
-          number,
-          node,
-          target,
-          reason,
-          gainSeconds,
-          until,
-          pausedAtMillis,
-          earlierPauseMillis() + millis,
-          copy,
-          needsImage);
+      return GuestMoveBuilder.builder(this).pausedMillis(earlierPauseMillis() + millis).build();
     }
 
     Move withCommitRequest(long epochMillis, long deadlineMillis) {
-      return new Move(
-          number,
-          node,
-          target,
-          reason,
-          gainSeconds,
-          deadlineMillis,
-          pausedAtMillis,
-          Math.max(0, epochMillis - pausedAtMillis),
-          copy,
-          needsImage);
+      return GuestMoveBuilder.builder(this)
+          .pausedMillis(Math.max(0, epochMillis - pausedAtMillis))
+          .until(deadlineMillis)
+          .build();
     }
   }
 }

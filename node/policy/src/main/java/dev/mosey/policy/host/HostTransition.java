@@ -325,7 +325,7 @@ final class HostTransition {
         table.gpus.indicesOf(guest, table.capacity),
         Objects.requireNonNullElse(guest.lastSignal(), ""),
         guest.restoreFailure(),
-        guest.copiesMemory() && guest.move().copy().round() > 0 ? guest.move().copy() : null);
+        DirectMigrations.progressOf(guest));
   }
 
   private static GuestState toReportedState(GuestTable table, Guest guest) {

@@ -174,13 +174,17 @@ public final class InterruptionReasons {
 
   /** A running task's memory is being copied. */
   public static Reason migrating(MemoryCopy copy) {
-    return new Reason(
-        Cause.MIGRATING,
-        "migrating to %s: round %s, %s of %s MiB copied"
+    return new Reason(Cause.MIGRATING, "migrating to " + copy.target() + ": " + describe(copy));
+  }
+
+  private static String describe(MemoryCopy copy) {
+    if (copy.paused()) {
+      return "paused to send the rest";
+    }
+    return copy.round() == 0
+        ? "preparing"
+        : "round %s, %s of %s MiB copied"
             .formatted(
-                copy.target(),
-                copy.round(),
-                copy.sentBytes() >> 20,
-                Math.max(1, copy.expectedBytes() >> 20)));
+                copy.round(), copy.sentBytes() >> 20, Math.max(1, copy.expectedBytes() >> 20));
   }
 }

@@ -28,6 +28,7 @@ import dev.mosey.protocol.wire.TakeImage;
 import dev.mosey.protocol.wire.WireMessage;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -231,6 +232,18 @@ class PreCopyTest {
     nowMillis += 200;
     acknowledgeImage();
     assertThat(((GuestState.AsksToMove) reportedState()).pausedMillis()).isEqualTo(260);
+  }
+
+  @Test
+  void progressCoversThePreparationAndThePause() {
+    Supplier<String> progress =
+        () -> InterruptionReasons.migrating(host.reportEntries(HOME).getFirst().copy()).text();
+    startDirectMigration(/* targetAgrees= */ true);
+    assertThat(progress.get()).endsWith("preparing");
+    reportRound(1);
+    assertThat(progress.get()).contains("round 1");
+    handle(new HostInput.MemoryCopied(ID, 1, 1, null));
+    assertThat(progress.get()).contains("paused");
   }
 
   @Test

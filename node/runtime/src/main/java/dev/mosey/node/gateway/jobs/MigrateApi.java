@@ -371,8 +371,7 @@ public final class MigrateApi {
           hint);
     }
     if (outcome.failure() != null) {
-      throw ApiException.refused(
-          outcome.id() + " stays on " + self + ": " + outcome.failure(), hint);
+      throw ApiException.refused(outcome.id() + " did not migrate: " + outcome.failure(), hint);
     }
     String targetName = outcome.target().node().value();
     String message =

@@ -4,7 +4,7 @@
 
 declare -g here work
 # shellcheck disable=SC2034 # deploy/vm-lab runs these in order.
-SCENARIOS=(join_cluster mount_files balance_and_drain keep_job_built_for_one_cpu keep_job_with_protection_key limit_memory share_by_nfs reboot_host)
+SCENARIOS=(join_cluster mount_files balance_and_drain migrate_large_job keep_job_built_for_one_cpu keep_job_with_protection_key limit_memory share_by_nfs reboot_host)
 
 ann() { on ann@deb12 "$1"; }
 
@@ -74,6 +74,22 @@ balance_and_drain() {
   check_count "$python" python3 count.py
   check_count "$shell" sh count.sh
   ann 'mosctl undrain deb13'
+}
+
+# Each kernel tracks the changes in its own way, and both use huge pages by default.
+migrate_large_job() {
+  local job name
+  gcc -O2 -pthread -o "$work/restless" "$here/../node/runtime/src/test/resources/vm/restless-memory.c"
+  ann 'cat >restless; chmod +x restless' <"$work/restless"
+  job=$(ann 'mosq submit --lock --on deb12 -A 1h -- ./restless 64')
+  await ann "test -e started; mosq show $job -o json | grep -E 'rss_bytes.:[0-9]{9}'"
+  for name in deb13 deb12; do
+    ann "migrate $job $name"
+    await runs_on "$job" "$name"
+  done
+  expect 'memory-copied.*tracker=soft-dirty' on root@deb12 'journalctl -t mosd | grep memory-'
+  expect 'memory-copied.*tracker=pagemap-scan' on root@deb13 'journalctl -t mosd | grep memory-'
+  expect '"restarts":0.*every word is correct$' ann ": >finish; mosq wait $job; mosq show $job -o json; mosq logs $job"
 }
 
 keep_job_built_for_one_cpu() {

@@ -194,4 +194,42 @@ class DirectMigrationIT {
         """;
     assertThat(run(script)).doesNotContain(NO_CHECKPOINT).endsWith(VERIFIED);
   }
+
+  @Test
+  void targetThatDoesNotReceiveMemoryGetsACheckpoint() {
+    restartBeta(Map.of("MOSD_PROCESSES_LIVE_DIRECT", "off"));
+    try {
+      awaitBeta();
+      String script =
+          """
+          start -A 1h -- ./job 56
+          migrate last beta
+          await "mosq show -o json last | grep -q taken"
+          finish
+          """;
+      assertThat(run(script)).doesNotContain(NO_CHECKPOINT).endsWith(VERIFIED);
+    } finally {
+      restartBeta(Map.of());
+    }
+  }
+
+  @Test
+  void jobCountsAsLargeOnlyWhileItsMemoryChanges() {
+    String script =
+        """
+        rm -f started finish rest
+        mosq submit -A 1h --on alpha -- perl -e '
+          $x = "x"; $x x= 1e8; open F, ">started";
+          until (-e "rest") { $x =~ tr/a-z/b-za/; select undef, undef, undef, 0.5 }
+          $x x= 2; sleep 1 until -e "finish"'
+        await_size
+        migrate last checkpoint
+        trap 'tune --set cost.image-max=4096' EXIT
+        tune --set cost.image-max=50
+        mosps -o json
+        : >rest
+        await '! mosps -o json | grep -q large'
+        """;
+    assertThat(run(script)).contains("\"cant_move\":\"large\"");
+  }
 }

@@ -2,6 +2,7 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -14,6 +15,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,7 +47,7 @@ class OwnerActivityIT {
     Path settings = mosey.folder().resolve("owner.conf");
     Files.writeString(
         settings,
-        "mosd.guests { when-idle = 10s, devices = \"%s\" }\n"
+        "mosd.guests { when-idle = 10s, leave-after = 2s, devices = \"%s\" }\n"
             .formatted(device.getParent().getParent()));
     mosey
         .run("mosixd", "start", "--name", "beta", "--slots", "2", "--", "--config", "" + settings)
@@ -156,5 +158,29 @@ class OwnerActivityIT {
     int lastCount = Integer.parseInt(Files.readString(folder.resolve("last")).strip());
     assertThat(mosey.run("mosq", "logs", guest).ok().out())
         .isEqualTo(Installation.counterOutput(lastCount));
+  }
+
+  @Test
+  void largeGuestMigratesDirectlyWhileItIsSuspended() throws IOException {
+    setLastKeyTime("1 minute ago");
+    String script = "$x = 'x'; $x x= 99e6; sleep 1 until -e 'go'; print $x =~ tr/x//";
+    mosey.environment().put("MOSEY_NODE", mosey.url("alpha"));
+    mosey.run("mosctl", "drain", "alpha").ok();
+    String id =
+        mosey
+            .run("mosq", "submit", "--move=live", "-A", "1h", "--lock", "--", "perl", "-e", script)
+            .ok()
+            .line();
+    Supplier<JsonNode> job = () -> mosey.json("mosq", "show", id);
+    mosey.await("the guest to grow", job, json -> json.path("rss_bytes").asLong() > 99e6);
+    mosey.run("mosctl", "undrain", "alpha").ok();
+    setLastKeyTime("1 hour");
+    mosey.await("the guest to leave", job, json -> json.path("moves").size() == 1);
+    mosey.await("the guest to run", () -> mosey.state(id), "running"::equals);
+    assertThat(job.get().has("checkpoint")).isFalse();
+    Files.createFile(mosey.folder().resolve("go"));
+    mosey.run("mosq", "wait", id).ok();
+    assertThat(mosey.run("mosq", "logs", id).ok().out()).isEqualTo("99000000");
+    assertThat(job.get().path("restarts").asInt()).isZero();
   }
 }

@@ -81,6 +81,15 @@ class PageStatesIT extends WebPageTestSupport {
   }
 
   @Test
+  void showsTheProgressOfAMigration() {
+    String progress = "migrating to n1: round 2, 3 of 40 MiB copied";
+    Object job = job(8, "running", Map.of("host", "n0", "cause", "migrating", "reason", progress));
+    cluster.respond("jobs", Map.of("items", List.of(job)));
+    cluster.publish(Map.of("event", "job-submitted", "job", "n0.8"));
+    awaitText(rowSelector("n0.8"), progress);
+  }
+
+  @Test
   void tabsStayInPlaceWhenCountsChange() {
     Point before = browser.findElement(By.linkText("Jobs")).getLocation();
     cluster.respond(

@@ -306,6 +306,24 @@ class RunAsIT {
   }
 
   @Test
+  void largeProgramMigratesDirectlyAsItsUser() {
+    String submit =
+        """
+        mosq submit --move live -A 1h --lock --on alpha -- perl -e '
+          $x = "x"; $x x= 99e6; sleep 1 until -e "end-large"; print $x =~ tr/x//, `id -un`'
+        """;
+    String id = outputAs(ANN, submit).strip();
+    mosey.await(
+        "the job to grow",
+        () -> mosey.json("mosq", "show", id).path("rss_bytes").asLong(),
+        bytes -> bytes > 99e6);
+    assertThat(outputAs(ANN, "migrate " + id + " beta && mosq show " + id))
+        .contains("no usable checkpoint");
+    assertThat(outputAs(ANN, "touch end-large; mosq wait " + id + " >end; mosq logs " + id))
+        .isEqualTo("99000000" + ANN + "\n");
+  }
+
+  @Test
   void execRunsAsJobUserInJobDirectory() {
     String id = outputAs(ANN, "mosq submit -- sh -c 'export WORD=x; exec sleep 300'").strip();
     mosey.await("the job to run", () -> state(id), "running"::equals);

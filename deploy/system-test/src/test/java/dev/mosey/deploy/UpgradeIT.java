@@ -47,6 +47,13 @@ class UpgradeIT {
   private static final String PIPE_SCRIPT =
       "seq 50000 | $0 --node $1 -r $2 sh -c 'cat; echo ran on $MOSEY_HOST >&2; exit 3'";
 
+  /** Like {@link #PID_SCRIPT}, but large enough to try a direct migration. */
+  private static final String LARGE_SCRIPT =
+      """
+      exec perl -le '$x = "x"; $x x= 70 << 20; print $$; sleep 1 until -e $ARGV[0];
+        print $$ if $x =~ tr/x// == 70 << 20' $0
+      """;
+
   private final Installation mosey = new Installation();
   private final Path versionLink = mosey.folder().resolve("version");
   private final Path stopFile = mosey.folder().resolve("until");
@@ -135,7 +142,10 @@ class UpgradeIT {
     String migratingId = startLockedJob("checkpoint", MIGRATABLE_SCRIPT);
     List<String> liveJobs =
         hasLiveMigration
-            ? List.of(startLockedJob("live", PID_SCRIPT), startLockedJob("live", PID_SCRIPT))
+            ? List.of(
+                startLockedJob("live", PID_SCRIPT),
+                startLockedJob("live", LARGE_SCRIPT),
+                startLockedJob("live", PID_SCRIPT))
             : List.of();
     liveJobs.forEach(id -> migrate(id, "gamma"));
     pinnedJobs.forEach(this::awaitRunning);
@@ -149,6 +159,8 @@ class UpgradeIT {
       if (hasLiveMigration) {
         // The first job leaves an old node. The last job stays there through the upgrade.
         migrate(liveJobs.getFirst(), node);
+        migrate(liveJobs.get(1), node);
+        migrate(liveJobs.get(1), nextNode(node));
       }
     }
     liveJobs.forEach(id -> migrate(id, "beta"));

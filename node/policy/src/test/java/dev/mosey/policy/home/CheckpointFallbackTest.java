@@ -345,4 +345,25 @@ class CheckpointFallbackTest {
     assertThat(home.effects()).noneMatch(HomeEffect.CheckImage.class::isInstance);
     assertThat(placeAndGetImage(GAMMA)).isEqualTo(storedImage(1));
   }
+
+  @Test
+  void attemptThatCouldNotBeSavedCountsAsLost() {
+    runAndCheckpoint(1);
+    home.report(BETA, guest(jobNumber, 1, HomeMachineFixture.leftHost(null)));
+    assertThat(task().image()).isEqualTo(storedImage(1));
+    assertThat(task().attempts().getLast().interruption()).isEqualTo(TaskState.Interruption.LOST);
+  }
+
+  @Test
+  void recordsTheHostsSinceTheCheckpointOfATaskThatMigratedDirectly() {
+    runAndCheckpoint(1);
+    Image partial = new Image(storedImage(2).blob(), Image.partial("x"), BETA.node(), 0, 0, 9);
+    home.report(BETA, guest(jobNumber, 1, HomeMachineFixture.moveRequested(1, GAMMA, partial)));
+    home.report(GAMMA, guest(jobNumber, 2, new GuestState.Running(1, null)));
+    home.report(BETA);
+    expireLease();
+    home.restart();
+    assertThat(task().image()).isEqualTo(storedImage(1));
+    assertThat(task().attempts().getLast().earlierHosts()).containsExactly(BETA.node());
+  }
 }

@@ -2,7 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.host.command.LiveWorkload;
 import dev.mosey.node.host.guest.ProcessCommand;
-import dev.mosey.node.host.live.CriuCheckpointer;
+import dev.mosey.node.host.live.ExportedFiles;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.stream.MemoryChannel;
 import dev.mosey.policy.host.Guest;
@@ -97,7 +97,7 @@ final class StagedRestore {
     } else if (event instanceof WorkloadEvent.Refused refused) {
       failure = refused;
       result.complete(
-          channel == null && refused.equals(CriuCheckpointer.STAGING_UNSUPPORTED)
+          channel == null && refused.equals(ExportedFiles.STAGING_UNSUPPORTED)
               ? null
               : refused.reason());
     } else if (event instanceof WorkloadEvent.Exited || event instanceof WorkloadEvent.Lost) {

@@ -1,7 +1,6 @@
 package dev.mosey.node.host.live;
 
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.files.daemon.Resumption;
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.code.JobCode;
 import dev.mosey.node.host.live.CheckpointAccount.Purpose;
@@ -33,7 +32,6 @@ import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.option.TimeFactor;
-import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -45,7 +43,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -54,15 +51,6 @@ import java.util.stream.Stream;
  * node/keeper/live}), which takes one-line commands over the control channel.
  */
 public final class CriuCheckpointer extends Checkpointer {
-  /** The result of a staged restore that must wait for the commit. */
-  public static final WorkloadEvent.Refused STAGING_UNSUPPORTED =
-      new WorkloadEvent.Refused(RefusalCode.STALE, "the home node runs an older version");
-
-  /**
-   * The file with an image's position in the home's undo log; see {@code node/keeper/live/mount.c}.
-   */
-  private static final String UNDO_MARK_FILE = "mark";
-
   private static final String USAGE_FILE = "usage";
 
   /** The file that marks an incremental image. */
@@ -73,9 +61,6 @@ public final class CriuCheckpointer extends Checkpointer {
 
   /** Holds the nanoseconds since the last checkpoint, which a partial image does not replace. */
   private static final String UNSAVED_FILE = "unsaved";
-
-  /** Holds the hash of the partial image, by which the undo log knows a completed one. */
-  private static final String PARTIAL_HASH_FILE = "partial";
 
   /** Limits the code scans that can delay an eviction, as before a shutdown or sleep. */
   private static final Duration URGENT_SCAN_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(1));
@@ -109,6 +94,7 @@ public final class CriuCheckpointer extends Checkpointer {
   private final Path privateDirectory;
 
   private final ImageChain chain;
+  private final ExportedFiles exportedFiles;
   private final CheckpointAccount account;
 
   /** When the most recent full image was taken. */
@@ -201,6 +187,7 @@ public final class CriuCheckpointer extends Checkpointer {
         isDetached ? services.settings().java().pace(request.spec()) : new CheckpointPace(0, 0);
     this.cycle = new CheckpointCycle(pace);
     this.chain = new ImageChain(request, services);
+    this.exportedFiles = new ExportedFiles(request, services, checkpoints);
     this.account = new CheckpointAccount(services, request.id().home());
     this.privateDirectory = request.privateDirectory();
     this.leftovers = services.files().leftoversOf(request);
@@ -310,8 +297,7 @@ public final class CriuCheckpointer extends Checkpointer {
       services.files().createGuestDirectory(request);
       super.prepareDirectory(/* image= */ null);
       memorySocket = channel.listen(request.directory());
-      // A recorded mark asks only for access to the files.
-      return request.files() == null ? null : requestFiles("0", /* wasRecorded= */ true);
+      return exportedFiles.requestAccess();
     } catch (IOException | RuntimeException e) {
       return WorkloadEvent.Refused.ofPreparation(e);
     }
@@ -335,8 +321,7 @@ public final class CriuCheckpointer extends Checkpointer {
   public Blob archiveCompleted() {
     try {
       checkpoints.addToCommit(UNSAVED_FILE, Json.bytes(0));
-      checkpoints.addToCommit(
-          PARTIAL_HASH_FILE, partialImage.sha256().getBytes(StandardCharsets.US_ASCII));
+      exportedFiles.inheritPosition(partialImage);
       return archiveAgain();
     } catch (IOException | RuntimeException e) {
       events.accept(new WorkloadEvent.CheckpointFailed(ErrorMessages.of(e)));
@@ -423,43 +408,7 @@ public final class CriuCheckpointer extends Checkpointer {
 
   @Override
   public WorkloadEvent.Refused prepareFiles(Blob image) throws IOException {
-    byte[] mark = image == null ? null : checkpoints.takeFile(UNDO_MARK_FILE);
-    if (image == null || request.spec().exports() == null) {
-      return null;
-    }
-    // An image from the home has no mark, but an earlier attempt may have run it on a mount.
-    boolean isNewAttempt = request.image() != null && image.equals(request.image().blob());
-    if (request.files() == null && (isStaged || mark == null && !isNewAttempt)) {
-      return null;
-    }
-    byte[] id = mark == null ? checkpoints.takeFile(PARTIAL_HASH_FILE) : mark;
-    return requestFiles(
-        id == null ? image.sha256() : new String(id, StandardCharsets.US_ASCII), mark != null);
-  }
-
-  private WorkloadEvent.Refused requestFiles(String id, boolean wasRecorded) {
-    try {
-      String stagingHost = isStaged ? services.node().value() : null;
-      Resumption.Answer answer =
-          services
-              .rollback()
-              .apply(
-                  new Resumption(request.id(), request.incarnation(), id, wasRecorded, stagingHost))
-              .join();
-      if (answer.unsupported()) {
-        return STAGING_UNSUPPORTED;
-      }
-      String obstacle = answer.obstacle();
-      return obstacle == null
-          ? null
-          : new WorkloadEvent.Refused(
-              RefusalCode.IMAGE_STALE,
-              "cannot roll the job's files back to the checkpoint: " + obstacle);
-    } catch (CompletionException e) {
-      return new WorkloadEvent.Refused(
-          RefusalCode.FULL,
-          "the home node cannot prepare the job's files: " + ErrorMessages.of(e.getCause()));
-    }
+    return exportedFiles.prepare(image, isStaged);
   }
 
   private Users users() {

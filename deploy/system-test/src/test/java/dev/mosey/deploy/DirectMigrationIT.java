@@ -102,7 +102,11 @@ class DirectMigrationIT {
     String script =
         """
         start -A 1h -- ./job 64
-        for node in beta alpha beta; do migrate last $node; done
+        for node in beta alpha beta; do
+          migrate last $node
+          mosq show -o json last | grep -E 'rss_bytes.:[0-9]{8}'
+          mosq show -o json last | grep -Ev 'cpu_seconds.:0(.0)?,'
+        done
         finish
         """;
     assertThat(run(script)).contains(NO_CHECKPOINT).endsWith(VERIFIED);

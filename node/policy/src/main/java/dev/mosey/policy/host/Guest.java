@@ -141,7 +141,10 @@ public record Guest(
     return phase == Phase.LEFT && bodyThere && Image.isPartial(image);
   }
 
-  /** Estimates a live command's size. Its RSS is too low during and just after a restore. */
+  /**
+   * Estimates a live command's size. Its RSS is too low just after a restore from a periodic
+   * checkpoint.
+   */
   public long estimatedBytes() {
     Image last = lastImage();
     return Math.max(rssBytes, last == null ? 0 : last.blob().bytes());

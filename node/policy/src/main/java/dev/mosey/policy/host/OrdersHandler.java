@@ -220,7 +220,7 @@ final class OrdersHandler {
     boolean isMigration = incoming != null && incoming.incarnation() < start.incarnation();
     if (isMigration) {
       table.remove(incoming);
-      builder.cpuUsage(incoming.cpuUsage()).rssBytes(incoming.directBytes());
+      builder.cpuUsage(incoming.cpuUsage());
     } else if (!table.admits(start.id().home())) {
       transition.refuse(
           builder, RefusalCode.BLOCKED, table.self.node() + " is not accepting guests");

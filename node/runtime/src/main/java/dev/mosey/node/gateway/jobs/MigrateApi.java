@@ -365,10 +365,7 @@ public final class MigrateApi {
     String hint = "run 'mosq why " + outcome.id() + node + "' for details";
     if (TRANSIENT_REASONS.contains(outcome.stayReason())) {
       throw new ApiException(
-          CONFLICT,
-          NOT_SETTLED,
-          outcome.id() + " stays on " + self + ": " + outcome.failure(),
-          hint);
+          CONFLICT, NOT_SETTLED, "cannot migrate " + outcome.id() + ": " + outcome.failure(), hint);
     }
     if (outcome.failure() != null) {
       throw ApiException.refused(outcome.id() + " did not migrate: " + outcome.failure(), hint);

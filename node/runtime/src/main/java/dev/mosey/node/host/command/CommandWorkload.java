@@ -758,6 +758,11 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     streams.ifAttached(Attachment::onInputConsumed);
   }
 
+  /** Returns the size to report for a sample of the program's memory. Needs no lock. */
+  long sizeOf(long rssBytes) {
+    return rssBytes;
+  }
+
   /** Called without the lock for each sample of the program's memory. */
   void onMemorySampled(long rssBytes) {
     memoryLimit.check(rssBytes, this::pid);
@@ -861,7 +866,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
       events.accept(
           new WorkloadEvent.Usage(
               previousCpuMillis + usage.cpuMicros() / 1000,
-              usage.rssBytes(),
+              sizeOf(usage.rssBytes()),
               usage.processes(),
               usage.runnable()));
       onMemorySampled(usage.rssBytes());

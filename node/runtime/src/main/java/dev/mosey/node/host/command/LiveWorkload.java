@@ -483,6 +483,12 @@ public final class LiveWorkload extends CommandWorkload {
     }
   }
 
+  /** A sample during a restore sees only a part of the program. */
+  @Override
+  long sizeOf(long sampledBytes) {
+    return criu.isRestoring() ? Math.max(sampledBytes, earlierUsage().rssBytes()) : sampledBytes;
+  }
+
   @Override
   void onMemorySampled(long rssBytes) {
     this.rssBytes = rssBytes;

@@ -536,6 +536,10 @@ public final class GuestProcess {
     EarlierUsage earlier = workload.earlierUsage();
     cpuMillis = Math.max(cpuMillis, earlier.cpuMillis());
     peakRssBytes = Math.max(peakRssBytes, earlier.peakRssBytes());
+    if (earlier.rssBytes() > 0) {
+      rssBytes = earlier.rssBytes();
+      reportUsage();
+    }
     // An older node drops the run time from the description of an image, but not from its files.
     Image image = start.image();
     long earlierMillis = Math.max(earlier.runMillis(), image == null ? 0 : image.runMillis());
@@ -674,7 +678,11 @@ public final class GuestProcess {
 
   private EarlierUsage usage() {
     return new EarlierUsage(
-        cpuMillis, peakRssBytes, startMonotonicMillis == 0 ? 0 : runMillis(), isWarningSent);
+        cpuMillis,
+        peakRssBytes,
+        startMonotonicMillis == 0 ? 0 : runMillis(),
+        isWarningSent,
+        rssBytes);
   }
 
   private void reportUsage() {

@@ -127,7 +127,7 @@ public final class CriuCheckpointer extends Checkpointer {
   private boolean awaitsInput;
 
   /** Why the program cannot be checkpointed on this node, or null. */
-  private String unsupportedReason;
+  private volatile String unsupportedReason;
 
   /** True if the most recently requested image includes the system libraries. */
   private volatile boolean includesLibraries;
@@ -167,7 +167,7 @@ public final class CriuCheckpointer extends Checkpointer {
   private volatile long rssBytes;
   private volatile EarlierUsage earlierUsage = EarlierUsage.NONE;
 
-  /** The usage to send with the next saved image, or null if that is not for a migration. */
+  /** The usage to send with the next saved image, or null. */
   private volatile EarlierUsage departingUsage;
 
   /** A base image, and the argument with which {@code save} finds it. */
@@ -349,7 +349,7 @@ public final class CriuCheckpointer extends Checkpointer {
 
   public void setMigrationTarget(NodeName target, EarlierUsage usage, boolean isDirect) {
     this.isDirect = isDirect;
-    departingUsage = target == null ? null : usage;
+    departingUsage = target == null ? usage.sizeOnly() : usage;
     holdsProgram = target != null;
     if (target != null) {
       savePurpose = Purpose.MIGRATION;

@@ -58,6 +58,10 @@ class GoldenTest {
             "wire/order-time-limit",
             Orders.Order.class,
             GoldenSamples.of(Orders.Order.TimeLimit.class)));
+    for (Class<?> type :
+        List.of(Offer.class, OfferAnswer.class, Report.Guest.class, Orders.Order.Moved.class)) {
+      samples.add(new Sample("wire/direct-" + type.getSimpleName(), type, GoldenSamples.of(type)));
+    }
     for (Class<?> view :
         List.of(
             JobView.class,

@@ -8,6 +8,7 @@ import dev.mosey.node.config.ClusterSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.option.TimeFactor;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -131,12 +132,23 @@ public final class PekkoConfig {
     return withFallbacks(config, settings);
   }
 
+  /** Requests wait for migrations and checkpoints, whose timeouts follow the time factor. */
+  private static Config defaults() {
+    Config config = ConfigFactory.parseResources("mosd-pekko.conf");
+    for (String name : List.of("request-timeout", "idle-timeout")) {
+      String path = "pekko.http.server." + name;
+      long millis = TimeFactor.scale(config.getDuration(path)).toMillis();
+      config = config.withValue(path, ConfigValueFactory.fromAnyRef(millis + "ms"));
+    }
+    return config;
+  }
+
   private static Config withFallbacks(Config overrides, NodeSettings settings) {
     return disableSerializers(
         UNUSED_SERIALIZERS,
         overrides
             .withFallback(settings.overrides())
-            .withFallback(ConfigFactory.parseResources("mosd-pekko.conf"))
+            .withFallback(defaults())
             .withFallback(ConfigFactory.defaultReferenceUnresolved())
             .resolve());
   }

@@ -18,6 +18,7 @@ import dev.mosey.node.gateway.submit.SubmitApi;
 import dev.mosey.policy.right.Principal;
 import dev.mosey.protocol.api.Problem;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.option.TimeFactor;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -74,7 +75,7 @@ public final class HttpServer {
   private static final int HEADER_LENGTH_MAX = 200;
 
   /** Longer than {@code pekko.http.server.idle-timeout}, which closes abandoned connections. */
-  public static final Duration READ_TIMEOUT = Duration.ofMinutes(3);
+  public static final Duration READ_TIMEOUT = TimeFactor.scale(Duration.ofMinutes(3));
 
   private static final ContentType PROBLEM_JSON =
       MediaTypes.applicationWithFixedCharset(

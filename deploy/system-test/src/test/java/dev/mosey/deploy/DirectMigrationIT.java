@@ -153,6 +153,21 @@ class DirectMigrationIT {
   }
 
   @Test
+  void continueWaitsForTheRestoreOnAnotherNode() {
+    awaitBeta();
+    String script =
+        """
+        start -A 1h -- ./job 64
+        migrate last freeze
+        mosq update last --on beta
+        migrate last continue
+        migrate last alpha
+        finish
+        """;
+    assertThat(run(script)).contains("resumed on beta").endsWith(VERIFIED);
+  }
+
+  @Test
   void keepsItsProgressIfTheTargetDiesAfterTheCommit() {
     restartBeta(Map.of("MOSD_UNSAFE_HALT_AT", "StartFromImage"));
     awaitBeta();

@@ -424,7 +424,7 @@ public record TaskState(
       return List.of();
     }
     return moves.reversed().stream()
-        .limit(incarnation - checkpointOf)
+        .limit(Math.max(0, incarnation - checkpointOf))
         .map(record -> record.from().node())
         .distinct()
         .toList();

@@ -227,6 +227,10 @@ final class FreezeApi {
     return JobView.State.of(job.state()).isEnd();
   }
 
+  private static boolean isRestoring(JobView job) {
+    return MigrateApi.IN_TRANSIT_STATES.contains(job.state());
+  }
+
   private static boolean isFrozen(JobView job) {
     return "frozen".equals(job.state());
   }
@@ -289,12 +293,16 @@ final class FreezeApi {
 
   private CompletableFuture<MigrateResult> awaitResumed(ActionRequest request) {
     return awaitState(request, START_TIMEOUT, job -> "running".equals(job.state()))
+        .thenCompose(_ -> awaitState(request, CHECKPOINT_TIMEOUT, job -> !isRestoring(job)))
         .thenApply(
             job -> {
               if (isFinished(job)) {
                 // The task was resumed and finished almost immediately.
                 return result(
                     request, job, "resumed and has already finished (state: " + job.state() + ")");
+              }
+              if (isRestoring(job)) {
+                return result(request, job, "is being restored on " + job.host());
               }
               boolean isRunning = "running".equals(job.state());
               return result(

@@ -57,7 +57,7 @@ public final class MigrateApi {
   private static final Set<StayReason> TRANSIENT_REASONS =
       EnumSet.of(StayReason.NOT_SETTLED, StayReason.NO_ROOM, StayReason.NO_FRESH_PEER);
 
-  private static final Set<String> IN_TRANSIT_STATES = Set.of("starting", "moving");
+  static final Set<String> IN_TRANSIT_STATES = Set.of("starting", "moving");
 
   private static final Schema MIGRATE_REQUEST =
       new Schema(
@@ -208,7 +208,9 @@ public final class MigrateApi {
                     "cannot migrate " + idText + ": it is " + job.state() + ", not running",
                     "frozen".equals(job.state())
                         ? "run 'migrate " + idText + " continue' to resume it"
-                        : "only running tasks can migrate");
+                        : IN_TRANSIT_STATES.contains(job.state())
+                            ? "try again once it runs"
+                            : "only running tasks can migrate");
               }
               if ("never".equals(job.move())) {
                 throw migrationDisabled(idText, job);

@@ -251,4 +251,29 @@ class DirectMigrationIT {
         """;
     assertThat(run(script)).contains("\"cant_move\":\"large\"");
   }
+
+  /** The copy outlasts both the first deadline and the longest HTTP request. */
+  @Test
+  @Tag("long")
+  void drainFollowsALongCopy() {
+    awaitBeta();
+    String script =
+        """
+        rm -f started finish
+        mosctl block beta
+        mosq submit --lock -A 1h -- perl -e '
+          $x = "x"; $x x= 1.5e8; open F, ">started"; sleep 1 until -e "finish"'
+        await_size
+        mosctl noblock beta
+        mosctl drain alpha --deadline 3s || echo "status $?"
+        """;
+    testbed.network().limitRate("alpha", 10);
+    try {
+      assertThat(run(script)).containsSubsequence("1 still starting or migrating", "status 1");
+      assertThat(run("mosctl drain alpha --deadline 5m; finish")).contains("is drained");
+    } finally {
+      run("mosctl undrain alpha");
+      testbed.network().limitRate("alpha", 100);
+    }
+  }
 }

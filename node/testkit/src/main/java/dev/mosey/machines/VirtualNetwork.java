@@ -94,7 +94,7 @@ public final class VirtualNetwork implements AutoCloseable {
   /** Limits the rate at which a machine sends to the others. */
   public void limitRate(String name, int megabitsPerSecond) {
     ip(
-        "netns exec %s tc qdisc add dev eth0 root tbf rate %dmbit burst 1mb latency 20ms"
+        "netns exec %s tc qdisc replace dev eth0 root tbf rate %dmbit burst 1mb latency 20ms"
             .formatted(namespace(name), megabitsPerSecond));
   }
 

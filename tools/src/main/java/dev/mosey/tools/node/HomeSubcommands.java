@@ -106,10 +106,9 @@ final class HomeSubcommands {
     List<JsonValue> results = new ArrayList<>();
     for (String node : NodeSubcommands.targetNodeNames(context)) {
       JsonValue.Members body = new JsonValue.Members().put("deadline_seconds", seconds);
-      Duration timeout = Duration.ofMillis((long) (seconds * 1000));
-      Request drain =
-          Request.json("POST", "/nodes/" + node + "/drain", body).withExtraTimeout(timeout);
-      JsonValue drainResult = context.client().execute(drain).json();
+      JsonValue drainResult =
+          EvacuationRequests.send(
+              context, context.client()::execute, "/nodes/" + node + "/drain", seconds);
       context.printNoteIfAny(drainResult.has("restarted") ? drainResult.text("message") : null);
       List<String> unfinishedIds = new ArrayList<>(drainResult.texts("left"));
       for (String id : activeJobIds(context, node)) {

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 
 /** Implements the {@code mosctl} subcommands that query and control nodes. */
 final class NodeSubcommands {
@@ -325,13 +326,14 @@ final class NodeSubcommands {
     boolean targetsConnectedNode = operands.isEmpty();
     List<JsonValue> results = new ArrayList<>();
     for (String name : targetNodeNames(context, operands)) {
-      Request request =
-          Request.json("POST", "/nodes/" + name + "/" + action, body).withExtraTimeout(timeout);
-      Response response =
-          targetsConnectedNode
-              ? context.client().executeOnCurrent(request)
-              : context.client().execute(request);
-      results.add(toResult(name, action, response.json()));
+      String path = "/nodes/" + name + "/" + action;
+      Function<Request, Response> client =
+          targetsConnectedNode ? context.client()::executeOnCurrent : context.client()::execute;
+      JsonValue response =
+          (action.equals("drain") || action.equals("expel")) && body.has("deadline_seconds")
+              ? EvacuationRequests.send(context, client, path, body.number("deadline_seconds"))
+              : client.apply(Request.json("POST", path, body).withExtraTimeout(timeout)).json();
+      results.add(toResult(name, action, response));
     }
     return printResults(context, results);
   }

@@ -236,7 +236,9 @@ class NodeToolsTest extends ToolTestBase {
     assertThat(cli.run("mosctl drain beta --deadline 2m"))
         .isEqualTo(
             new CliResult(1, "beta: drained but for 1\n", "mosctl: still on beta: alpha.3\n"));
-    assertThat(node.requests().getLast().body()).isEqualTo("{\"deadline_seconds\":120}");
+    assertThat(node.requests().getLast().body())
+        .as("a longer deadline takes several requests")
+        .isEqualTo("{\"deadline_seconds\":60}");
     node.on("POST /nodes/beta/shutdown", "{\"node\":\"beta\",\"message\":\"shuts down\"}");
     cli.run("mosctl shutdown beta");
     assertThat(node.requests().getLast().body())

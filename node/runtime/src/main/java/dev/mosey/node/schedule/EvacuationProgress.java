@@ -8,6 +8,7 @@ import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.host.GuestActivity;
 import dev.mosey.protocol.id.ProcessId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,6 +32,8 @@ final class EvacuationProgress {
   final String reason;
   private final Predicate<ProcessId> taskFilter;
   private final long deadlineMillis;
+  private final long replyAtMillis;
+  private boolean hasReplied;
   private final ActorRef<EvacuationResult> replyTo;
   private final Map<ProcessId, Integer> attempts = new HashMap<>();
   private final List<MoveOutcome> outcomes = new ArrayList<>();
@@ -38,17 +41,17 @@ final class EvacuationProgress {
   /**
    * Creates a tracker for a new evacuation.
    *
-   * @param deadlineMillis the boot clock time after which tasks without a target stay on this node
+   * @param timeout the time after which tasks without a target stay on this node
    */
-  EvacuationProgress(
-      String reason,
-      Predicate<ProcessId> taskFilter,
-      long deadlineMillis,
-      ActorRef<EvacuationResult> replyTo) {
-    this.reason = reason;
-    this.taskFilter = taskFilter;
-    this.deadlineMillis = deadlineMillis;
-    this.replyTo = replyTo;
+  EvacuationProgress(Scheduler.Evacuate request, Duration timeout, long nowMillis) {
+    this.reason = request.reason();
+    this.taskFilter = request.taskFilter();
+    this.deadlineMillis = nowMillis + timeout.toMillis();
+    this.replyAtMillis =
+        request.replyTimeout() == null
+            ? Long.MAX_VALUE
+            : nowMillis + request.replyTimeout().toMillis();
+    this.replyTo = request.replyTo();
   }
 
   /**
@@ -67,6 +70,8 @@ final class EvacuationProgress {
       long nowMillis,
       Consumer<Departure> startMigration) {
     List<ProcessId> localTasks = migrations.localTasks().stream().filter(taskFilter).toList();
+    // Migrations that an earlier request has started belong to the result too.
+    localTasks.stream().filter(migrations::isMigrating).forEach(id -> attempts.putIfAbsent(id, 0));
     BalanceDecision plan =
         planner.apply(
             localTasks.stream()
@@ -83,20 +88,30 @@ final class EvacuationProgress {
     boolean awaitsTarget =
         plan.stays().values().stream().anyMatch(stay -> !PERMANENT_REASONS.contains(stay.reason()));
     boolean shouldRetry = nowMillis < deadlineMillis && (awaitsArrival || awaitsTarget);
-    if (!migrations.migratingTasks().isEmpty() || shouldRetry) {
-      return false;
+    boolean isOver = migrations.migratingTasks().isEmpty() && !shouldRetry;
+    if (!hasReplied && (isOver || nowMillis >= replyAtMillis)) {
+      hasReplied = true;
+      SortedMap<ProcessId, Stay> remainingTasks = new TreeMap<>();
+      for (ProcessId id : localTasks) {
+        boolean isLeaving =
+            migrations.isMigrating(id)
+                || plan.departures().stream().anyMatch(departure -> departure.id().equals(id));
+        remainingTasks.put(
+            id,
+            isLeaving
+                ? Stay.because(StayReason.NOT_SETTLED)
+                : plan.stays().getOrDefault(id, stayAfterFailures(id)));
+      }
+      replyTo.tell(new EvacuationResult(List.copyOf(outcomes), remainingTasks));
     }
-    SortedMap<ProcessId, StayReason> remainingTasks = new TreeMap<>();
-    for (ProcessId id : localTasks) {
-      Stay stay = plan.stays().get(id);
-      boolean cannotCheckpoint =
-          outcomes.stream()
-              .anyMatch(outcome -> outcome.id().equals(id) && outcome.stayReason() != null);
-      StayReason fallbackReason = cannotCheckpoint ? StayReason.CANNOT_MOVE : StayReason.NO_ROOM;
-      remainingTasks.put(id, stay == null ? fallbackReason : stay.reason());
-    }
-    replyTo.tell(new EvacuationResult(List.copyOf(outcomes), remainingTasks));
-    return true;
+    return isOver;
+  }
+
+  private Stay stayAfterFailures(ProcessId id) {
+    boolean cannotCheckpoint =
+        outcomes.stream()
+            .anyMatch(outcome -> outcome.id().equals(id) && outcome.stayReason() != null);
+    return Stay.because(cannotCheckpoint ? StayReason.CANNOT_MOVE : StayReason.NO_ROOM);
   }
 
   private boolean hasAttemptsLeft(ProcessId id) {

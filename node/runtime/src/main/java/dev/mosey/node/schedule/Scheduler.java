@@ -7,9 +7,9 @@ import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.schedule.NodeModeFile.Switches;
 import dev.mosey.policy.balance.BalanceDecision;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
+import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.LinkMeasurement;
-import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.host.Guests;
@@ -136,18 +136,20 @@ public final class Scheduler {
    * @param reason the reason for the move ledger
    * @param taskFilter selects the tasks to migrate
    * @param timeout how long to wait for capacity on other nodes; null for the default
+   * @param replyTimeout when to reply although migrations continue; null to wait for them
    * @param replyTo notified when no more tasks can be migrated
    */
   public record Evacuate(
       String reason,
       Predicate<ProcessId> taskFilter,
       Duration timeout,
+      Duration replyTimeout,
       ActorRef<EvacuationResult> replyTo)
       implements Command {
     /** Uses the default timeout. */
     public Evacuate(
         String reason, Predicate<ProcessId> taskFilter, ActorRef<EvacuationResult> replyTo) {
-      this(reason, taskFilter, null, replyTo);
+      this(reason, taskFilter, /* timeout= */ null, /* replyTimeout= */ null, replyTo);
     }
   }
 
@@ -161,10 +163,10 @@ public final class Scheduler {
    * @param remainingTasks the tasks that remain on this node, with the reasons
    */
   public record EvacuationResult(
-      List<MoveOutcome> outcomes, SortedMap<ProcessId, StayReason> remainingTasks) {
+      List<MoveOutcome> outcomes, SortedMap<ProcessId, Stay> remainingTasks) {
     /** Returns a copy in which only guests count as remaining, and not the node's own tasks. */
     public EvacuationResult guestsOnly(NodeName node) {
-      SortedMap<ProcessId, StayReason> guests = new TreeMap<>(remainingTasks);
+      SortedMap<ProcessId, Stay> guests = new TreeMap<>(remainingTasks);
       guests.keySet().removeIf(id -> id.home().equals(node));
       return new EvacuationResult(outcomes, guests);
     }
@@ -337,10 +339,7 @@ public final class Scheduler {
             message.timeout() == null
                 ? dependencies.settings().evacuationTimeout()
                 : message.timeout();
-        long deadlineMillis = now().bootMillis() + timeout.toMillis();
-        evacuations.add(
-            new EvacuationProgress(
-                message.reason(), message.taskFilter(), deadlineMillis, message.replyTo()));
+        evacuations.add(new EvacuationProgress(message, timeout, now().bootMillis()));
         dependencies.modeListener().accept(Mode.DRAINING); // Stop peers from sending tasks here.
         placement.scheduleOffers();
         advanceEvacuations();

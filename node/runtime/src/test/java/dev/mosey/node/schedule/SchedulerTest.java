@@ -10,6 +10,7 @@ import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.host.ProcessHost.MoveOut;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.node.schedule.Scheduler.EvacuationResult;
+import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.home.message.Assignment;
@@ -492,7 +493,7 @@ class SchedulerTest {
     moves.forEach(move -> move.replyTo().tell(success(move)));
     EvacuationResult result = replyProbe.receiveMessage();
     assertThat(result.remainingTasks())
-        .containsExactly(Map.entry(GuestSamples.id(1), StayReason.CANNOT_MOVE));
+        .containsExactly(Map.entry(GuestSamples.id(1), Stay.because(StayReason.CANNOT_MOVE)));
     assertThat(result.outcomes()).hasSize(2);
     assertThat(fixture.drainModes()).containsExactly(Mode.OPEN);
   }
@@ -506,7 +507,7 @@ class SchedulerTest {
     replyProbe.expectNoMessage();
     fixture.advanceTime(2_000);
     assertThat(replyProbe.receiveMessage().remainingTasks())
-        .containsExactly(Map.entry(GuestSamples.id(2), StayReason.NO_FRESH_PEER));
+        .containsExactly(Map.entry(GuestSamples.id(2), Stay.because(StayReason.NO_FRESH_PEER)));
   }
 
   @Test
@@ -526,7 +527,8 @@ class SchedulerTest {
     publishLiveGuest(GuestActivity.RUNNING);
     TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
     Duration timeout = Duration.ofSeconds(20);
-    fixture.scheduler.tell(new Scheduler.Evacuate("expel", id -> true, timeout, replyProbe.ref()));
+    fixture.scheduler.tell(
+        new Scheduler.Evacuate("expel", id -> true, timeout, null, replyProbe.ref()));
     fixture.advanceTime(19_000);
     replyProbe.expectNoMessage();
     fixture.advanceTime(2_000);
@@ -591,5 +593,22 @@ class SchedulerTest {
     fixture.publishGuests(
         GuestSamples.of(
             List.of(GuestSamples.guest(2, phase, MoveMode.LIVE, WALL_START_MILLIS)), 4));
+  }
+
+  @Test
+  void evacuationRepliesInTimeAndContinues() {
+    fixture.withMembers(0, 0, 0);
+    publishLiveGuest(GuestActivity.RUNNING);
+    TestProbe<EvacuationResult> replyProbe = fixture.testKit.createTestProbe();
+    fixture.scheduler.tell(
+        new Scheduler.Evacuate("drain", id -> true, null, Duration.ofSeconds(1), replyProbe.ref()));
+    MoveOut move = fixture.drainSingleMove();
+    fixture.advanceTime(2_000);
+    assertThat(replyProbe.receiveMessage().remainingTasks())
+        .containsExactly(Map.entry(move.id(), Stay.because(StayReason.NOT_SETTLED)));
+    move.replyTo().tell(failure(move));
+    MoveOut retry = fixture.drainSingleMove();
+    retry.replyTo().tell(success(retry));
+    replyProbe.expectNoMessage();
   }
 }

@@ -371,21 +371,8 @@ public record TaskState(
               sourcesSince(e.image()));
       builder.attempts(appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX));
     } else if (arrivedByMigration()) {
-      // The target never ran the task, so the history records an interruption instead of a
-      // migration.
-      Reason failure = InterruptionReasons.migrationFailed(e.why());
-      Attempt attempt =
-          new Attempt(
-              lastRanOn(),
-              incarnation - 1,
-              sinceMillis,
-              e.at(),
-              failure.text(),
-              sourcesSince(e.image()).isEmpty() ? Interruption.SAVED : Interruption.LOST,
-              /* resumedFromMillis= */ null,
-              failure.cause(),
-              sourcesSince(e.image()));
-      builder.attempts(appendBounded(attempts, attempt, ATTEMPT_HISTORY_MAX));
+      builder.attempts(
+          appendBounded(attempts, attemptBeforeFailedMigration(e), ATTEMPT_HISTORY_MAX));
       builder.moves(moves.subList(0, moves.size() - 1));
       builder.movesCount(movesCount - 1);
     } else if (phase == Phase.PLACED && image != null && e.image() == null) {
@@ -416,6 +403,22 @@ public record TaskState(
       builder.losses(appendBounded(losses, loss, LOSS_HISTORY_MAX));
     }
     return builder.build();
+  }
+
+  /** The target never ran the task, so the history records an interruption, not a migration. */
+  private Attempt attemptBeforeFailedMigration(BooksEvent.Requeued e) {
+    Reason failure = InterruptionReasons.migrationFailed(e.why());
+    List<NodeName> sources = sourcesSince(e.image());
+    return new Attempt(
+        lastRanOn(),
+        incarnation - 1,
+        sinceMillis,
+        e.at(),
+        failure.text(),
+        sources.isEmpty() ? Interruption.SAVED : Interruption.LOST,
+        /* resumedFromMillis= */ null,
+        failure.cause(),
+        sources);
   }
 
   /** Returns the sources of the direct migrations that have followed this checkpoint. */

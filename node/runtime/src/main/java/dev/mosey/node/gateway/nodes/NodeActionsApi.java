@@ -138,7 +138,7 @@ public final class NodeActionsApi {
   }
 
   private CompletableFuture<ApiResponse> forward(ApiRequest request, NodeName node, String action) {
-    // The node finishes the migrations that are under way at the deadline before it replies.
+    // The node briefly waits for the migrations that are under way at the deadline.
     Duration timeout =
         NodeEvacuation.MOVE_TIMEOUT.plusSeconds(
             parseOptions(request).deadlineSeconds().longValue());

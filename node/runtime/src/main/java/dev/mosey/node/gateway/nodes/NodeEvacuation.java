@@ -4,6 +4,7 @@ import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.schedule.Scheduler;
+import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -20,6 +21,9 @@ import java.util.function.Predicate;
  */
 final class NodeEvacuation {
   static final Duration MOVE_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(60));
+
+  /** How long a reply waits for migrations after the deadline. Clients wait 30 s. */
+  private static final Duration GRACE = TimeFactor.scale(Duration.ofSeconds(20));
 
   /** How long a migrated task may still be counted as running on its source. */
   private static final Duration RUNNING_COUNT_LAG = Duration.ofSeconds(1);
@@ -74,11 +78,12 @@ final class NodeEvacuation {
 
   private CompletableFuture<Scheduler.EvacuationResult> askScheduler(
       String reason, Predicate<ProcessId> filter, Duration timeout) {
+    Duration replyTimeout = timeout == null ? MOVE_TIMEOUT : timeout.plus(GRACE);
     return queries
-        .withTimeout(timeout == null ? MOVE_TIMEOUT : MOVE_TIMEOUT.plus(timeout))
+        .withTimeout(replyTimeout.plus(GRACE))
         .ask(
             queries.actors().scheduler(),
-            replyTo -> new Scheduler.Evacuate(reason, filter, timeout, replyTo));
+            replyTo -> new Scheduler.Evacuate(reason, filter, timeout, replyTimeout, replyTo));
   }
 
   CompletableFuture<ApiResponse> evacuateAndWait(Duration timeout, long deadline) {
@@ -120,16 +125,24 @@ final class NodeEvacuation {
   static String describeRemaining(Scheduler.EvacuationResult evacuation) {
     long unmovableCount =
         evacuation.remainingTasks().values().stream()
+            .map(Stay::reason)
             .filter(
                 reason -> reason == StayReason.CANNOT_MOVE || reason == StayReason.OTHER_MACHINES)
             .count();
-    long unplacedCount = evacuation.remainingTasks().size() - unmovableCount;
+    long leavingCount =
+        evacuation.remainingTasks().values().stream()
+            .filter(stay -> stay.reason() == StayReason.NOT_SETTLED)
+            .count();
+    long unplacedCount = evacuation.remainingTasks().size() - unmovableCount - leavingCount;
     List<String> phrases = new ArrayList<>();
     if (unmovableCount > 0) {
       phrases.add(unmovableCount + " cannot migrate");
     }
     if (unplacedCount > 0) {
       phrases.add(unplacedCount + " found no available node");
+    }
+    if (leavingCount > 0) {
+      phrases.add(leavingCount + " still starting or migrating");
     }
     return phrases.isEmpty()
         ? ""
@@ -142,7 +155,15 @@ final class NodeEvacuation {
                             && evacuation.remainingTasks().containsKey(outcome.id()))
                 .findFirst()
                 .map(outcome -> " (" + outcome.id() + ": " + outcome.failure() + ")")
-                .orElse("");
+                .orElseGet(() -> describeObstacle(evacuation));
+  }
+
+  private static String describeObstacle(Scheduler.EvacuationResult evacuation) {
+    return evacuation.remainingTasks().entrySet().stream()
+        .filter(task -> task.getValue().detail() != null)
+        .findFirst()
+        .map(task -> " (" + task.getKey() + ": " + task.getValue().message() + ")")
+        .orElse("");
   }
 
   /**

@@ -14,7 +14,8 @@ public final class Mosctl {
       Option.value(
           "--deadline",
           "D",
-          "Allow this long for processes to leave the node (default: 60s; 10s for expel).");
+          "Allow this long for processes to leave the node (default: 60s; expel waits 10s for a"
+              + " free node).");
   static final Option YES = Option.flag("-y, --yes", "Do not ask for confirmation.");
 
   private static final Operand NODES =

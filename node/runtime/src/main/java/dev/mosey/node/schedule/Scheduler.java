@@ -10,6 +10,7 @@ import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.LinkMeasurement;
+import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.host.Guests;
@@ -164,10 +165,15 @@ public final class Scheduler {
    */
   public record EvacuationResult(
       List<MoveOutcome> outcomes, SortedMap<ProcessId, Stay> remainingTasks) {
-    /** Returns a copy in which only guests count as remaining, and not the node's own tasks. */
+    /** Returns a copy without the node's own tasks, except those that are still leaving. */
     public EvacuationResult guestsOnly(NodeName node) {
       SortedMap<ProcessId, Stay> guests = new TreeMap<>(remainingTasks);
-      guests.keySet().removeIf(id -> id.home().equals(node));
+      guests
+          .keySet()
+          .removeIf(
+              id ->
+                  id.home().equals(node)
+                      && remainingTasks.get(id).reason() != StayReason.NOT_SETTLED);
       return new EvacuationResult(outcomes, guests);
     }
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.node.schedule.Scheduler.EvacuationResult;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.StayReason;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import java.util.List;
 import java.util.TreeMap;
@@ -41,5 +42,17 @@ class NodeEvacuationTest {
     tasks.put(ProcessId.parse("alpha.1"), Stay.because(StayReason.NO_ROOM, "beta is excluded"));
     assertThat(NodeEvacuation.describeRemaining(new EvacuationResult(List.of(), tasks)))
         .endsWith("(alpha.1: beta is excluded)");
+  }
+
+  @Test
+  void ownTaskThatIsStillMigratingIsNotKept() {
+    TreeMap<ProcessId, Stay> tasks = new TreeMap<>();
+    tasks.put(ProcessId.parse("alpha.1"), Stay.because(StayReason.NOT_SETTLED));
+    tasks.put(ProcessId.parse("alpha.2"), Stay.because(StayReason.NO_ROOM));
+    assertThat(
+            new EvacuationResult(List.of(), tasks)
+                .guestsOnly(NodeName.of("alpha"))
+                .remainingTasks())
+        .containsOnlyKeys(tasks.firstKey());
   }
 }

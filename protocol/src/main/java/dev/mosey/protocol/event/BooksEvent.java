@@ -273,6 +273,36 @@ public sealed interface BooksEvent {
       cause = Cause.resolve(cause, why);
     }
 
+    /** Creates the event for a task whose host has reported no failure to save it. */
+    public Requeued(
+        long job,
+        int task,
+        int incarnation,
+        Proof proof,
+        Image image,
+        String why,
+        boolean countsAsFailure,
+        long at,
+        long hostLostAt,
+        long notBefore,
+        FrozenBy frozen,
+        Cause cause) {
+      this(
+          job,
+          task,
+          incarnation,
+          proof,
+          image,
+          why,
+          countsAsFailure,
+          at,
+          hostLostAt,
+          notBefore,
+          frozen,
+          cause,
+          /* unsaved= */ false);
+    }
+
     /** Creates the event as an older version wrote it, without a code. */
     public Requeued(
         long job,
@@ -298,8 +328,7 @@ public sealed interface BooksEvent {
           hostLostAt,
           notBefore,
           frozen,
-          /* cause= */ null,
-          /* unsaved= */ false);
+          /* cause= */ null);
     }
 
     /** Creates the event for a task that was not frozen. */

@@ -46,8 +46,7 @@ class TaskLogEntriesTest {
 
   private static BooksEvent requeuedEvent(Proof proof, Cause cause, Image image) {
     boolean failed = cause == Cause.FAILED;
-    return new BooksEvent.Requeued(
-        1, 2, 1, proof, image, "text", failed, 9, 0, 0, null, cause, false);
+    return new BooksEvent.Requeued(1, 2, 1, proof, image, "text", failed, 9, 0, 0, null, cause);
   }
 
   private static BooksEvent endedEvent(Outcome outcome, Exit exit) {

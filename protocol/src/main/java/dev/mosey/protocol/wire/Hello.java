@@ -1,8 +1,11 @@
 package dev.mosey.protocol.wire;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Resources;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -58,6 +61,7 @@ public record Hello(
    * @param obstacle a one-line reason why the sender cannot join at present, or null
    * @param peers in a reply to a non-member, the HOST:PORT of the nodes that the sender can reach,
    *     by name
+   * @param absent in a member's reply to a new node, the known nodes that the sender cannot reach
    */
   public record Details(
       String version,
@@ -65,13 +69,45 @@ public record Hello(
       String daemonId,
       int moves,
       String obstacle,
-      Map<String, String> peers) {
+      Map<String, String> peers,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<AbsentNode> absent) {
     public static final Details NONE = new Details(null, null, null, 0, null, Map.of());
 
     public Details {
       peers = peers == null ? Map.of() : Map.copyOf(peers);
+      absent = absent == null ? List.of() : List.copyOf(absent);
+    }
+
+    /** Creates details that name no absent nodes. */
+    public Details(
+        String version,
+        String hostName,
+        String daemonId,
+        int moves,
+        String obstacle,
+        Map<String, String> peers) {
+      this(version, hostName, daemonId, moves, obstacle, peers, List.of());
     }
   }
+
+  /**
+   * A node that belongs to the cluster, but is off or cut off.
+   *
+   * @param address its last known HOST:PORT
+   * @param storeId the id of its job records
+   * @param hostName the host name of its machine, or null if unknown
+   * @param hostOnly true if it stores no jobs
+   * @param awaySinceMillis when it became unreachable, in epoch milliseconds
+   * @param resources the resources that it last published
+   */
+  public record AbsentNode(
+      NodeName name,
+      String address,
+      String storeId,
+      String hostName,
+      boolean hostOnly,
+      long awaySinceMillis,
+      Resources resources) {}
 
   /** Copies the sets, and derives the cause of a refusal if an older node sent no code. */
   public Hello {

@@ -237,31 +237,14 @@ final class Daemons {
     }
   }
 
-  /**
-   * Explains why a node is not ready. To prevent split brain, a former cluster member waits for a
-   * quorum. If most local nodes are running, the daemon's log may give another reason.
-   */
+  /** Explains why a node is not ready, with the reason from its log if there is one. */
   private Failure notReadyFailure(String name) {
     DaemonError joinError = joinError(name);
-    List<String> downNodes =
-        nodes.all().stream()
-            .map(LocalNodeSettings.StartOptions::name)
-            .filter(other -> findRunning(other) == null && findStarted(other) == null)
-            .toList();
-    if (2 * downNodes.size() < nodes.all().size()) {
-      return joinError == null
-          ? Failure.refused(
-              name + " is not ready yet",
-              "the node is still starting; see the log at " + nodes.logFile(name))
-          : Failure.refused(joinError.message(), hint(name, joinError));
-    }
-    return Failure.refused(
-        name
-            + " is not ready yet: waiting for a cluster quorum, but "
-            + String.join(" and ", downNodes)
-            + (downNodes.size() == 1 ? " is" : " are")
-            + " down",
-        "run 'mosixd start' to start all your nodes");
+    return joinError == null
+        ? Failure.refused(
+            name + " is not ready yet",
+            "the node is still starting; see the log at " + nodes.logFile(name))
+        : Failure.refused(joinError.message(), hint(name, joinError));
   }
 
   /**

@@ -79,7 +79,7 @@ final class DiscardCommand {
     return 0;
   }
 
-  /** Other members would wait for the deleted nodes, and might lose their majority. */
+  /** Other members would keep listing the deleted nodes as away. */
   private static void checkIsolated(LocalNodeSettings nodes) {
     for (LocalNodeSettings.StartOptions node : nodes.all()) {
       boolean isTrialNode = nodes.trialNodes().contains(node.name());

@@ -619,23 +619,10 @@ class MosixdTest {
   }
 
   @Test
-  void namesNodesMissingForQuorum() throws IOException {
+  void doesNotBlameStoppedNodesForSlowStart() throws IOException {
     Files.writeString(directory.resolve("mosd"), "#!/bin/sh\nexec sleep 100\n");
     assertThat(cli.run("mosixd start --local 2 --patience 100ms").status()).isEqualTo(1);
     assertThat(cli.run("mosixd stop").status()).isZero();
-    assertThat(cli.run("mosixd start beta --patience 100ms"))
-        .isEqualTo(
-            new CliResult(
-                1,
-                "",
-                """
-                mosixd: beta is not ready yet: waiting for a cluster quorum, but alpha is down
-                hint: run 'mosixd start' to start all your nodes
-                """));
-    assertThat(cli.run("mosixd stop").status()).isZero();
-    // Two of three nodes form a quorum, so beta is only reported as still starting.
-    assertThat(cli.run("mosixd start --local 3 --patience 100ms").status()).isEqualTo(1);
-    assertThat(cli.run("mosixd stop gamma").status()).isZero();
     assertThat(cli.run("mosixd start beta --patience 100ms").err())
         .startsWith(
             "mosixd: beta is not ready yet\nhint: the node is still starting; see the log at ");

@@ -303,6 +303,7 @@ final class Daemon {
             transport,
             memberFile,
             capabilities,
+            store.directory().isRelocated(),
             view -> events.add(new Event.MembershipChanged(view)),
             reason -> events.add(joinRefusedEvent(store, reason))));
   }

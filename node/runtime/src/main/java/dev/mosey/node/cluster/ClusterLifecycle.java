@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import dev.mosey.node.cluster.address.AddressMonitor;
 import dev.mosey.node.cluster.address.ListenAddress;
 import dev.mosey.node.cluster.address.PeerLocator;
+import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.policy.reason.JoinReasons;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -73,6 +75,7 @@ public final class ClusterLifecycle {
   private volatile MembershipView view;
   private volatile ActorSystem<Membership.Command> system;
   private volatile boolean leaving;
+  private volatile boolean hasBeenMember;
   private volatile Reason addressProblem;
   private final PeerLocator locator = new PeerLocator();
   private final String daemonId = UUID.randomUUID().toString();
@@ -81,6 +84,7 @@ public final class ClusterLifecycle {
   private NodePort nodePort;
   private LocalEndpoints endpoints;
   private int moves;
+  private final RejoinBackoff backoff = new RejoinBackoff(new Random());
 
   /**
    * The services and callbacks that the lifecycle needs.
@@ -88,6 +92,7 @@ public final class ClusterLifecycle {
    * @param transport the transport, whose endpoint runs in the cluster's actor system
    * @param memberFile stores the known members
    * @param capabilities the protocol capabilities to advertise
+   * @param isRelocated true if the data directory was moved or copied
    * @param onChange called with every membership change, on this class's threads
    * @param onRefused called with the reason when this node cannot join
    */
@@ -97,6 +102,7 @@ public final class ClusterLifecycle {
       ClusterTransport transport,
       MemberFile memberFile,
       Set<String> capabilities,
+      boolean isRelocated,
       Consumer<MembershipView> onChange,
       Consumer<Reason> onRefused) {}
 
@@ -137,7 +143,7 @@ public final class ClusterLifecycle {
   public synchronized void start(LocalEndpoints localEndpoints) throws BindException {
     nodePort = openPort(localEndpoints);
     endpoints = localEndpoints;
-    startActorSystem();
+    startActorSystem(Duration.ZERO);
   }
 
   /**
@@ -210,9 +216,9 @@ public final class ClusterLifecycle {
             probe::serve));
   }
 
-  private void startActorSystem() {
+  private void startActorSystem(Duration rejoinDelay) {
     int movesAtStart = moves;
-    ActorSystem<Membership.Command> actorSystem = createActorSystem();
+    ActorSystem<Membership.Command> actorSystem = createActorSystem(rejoinDelay);
     system = actorSystem;
     nodePort.serve(remotingPort(actorSystem));
     BoundedTermination.install(actorSystem, this::onTerminationStuck);
@@ -365,7 +371,8 @@ public final class ClusterLifecycle {
     }
     updateView(new MembershipView(dependencies.settings().name(), false, view.nodes()));
     if (!leaving) {
-      startActorSystem();
+      startActorSystem(
+          moves == movesAtStart ? backoff.next(BootClock.system().millis()) : Duration.ZERO);
     }
   }
 
@@ -384,7 +391,7 @@ public final class ClusterLifecycle {
         .toList();
   }
 
-  private ActorSystem<Membership.Command> createActorSystem() {
+  private ActorSystem<Membership.Command> createActorSystem(Duration rejoinDelay) {
     int configuredPort = dependencies.settings().network().port();
     NodeAddress address =
         new NodeAddress(
@@ -395,13 +402,19 @@ public final class ClusterLifecycle {
         ActorSystemSetup.create(
             BootstrapSetup.create(config),
             SSLEngineProviderSetup.create(extendedSystem -> new ArteryTls(dependencies.key())));
-    return ActorSystem.create(guardian(endpoints), PekkoConfig.CLUSTER_SYSTEM, setup);
+    return ActorSystem.create(guardian(endpoints, rejoinDelay), PekkoConfig.CLUSTER_SYSTEM, setup);
   }
 
-  private Behavior<Membership.Command> guardian(LocalEndpoints endpoints) {
+  private Behavior<Membership.Command> guardian(LocalEndpoints endpoints, Duration rejoinDelay) {
     List<NodeAddress> seeds = seeds();
     MembershipDependencies.Presence presence =
-        new MembershipDependencies.Presence(daemonId, moves, () -> addressProblem, locator);
+        new MembershipDependencies.Presence(
+            daemonId,
+            moves,
+            () -> addressProblem,
+            locator,
+            rejoinDelay,
+            dependencies.isRelocated() && !hasBeenMember);
     return Behaviors.setup(
         context -> {
           String selfAddress = Cluster.get(context.getSystem()).selfMember().address().hostPort();
@@ -440,6 +453,9 @@ public final class ClusterLifecycle {
   }
 
   private void updateView(MembershipView newView) {
+    if (newView.member()) {
+      hasBeenMember = true;
+    }
     view = newView;
     dependencies.onChange().accept(newView);
   }

@@ -1,5 +1,6 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.node.config.BootClock;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.Envelope;
@@ -61,7 +62,7 @@ public final class ClusterTransport implements Transport {
   /** When the first lease message was sent to each node since that node's last message. */
   private final Map<NodeName, Long> unansweredSinceNanos = new ConcurrentHashMap<>();
 
-  private volatile Map<NodeName, String> addresses = Map.of();
+  private volatile MemberAddresses addresses = MemberAddresses.EMPTY;
   private volatile Map<NodeName, NodeName> relays = Map.of();
   private volatile BiConsumer<NodeName, RouteProbe> probeListener = (sender, probe) -> {};
   private volatile Recipients recipients;
@@ -136,8 +137,13 @@ public final class ClusterTransport implements Transport {
 
   /** Sends a message to a member through another member, or directly if the relay is null. */
   void sendThrough(NodeName relay, NodeName recipient, WireMessage message) {
-    String address = addresses.get(relay == null ? recipient : relay);
-    if (address == null || !addresses.containsKey(recipient)) {
+    String address = addresses.ofMember(recipient);
+    if (address == null) {
+      address = addresses.ofRecentMember(recipient, BootClock.system().millis());
+    } else if (relay != null) {
+      address = addresses.ofMember(relay);
+    }
+    if (address == null) {
       counters.lost.increment();
     } else {
       sendTo(address, recipient, message);
@@ -177,8 +183,8 @@ public final class ClusterTransport implements Transport {
   }
 
   /** Replaces the mapping from member names to HOST:PORT. */
-  void updateAddresses(Map<NodeName, String> memberAddresses) {
-    addresses = Map.copyOf(memberAddresses);
+  synchronized void updateAddresses(Map<NodeName, String> memberAddresses) {
+    addresses = addresses.update(memberAddresses, BootClock.system().millis());
   }
 
   /** Replaces the mapping from destinations to the members that relay their messages. */
@@ -286,10 +292,10 @@ public final class ClusterTransport implements Transport {
     String address =
         envelope.to() == null || envelope.to().equals(self.node())
             ? null
-            : addresses.get(envelope.to());
+            : addresses.ofMember(envelope.to());
     if (address == null
         || envelope.message() instanceof Hello
-        || !serialized.sender().equals(addresses.get(envelope.from().node()))) {
+        || !serialized.sender().equals(addresses.ofMember(envelope.from().node()))) {
       return false;
     }
     endpointAt(system, address)

@@ -6,6 +6,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Hello;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -49,17 +50,23 @@ final class HelloExchange {
    * @param members the current members, or the remembered ones before joining
    * @param obstacle why this node cannot join, or null
    * @param peers see {@link Hello.Details#peers}
+   * @param absent see {@link Hello.Details#absent}
    */
   record Roster(
-      boolean inCluster, Set<NodeName> members, Reason obstacle, Map<String, String> peers) {
-    Roster withPeers(Map<String, String> addresses) {
+      boolean inCluster,
+      Set<NodeName> members,
+      Reason obstacle,
+      Map<String, String> peers,
+      List<Hello.AbsentNode> absent) {
+    Roster withPeers(Map<String, String> addresses, List<Hello.AbsentNode> absentNodes) {
       return new Roster(
           inCluster,
           members,
           obstacle,
           addresses.entrySet().stream()
               .limit(LISTED_PEERS_MAX)
-              .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+              .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)),
+          absentNodes.stream().limit(LISTED_MEMBERS_MAX).toList());
     }
   }
 
@@ -125,7 +132,8 @@ final class HelloExchange {
             dependencies.presence().daemonId(),
             dependencies.presence().moves(),
             Reason.textOf(roster.obstacle()),
-            roster.peers()));
+            roster.peers(),
+            roster.absent()));
   }
 
   /**
@@ -144,9 +152,9 @@ final class HelloExchange {
   }
 
   /**
-   * True if this node must leave its cluster and join the sender's. A partition followed by
-   * premature downing can leave two clusters with the same key. The smaller one yields; on a tie,
-   * the one whose lowest name is higher. Both sides reach the same result.
+   * True if this node must leave its cluster and join the sender's. A partition leaves two clusters
+   * with the same key. The smaller one yields; on a tie, the one whose lowest name is higher. Both
+   * sides reach the same result.
    *
    * @param localMembers the members of this node's cluster, which do not include the sender
    */

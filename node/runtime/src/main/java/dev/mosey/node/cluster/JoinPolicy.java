@@ -7,12 +7,12 @@ import java.util.TreeMap;
 
 /**
  * Decides whether a node joins a cluster, founds one or keeps looking. A node joins through any
- * peer that is already a member. It founds a cluster only on its first start without seeds, or when
- * a majority of the remembered members votes for it and it has the lowest name of those that
- * replied. A lack of replies is never enough. On a first start, a seed list that includes this node
- * takes the place of the remembered members.
+ * peer that is already a member. Otherwise the node with the lowest name among those that are
+ * running founds the cluster. On a first start, a seed list that includes this node takes the place
+ * of the remembered members; a new node with other seeds only joins.
  *
- * <p>{@link FounderVote} prevents two overlapping majorities from founding two clusters at once.
+ * <p>Two clusters are safe, and merge when they meet. {@link FounderVote} and the wait for absent
+ * nodes only make that rare.
  */
 final class JoinPolicy {
   private JoinPolicy() {}
@@ -38,6 +38,16 @@ final class JoinPolicy {
    */
   record PeerState(boolean inCluster, boolean votedForUs, boolean seed) {}
 
+  /** What is known about the nodes that have not replied. */
+  enum Absence {
+    /** They have not had time to reply. */
+    UNKNOWN,
+    /** Some may be running, because their ports have not been found closed. */
+    SOME_LISTENING,
+    /** All their ports are closed, so they are off or cut off. */
+    ALL_OFF
+  }
+
   /**
    * The state of the deciding node.
    *
@@ -47,7 +57,9 @@ final class JoinPolicy {
    * @param otherSeedCount the number of seeds, excluding this node
    * @param isSeed true if this node is one of the seeds
    * @param canVoteForSelf true if this node is not bound by a vote for another node
-   * @param replyTimeoutElapsed true if all peers have had time to reply
+   * @param mayRunAlone false if the node may be a copy of another, or has no usable address
+   * @param isElectionOverdue true if peers have long been replying without forming a cluster, as
+   *     when a daemon hangs or the lowest name belongs to an older release that needs a majority
    */
   record LocalState(
       NodeName self,
@@ -56,7 +68,9 @@ final class JoinPolicy {
       int otherSeedCount,
       boolean isSeed,
       boolean canVoteForSelf,
-      boolean replyTimeoutElapsed) {}
+      boolean mayRunAlone,
+      Absence absence,
+      boolean isElectionOverdue) {}
 
   /** Returns the next action. {@code peers} must not include this node. */
   static Decision decide(LocalState local, Map<NodeName, PeerState> peers) {
@@ -70,11 +84,11 @@ final class JoinPolicy {
     if (firstStart && local.otherSeedCount() == 0) {
       return new Decision.Bootstrap();
     }
-    if (firstStart && !local.isSeed() || !local.canVoteForSelf()) {
+    if (firstStart && !local.isSeed()) {
       return new Decision.Wait();
     }
     // Forgotten nodes may be running again and still remember this node.
-    if (!firstStart && local.knownMembers().isEmpty() && !local.replyTimeoutElapsed()) {
+    if (!firstStart && local.knownMembers().isEmpty() && local.absence() == Absence.UNKNOWN) {
       return new Decision.Wait();
     }
     sortedPeers
@@ -88,6 +102,15 @@ final class JoinPolicy {
         sortedPeers.keySet().stream().allMatch(peer -> local.self().compareTo(peer) < 0);
     long votes = 1 + sortedPeers.values().stream().filter(PeerState::votedForUs).count();
     int voters = 1 + (firstStart ? local.otherSeedCount() : local.knownMembers().size());
-    return hasLowestName && votes * 2 > voters ? new Decision.Bootstrap() : new Decision.Wait();
+
+    boolean isCandidate = hasLowestName && local.canVoteForSelf();
+    boolean hasCompany = !sortedPeers.isEmpty();
+    boolean areOthersOff =
+        local.absence() == Absence.ALL_OFF && (hasCompany || (local.mayRunAlone() && !firstStart));
+    // A majority's votes make a second cluster unlikely, so there is no need to wait for the rest.
+    return (isCandidate && (areOthersOff || votes * 2 > voters))
+            || (hasCompany && local.isElectionOverdue())
+        ? new Decision.Bootstrap()
+        : new Decision.Wait();
   }
 }

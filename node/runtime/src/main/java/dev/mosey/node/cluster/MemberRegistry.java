@@ -40,6 +40,9 @@ final class MemberRegistry {
   /** The relay for each member that this node cannot reach directly. */
   private Map<NodeName, NodeName> brokenRoutes = Map.of();
 
+  /** Becomes part of the known members when this node joins for the first time. */
+  private List<Hello.AbsentNode> inherited = List.of();
+
   /** A cache of the members by name; null when invalidated. */
   private Map<NodeName, Member> membersByName;
 
@@ -108,6 +111,20 @@ final class MemberRegistry {
    * or has been deliberately forgotten.
    */
   void rememberMembers() {
+    for (Hello.AbsentNode node : inherited) {
+      knownMembers.putIfAbsent(
+          node.name(),
+          new KnownMember(
+              node.name(),
+              node.address(),
+              node.storeId(),
+              node.hostName(),
+              node.hostOnly(),
+              node.awaySinceMillis(),
+              node.resources()));
+      unreachableSinceMillis.put(node.name(), node.awaySinceMillis());
+    }
+    inherited = List.of();
     byName()
         .forEach(
             (name, member) -> {
@@ -126,6 +143,31 @@ final class MemberRegistry {
               }
             });
     knownMembers.remove(self);
+  }
+
+  /** Returns the known nodes that this node cannot reach. */
+  List<Hello.AbsentNode> absentNodes() {
+    return membersToStore().stream()
+        .filter(known -> known.awaySinceMillis() != 0)
+        .map(
+            known ->
+                new Hello.AbsentNode(
+                    known.name(),
+                    known.address(),
+                    known.storeId(),
+                    known.hostName(),
+                    known.hostOnly(),
+                    known.awaySinceMillis(),
+                    known.resources()))
+        .toList();
+  }
+
+  /**
+   * Accepts a member's list of absent nodes. Without it, a node that is added at night would report
+   * their jobs as unknown, and would leave them out of a key rotation.
+   */
+  void inherit(List<Hello.AbsentNode> nodes) {
+    inherited = nodes;
   }
 
   private String hostNameOf(NodeName name) {

@@ -12,7 +12,6 @@ import dev.mosey.protocol.wire.RouteProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +20,7 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -33,6 +33,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
 import org.apache.pekko.cluster.typed.Join;
 import org.apache.pekko.cluster.typed.Subscribe;
+import org.apache.pekko.remote.artery.ThisActorSystemQuarantinedEvent;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +41,7 @@ import org.slf4j.LoggerFactory;
  * The actor that discovers the cluster, joins it and tracks its members.
  *
  * <pre>
+ *   WAITING     --(the delay after a removal has passed)--> DISCOVERING
  *   DISCOVERING --(a peer is a member, or this node may found a cluster)--> JOINING
  *   JOINING     --(timeout)--> DISCOVERING
  *   JOINING     --(became a member, possibly after the timeout)--> JOINED
@@ -54,13 +56,6 @@ import org.slf4j.LoggerFactory;
 public final class Membership {
   private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-  /**
-   * A reply is valid for this many discovery rounds after the request was sent; see {@link
-   * FounderVote}.
-   */
-  private static final int REPLY_TTL_ROUNDS = 8;
-
-  private static final int VOTE_DURATION_ROUNDS = 14;
   private static final int ROUNDS_RETAINED = 64;
   private static final int LOG_INTERVAL_ROUNDS = 20;
   private static final int EAGER_HELLO_ROUNDS = 2;
@@ -72,9 +67,9 @@ public final class Membership {
   private final Cluster cluster;
   private final String selfAddress;
   private final MemberRegistry registry;
-  private final Map<NodeName, Reply> replies = new HashMap<>();
+  private final Discovery discovery;
   private final KeyMismatchTracker keyMismatches = new KeyMismatchTracker();
-  private final FounderVote founderVote;
+  private final MemberRemover remover;
   private final DuplicateNodeDetector duplicateDetector;
   private final HelloExchange helloExchange;
   private final ReachabilityTracker reachability;
@@ -82,16 +77,17 @@ public final class Membership {
   private final RouteMonitor routes;
   private final Applicants applicants = new Applicants();
   private final Map<Long, Long> sentMillisByRound = new HashMap<>();
-  private final HelloRetrySchedule discoveryRetries = new HelloRetrySchedule(REPLY_TTL_ROUNDS);
+  private final HelloRetrySchedule discoveryRetries =
+      new HelloRetrySchedule(Discovery.REPLY_TTL_ROUNDS);
   private final HelloRetrySchedule helloRetries = new HelloRetrySchedule(EAGER_HELLO_ROUNDS);
-  private Phase phase = Phase.DISCOVERING;
+  private Phase phase = Phase.WAITING;
   private boolean isPublishScheduled;
   private long currentRound;
-  private long discoveryStartRound;
   private Reason keyMismatchReason;
   private MembershipView publishedView;
 
   private enum Phase {
+    WAITING,
     DISCOVERING,
     JOINING,
     JOINED,
@@ -129,11 +125,9 @@ public final class Membership {
 
   private record JoinTimeout() implements Command {}
 
-  /**
-   * A peer's hello, the time from which its age is measured, and whether its founder vote counts.
-   */
-  private record Reply(
-      MemberRegistry.ReceivedHello received, long sinceMillis, boolean voteValid) {}
+  private record StartDiscovery() implements Command {}
+
+  private record Quarantined(ThisActorSystemQuarantinedEvent event) implements Command {}
 
   private Membership(
       MembershipDependencies dependencies,
@@ -146,7 +140,8 @@ public final class Membership {
     this.selfAddress = hostPort(cluster.selfMember().address());
     this.registry =
         new MemberRegistry(dependencies.self().node(), dependencies.memberFile().read());
-    this.founderVote = new FounderVote(roundMillis() * VOTE_DURATION_ROUNDS);
+    this.discovery = new Discovery(dependencies, registry, selfAddress);
+    this.remover = new MemberRemover(context.getSystem(), dependencies.settings().stableAfter());
     this.helloExchange = new HelloExchange(dependencies);
     ActorRef<Command> self = context.getSelf();
     this.reachability =
@@ -154,7 +149,7 @@ public final class Membership {
             dependencies, selfAddress, outcome -> self.tell(new ProbeCompleted(outcome)));
     this.joinGate = new JoinGate(dependencies.self().node(), selfAddress, this::probeRoute);
     this.routes = new RouteMonitor(dependencies, registry, context.getSystem());
-    this.duplicateDetector = new DuplicateNodeDetector(roundMillis() * REPLY_TTL_ROUNDS);
+    this.duplicateDetector = new DuplicateNodeDetector(roundMillis() * Discovery.REPLY_TTL_ROUNDS);
   }
 
   /** Creates the actor, which starts discovery immediately. */
@@ -181,14 +176,28 @@ public final class Membership {
         .transport()
         .onRouteProbe((sender, probe) -> self.tell(new RouteProbeArrived(sender, probe)));
     dependencies.key().onKeyMismatch(address -> self.tell(new KeyMismatch(address)));
+    context
+        .getSystem()
+        .eventStream()
+        .tell(
+            new EventStream.Subscribe<>(
+                ThisActorSystemQuarantinedEvent.class,
+                context.messageAdapter(ThisActorSystemQuarantinedEvent.class, Quarantined::new)));
     publish();
-    startDiscovery();
+    if (dependencies.presence().rejoinDelay().isPositive()) {
+      timers.startSingleTimer(new StartDiscovery(), dependencies.presence().rejoinDelay());
+    } else {
+      startDiscovery();
+    }
     return Behaviors.receiveMessage(this::onCommand);
   }
 
   private Behavior<Command> onCommand(Command command) {
     switch (command) {
+      case StartDiscovery start -> startDiscovery();
+      case Quarantined(var event) -> remover.onQuarantined(event);
       case Tick tick -> {
+        remover.onTick(nowMillis());
         if (applicants.expire(registry.addresses(), nowMillis())) {
           schedulePublish();
         }
@@ -236,31 +245,32 @@ public final class Membership {
 
   private void startDiscovery() {
     phase = Phase.DISCOVERING;
-    replies.clear();
+    discovery.restart(nowMillis());
     joinGate.reset();
     keyMismatches.reset();
-    discoveryStartRound = currentRound;
     tickEvery(dependencies.settings().discoveryInterval());
   }
 
   private void runDiscoveryRound() {
+    discovery.onRound();
     nextRound();
     if (currentRound % LOG_INTERVAL_ROUNDS == 0) {
       LOG.info(
           "event=looking-for-cluster asked={} answered={} remembered={}",
-          discoveryTargets(),
-          replies.keySet(),
+          discovery.targets(),
+          discovery.responders().keySet(),
           registry.knownMembers().keySet());
       dependencies.memberFile().write(registry.membersToStore());
     }
     Hello hello = helloExchange.request(/* recipient= */ null, roster(), currentRound);
     Map<String, NodeName> unresponsive = new HashMap<>();
-    discoveryTargets().forEach(address -> unresponsive.put(address, registry.nameAt(address)));
-    for (Reply reply : replies.values()) {
-      if (unresponsive.keySet().remove(reply.received().address())) {
-        dependencies.transport().sendTo(reply.received().address(), /* recipient= */ null, hello);
-      }
-    }
+    discovery
+        .silentTargets()
+        .forEach(address -> unresponsive.put(address, registry.nameAt(address)));
+    discovery
+        .responders()
+        .values()
+        .forEach(address -> dependencies.transport().sendTo(address, /* recipient= */ null, hello));
     discoveryRetries
         .nextRound(unresponsive.keySet())
         .forEach(address -> dependencies.transport().sendTo(address, /* recipient= */ null, hello));
@@ -277,56 +287,12 @@ public final class Membership {
   }
 
   private void decide() {
-    expireReplies();
-    NodeName self = dependencies.self().node();
-    Map<NodeName, JoinPolicy.PeerState> peers = new HashMap<>();
-    replies.forEach(
-        (name, reply) ->
-            peers.put(
-                name,
-                new JoinPolicy.PeerState(
-                    reply.received().hello().inCluster(),
-                    reply.voteValid() && self.equals(reply.received().hello().supports()),
-                    seeds().contains(reply.received().address()))));
-    Set<String> otherSeeds = seeds();
-    boolean isSeed = otherSeeds.remove(selfAddress);
-    JoinPolicy.LocalState localState =
-        new JoinPolicy.LocalState(
-            self,
-            dependencies.memberFile().isFirstStart(),
-            registry.knownMembers().keySet(),
-            otherSeeds.size(),
-            isSeed,
-            founderVote.isFree(nowMillis()),
-            currentRound - discoveryStartRound > REPLY_TTL_ROUNDS);
     Optional<String> contact = joinGate.advance(nowMillis());
-    switch (JoinPolicy.decide(localState, peers)) {
+    switch (discovery.decide(nowMillis())) {
       case JoinPolicy.Decision.Join join -> contact.ifPresent(this::join);
       case JoinPolicy.Decision.Bootstrap bootstrap -> join(selfAddress);
       case JoinPolicy.Decision.Wait wait -> {}
     }
-  }
-
-  private void expireReplies() {
-    long cutoffMillis = nowMillis() - roundMillis() * REPLY_TTL_ROUNDS;
-    replies.values().removeIf(reply -> reply.sinceMillis() < cutoffMillis);
-  }
-
-  /** Votes for a founder. Returns null while an earlier vote for another node is binding. */
-  private NodeName castVote() {
-    expireReplies();
-    Set<NodeName> candidates = new HashSet<>(replies.keySet());
-    candidates.remove(dependencies.self().node());
-    // A new node that is not a seed never founds a cluster, so a vote for it would block the
-    // others.
-    candidates.removeIf(
-        name -> {
-          MemberRegistry.ReceivedHello received = replies.get(name).received();
-          return received.hello().members().isEmpty()
-              && !registry.knownMembers().containsKey(name)
-              && !seeds().contains(received.address());
-        });
-    return founderVote.cast(dependencies.self().node(), candidates, nowMillis());
   }
 
   private void join(String address) {
@@ -342,6 +308,12 @@ public final class Membership {
     Map<String, NodeName> unreachable = registry.unreachableNodes();
     Map<String, NodeName> unresponsive = new HashMap<>(unreachable);
     registry.membersWithoutHello().forEach((name, address) -> unresponsive.put(address, name));
+    // Of two groups whose addresses have all changed, at least one is no majority, and searches.
+    if (2 * registry.memberNames().size() <= registry.knownMembers().size() + 1) {
+      Set<String> guesses = discovery.addressesBeyond(registry.memberNames());
+      registry.addresses().values().forEach(guesses::remove);
+      guesses.forEach(address -> unresponsive.putIfAbsent(address, null));
+    }
     helloRetries
         .nextRound(unresponsive.keySet())
         .forEach(address -> sendHello(unresponsive.get(address), address));
@@ -379,7 +351,7 @@ public final class Membership {
     Envelope envelope = arrival.envelope();
     NodeName sender = envelope.from().node();
     Hello hello = (Hello) envelope.message();
-    if (isMisdirected(envelope, hello)) {
+    if (phase == Phase.WAITING || isMisdirected(envelope, hello)) {
       return;
     }
     MemberRegistry.ReceivedHello received =
@@ -422,7 +394,7 @@ public final class Membership {
     if (helloExchange.registerLegacyPeer(envelope.from(), hello)) {
       sendHello(sender, arrival.address());
     }
-    if (hello.refusal() != null && !hasJoined()) {
+    if (hello.refusal() != null && (!hasJoined() || isOutnumberedAlone(hello))) {
       dependencies
           .onRefused()
           .accept(JoinReasons.rejectedBy(sender, Reason.of(hello.refusalCause(), hello.refusal())));
@@ -434,6 +406,11 @@ public final class Membership {
     if (!hello.answer()) {
       reply(arrival, hello, refusal);
     }
+  }
+
+  /** A node does not escape its cluster's refusal by starting while the others are off. */
+  private boolean isOutnumberedAlone(Hello hello) {
+    return registry.memberNames().size() == 1 && hello.inCluster() && hello.members().size() > 1;
   }
 
   /** True for this daemon's own hello, and for a reply to the previous holder of its address. */
@@ -461,9 +438,16 @@ public final class Membership {
 
   private void reply(HelloArrived arrival, Hello request, Reason refusal) {
     NodeName sender = arrival.envelope().from().node();
-    NodeName votedFor = phase == Phase.DISCOVERING ? castVote() : null;
+    NodeName votedFor = phase == Phase.DISCOVERING ? discovery.castVote(nowMillis()) : null;
     HelloExchange.Roster roster =
-        request.inCluster() ? roster() : roster().withPeers(peersFor(sender));
+        request.inCluster()
+            ? roster()
+            : roster()
+                .withPeers(
+                    peersFor(sender),
+                    hasJoined() && request.members().isEmpty()
+                        ? registry.absentNodes()
+                        : List.of());
     Hello reply = helloExchange.reply(sender, roster, request.knock(), votedFor, refusal);
     if (arrival.viaProbe()) {
       reachability.startProbe(sender, arrival.address(), reply, /* httpUrl= */ null);
@@ -479,7 +463,7 @@ public final class Membership {
       peers.putAll(applicants.aheadOf(recipient, nowMillis()));
       peers.putAll(registry.reachableAddresses());
     } else {
-      replies.forEach((name, reply) -> peers.put(name.value(), reply.received().address()));
+      peers.putAll(discovery.responders());
     }
     peers.remove(recipient.value());
     return peers;
@@ -493,14 +477,14 @@ public final class Membership {
     Hello hello = received.hello();
     long now = nowMillis();
     Long sentMillis = hello.answer() ? sentMillisByRound.get(hello.knock()) : null;
-    Reply previous = replies.get(name);
-    joinGate.onHello(name, received.address(), hello, now + roundMillis() * REPLY_TTL_ROUNDS);
-    // A peer's report that it is in a cluster counts however late it arrives. Only votes age from
-    // the time of the request.
-    if (sentMillis != null && !hello.inCluster()) {
-      replies.put(name, new Reply(received, sentMillis, /* voteValid= */ true));
-    } else if (previous == null || hello.inCluster() || !previous.voteValid()) {
-      replies.put(name, new Reply(received, now, /* voteValid= */ false));
+    joinGate.onHello(
+        name, received.address(), hello, now + roundMillis() * Discovery.REPLY_TTL_ROUNDS);
+    discovery.record(received, sentMillis, now);
+    if (dependencies.memberFile().isFirstStart()
+        && !hasJoined()
+        && hello.inCluster()
+        && hello.answer()) {
+      registry.inherit(hello.details().absent());
     }
     for (Member staleMember : registry.staleMembers(name, received.address())) {
       cluster.manager().tell(new Down(staleMember.address()));
@@ -556,6 +540,12 @@ public final class Membership {
     }
     if (phase == Phase.DISCOVERING) {
       checkKeyMismatches();
+    } else if (phase == Phase.JOINED
+        && registry.memberNames().size() == 1
+        && registry.nameAt(mismatch.address()) != null) {
+      // This node may have missed a key rotation.
+      keyMismatchReason = JoinReasons.wrongKey(mismatch.address());
+      schedulePublish();
     }
   }
 
@@ -567,10 +557,10 @@ public final class Membership {
     Optional<KeyMismatchTracker.Mismatch> mismatch =
         keyMismatches.evaluate(
             new KeyMismatchTracker.DiscoveryState(
-                discoveryTargets(),
-                seeds(),
-                !replies.isEmpty(),
-                currentRound - discoveryStartRound > REPLY_TTL_ROUNDS,
+                discovery.targets(),
+                discovery.seeds(),
+                !discovery.responders().isEmpty(),
+                discovery.isReplyTimeoutElapsed(),
                 !registry.knownMembers().isEmpty()));
     mismatch
         .filter(KeyMismatchTracker.Mismatch::fatal)
@@ -580,7 +570,7 @@ public final class Membership {
   }
 
   private void forget(Forget forget) {
-    // Otherwise the name would stay taken until the split brain resolver removes the member.
+    // Otherwise the name would stay taken until the member is removed for being unreachable.
     registry
         .unreachableMember(forget.name())
         .ifPresent(member -> cluster.manager().tell(new Down(member.address())));
@@ -609,6 +599,9 @@ public final class Membership {
     if (isSelfMember()) {
       registry.rememberMembers();
       registry.memberNames().forEach(reachability::forgetContact);
+      if (registry.memberNames().size() > 1 || registry.knownMembers().isEmpty()) {
+        keyMismatchReason = null;
+      }
     }
     MembershipView view =
         registry.view(hasJoined(), System.currentTimeMillis(), connectivityProblems());
@@ -630,7 +623,7 @@ public final class Membership {
     List<Reason> problems = new ArrayList<>(reachability.blockedReasons());
     problems.addAll(registry.brokenRouteReasons());
     problems.addAll(applicants.problems());
-    if (!hasJoined() && keyMismatchReason != null) {
+    if (registry.memberNames().size() <= 1 && keyMismatchReason != null) {
       problems.add(keyMismatchReason);
     }
     return problems;
@@ -649,39 +642,8 @@ public final class Membership {
         hasJoined(),
         hasJoined() ? registry.memberNames() : registry.knownMembers().keySet(),
         obstacle(),
-        Map.of());
-  }
-
-  /**
-   * Returns the addresses to contact during discovery: the seeds, the known members, and wherever
-   * those may have moved.
-   */
-  private Set<String> discoveryTargets() {
-    Set<String> targets = seeds();
-    for (MemberFile.KnownMember known : registry.knownMembers().values()) {
-      targets.add(known.address());
-      if (!replies.containsKey(known.name())) {
-        dependencies
-            .presence()
-            .locator()
-            .alternatives(known.toPeer())
-            .forEach(address -> targets.add(address.toString()));
-      }
-    }
-    for (Reply reply : replies.values()) {
-      targets.add(reply.received().address());
-      if (!reply.received().hello().inCluster()) {
-        targets.addAll(reply.received().hello().details().peers().values());
-      }
-    }
-    targets.remove(selfAddress);
-    return targets;
-  }
-
-  private Set<String> seeds() {
-    Set<String> seeds = new HashSet<>();
-    dependencies.seeds().forEach(seed -> seeds.add(seed.toString()));
-    return seeds;
+        Map.of(),
+        List.of());
   }
 
   private long roundMillis() {

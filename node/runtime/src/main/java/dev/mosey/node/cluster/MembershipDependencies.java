@@ -6,6 +6,7 @@ import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.job.Reason;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -50,7 +51,14 @@ record MembershipDependencies(
    * @param daemonId a random id of this daemon
    * @param moves how often it has changed its address
    * @param addressProblem returns why other nodes cannot reach this node's address, or null
+   * @param rejoinDelay how long to wait before discovery; positive only after a removal
+   * @param mayBeCopy true if the data directory has moved, and no cluster has admitted it since
    */
   record Presence(
-      String daemonId, int moves, Supplier<Reason> addressProblem, PeerLocator locator) {}
+      String daemonId,
+      int moves,
+      Supplier<Reason> addressProblem,
+      PeerLocator locator,
+      Duration rejoinDelay,
+      boolean mayBeCopy) {}
 }

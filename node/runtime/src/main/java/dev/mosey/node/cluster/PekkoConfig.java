@@ -119,8 +119,7 @@ public final class PekkoConfig {
     overrides.put(
         "pekko.cluster.failure-detector.acceptable-heartbeat-pause",
         cluster.heartbeatPause().toMillis() + "ms");
-    overrides.put(
-        "pekko.cluster.split-brain-resolver.stable-after", cluster.stableAfter().toMillis() + "ms");
+
     overrides.put("pekko.cluster.roles", roles(settings, storeId));
     // Process incoming data on the thread that read it.
     overrides.put("pekko.io.tcp.worker-dispatcher", REMOTE_DISPATCHER);

@@ -149,7 +149,7 @@ final class ReachabilityProbe {
   }
 
   /** Tries to connect to the address, and returns the error message or null on success. */
-  private static String connectError(String address) {
+  static String connectError(String address) {
     try (Socket probe = new Socket()) {
       connect(probe, address);
       return null;

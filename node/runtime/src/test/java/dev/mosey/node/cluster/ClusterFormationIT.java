@@ -61,11 +61,10 @@ final class ClusterFormationIT {
 
   @Test
   @Order(2)
-  void killedNodesReformClusterWithoutFirstSeedButNotAlone() {
+  void killedNodesReformClusterStartingWithAnyOfThem() {
     cluster.forEachNode(TestNode::kill9);
     TestNode gamma = cluster.node("gamma").start();
-    gamma.awaitLine("event=looking-for-cluster");
-    assertThat(gamma.sessionLog()).doesNotContain("is up");
+    gamma.awaitLine("gamma is up in a cluster of 1");
     cluster.node("beta").start();
     cluster.awaitUp(2);
     cluster.node("alpha").start();

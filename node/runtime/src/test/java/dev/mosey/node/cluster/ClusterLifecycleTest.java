@@ -31,7 +31,7 @@ final class ClusterLifecycleTest {
     ClusterLifecycle lifecycle =
         new ClusterLifecycle(
             new ClusterLifecycle.Dependencies(
-                settings, null, null, file, Set.of(), view -> {}, rejection -> {}));
+                settings, null, null, file, Set.of(), false, view -> {}, rejection -> {}));
     assertThat(lifecycle.view().formerMembers()).containsExactly(NodeName.of("beta"));
   }
 }

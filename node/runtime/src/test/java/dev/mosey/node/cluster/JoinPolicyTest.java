@@ -2,6 +2,7 @@ package dev.mosey.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.cluster.JoinPolicy.Absence;
 import dev.mosey.node.cluster.JoinPolicy.Decision;
 import dev.mosey.node.cluster.JoinPolicy.LocalState;
 import dev.mosey.node.cluster.JoinPolicy.PeerState;
@@ -9,6 +10,8 @@ import dev.mosey.protocol.id.NodeName;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class JoinPolicyTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
@@ -21,13 +24,17 @@ final class JoinPolicyTest {
   @Test
   void firstNodeWithoutSeedsBootstrapsCluster() {
     assertThat(
-            JoinPolicy.decide(new LocalState(BETA, true, Set.of(), 0, false, true, true), Map.of()))
+            JoinPolicy.decide(
+                new LocalState(
+                    BETA, true, Set.of(), 0, false, true, true, Absence.SOME_LISTENING, false),
+                Map.of()))
         .isEqualTo(new Decision.Bootstrap());
   }
 
   @Test
   void newNodeWithSeedsWaitsForExistingCluster() {
-    LocalState beta = new LocalState(BETA, true, Set.of(), 1, false, true, true);
+    LocalState beta =
+        new LocalState(BETA, true, Set.of(), 1, false, true, true, Absence.SOME_LISTENING, false);
     assertThat(JoinPolicy.decide(beta, Map.of())).isEqualTo(new Decision.Wait());
     assertThat(JoinPolicy.decide(beta, Map.of(GAMMA, GRANTS_VOTE))).isEqualTo(new Decision.Wait());
     assertThat(JoinPolicy.decide(beta, Map.of(ALPHA, IN_CLUSTER)))
@@ -36,20 +43,24 @@ final class JoinPolicyTest {
 
   @Test
   void lowestNodeBootstrapsClusterWhenSeedsAreShared() {
-    LocalState alpha = new LocalState(ALPHA, true, Set.of(), 2, true, true, true);
+    LocalState alpha =
+        new LocalState(ALPHA, true, Set.of(), 2, true, true, true, Absence.SOME_LISTENING, false);
     assertThat(JoinPolicy.decide(alpha, Map.of())).isEqualTo(new Decision.Wait());
     assertThat(JoinPolicy.decide(alpha, Map.of(BETA, GRANTS_VOTE)))
         .isEqualTo(new Decision.Bootstrap());
     assertThat(JoinPolicy.decide(alpha, Map.of(BETA, new PeerState(false, true, false))))
         .isEqualTo(new Decision.Wait());
-    LocalState beta = new LocalState(BETA, true, Set.of(), 2, true, true, true);
+    LocalState beta =
+        new LocalState(BETA, true, Set.of(), 2, true, true, true, Absence.SOME_LISTENING, false);
     assertThat(JoinPolicy.decide(beta, Map.of(ALPHA, GRANTS_VOTE, GAMMA, GRANTS_VOTE)))
         .isEqualTo(new Decision.Wait());
   }
 
   @Test
-  void restartNeedsQuorumOfKnownMembers() {
-    LocalState beta = new LocalState(BETA, false, Set.of(ALPHA, GAMMA), 0, false, true, true);
+  void onlyMajoritySkipsWaitForListeningMembers() {
+    LocalState beta =
+        new LocalState(
+            BETA, false, Set.of(ALPHA, GAMMA), 0, false, true, true, Absence.SOME_LISTENING, false);
     assertThat(JoinPolicy.decide(beta, Map.of())).isEqualTo(new Decision.Wait());
     assertThat(JoinPolicy.decide(beta, Map.of(GAMMA, GRANTS_VOTE)))
         .isEqualTo(new Decision.Bootstrap());
@@ -61,11 +72,13 @@ final class JoinPolicyTest {
 
   @Test
   void soleRemainingMemberBootstrapsClusterDespiteSeeds() {
-    LocalState beta = new LocalState(BETA, false, Set.of(), 1, false, true, true);
+    LocalState beta =
+        new LocalState(BETA, false, Set.of(), 1, false, true, true, Absence.SOME_LISTENING, false);
     assertThat(JoinPolicy.decide(beta, Map.of())).isEqualTo(new Decision.Bootstrap());
     assertThat(JoinPolicy.decide(beta, Map.of(ALPHA, IN_CLUSTER)))
         .isEqualTo(new Decision.Join(ALPHA));
-    LocalState justStartedState = new LocalState(BETA, false, Set.of(), 1, false, true, false);
+    LocalState justStartedState =
+        new LocalState(BETA, false, Set.of(), 1, false, true, true, Absence.UNKNOWN, false);
     assertThat(JoinPolicy.decide(justStartedState, Map.of()))
         .as("the other nodes may have returned")
         .isEqualTo(new Decision.Wait());
@@ -73,20 +86,34 @@ final class JoinPolicyTest {
 
   @Test
   void onlyLowestRespondingNodeBootstrapsCluster() {
-    LocalState beta = new LocalState(BETA, false, Set.of(ALPHA, GAMMA), 0, false, true, true);
+    LocalState beta =
+        new LocalState(
+            BETA, false, Set.of(ALPHA, GAMMA), 0, false, true, true, Absence.SOME_LISTENING, false);
     assertThat(JoinPolicy.decide(beta, Map.of(ALPHA, GRANTS_VOTE, GAMMA, GRANTS_VOTE)))
         .isEqualTo(new Decision.Wait());
   }
 
   @Test
   void nodeThatVotedForPeerDoesNotBootstrapCluster() {
-    LocalState beta = new LocalState(BETA, false, Set.of(ALPHA, GAMMA), 0, false, false, true);
+    LocalState beta =
+        new LocalState(
+            BETA,
+            false,
+            Set.of(ALPHA, GAMMA),
+            0,
+            false,
+            false,
+            true,
+            Absence.SOME_LISTENING,
+            false);
     assertThat(JoinPolicy.decide(beta, Map.of(GAMMA, GRANTS_VOTE))).isEqualTo(new Decision.Wait());
   }
 
   @Test
   void prefersJoiningExistingCluster() {
-    LocalState alpha = new LocalState(ALPHA, false, Set.of(BETA, GAMMA), 0, false, true, true);
+    LocalState alpha =
+        new LocalState(
+            ALPHA, false, Set.of(BETA, GAMMA), 0, false, true, true, Absence.SOME_LISTENING, false);
     assertThat(JoinPolicy.decide(alpha, Map.of(BETA, GRANTS_VOTE, GAMMA, IN_CLUSTER)))
         .isEqualTo(new Decision.Join(GAMMA));
   }
@@ -107,5 +134,36 @@ final class JoinPolicyTest {
     FounderVote beta = new FounderVote(1_000);
     assertThat(beta.cast(BETA, Set.of(GAMMA), 0)).isEqualTo(BETA);
     assertThat(beta.cast(BETA, Set.of(ALPHA, GAMMA), 1)).isEqualTo(ALPHA);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', false, true, ALL_OFF, false, true",
+    "'', false, true, UNKNOWN, false, false",
+    "'', false, true, SOME_LISTENING, true, false",
+    "'', false, false, ALL_OFF, true, false",
+    "'', true, true, ALL_OFF, true, false",
+    "gamma, false, false, ALL_OFF, false, true",
+    "gamma, true, true, ALL_OFF, false, true",
+    "gamma, false, true, SOME_LISTENING, false, false",
+    "gamma, false, true, SOME_LISTENING, true, true",
+    "alpha, false, true, ALL_OFF, false, false",
+    "alpha, false, true, ALL_OFF, true, true"
+  })
+  void minorityFoundsClusterOnceOthersAreOff(
+      String peer,
+      boolean firstStart,
+      boolean mayRunAlone,
+      Absence absence,
+      boolean isOverdue,
+      boolean founds) {
+    Set<NodeName> known =
+        firstStart ? Set.of() : Set.of(ALPHA, GAMMA, NodeName.of("pc1"), NodeName.of("pc2"));
+    LocalState beta =
+        new LocalState(BETA, firstStart, known, 4, true, true, mayRunAlone, absence, isOverdue);
+    assertThat(
+            JoinPolicy.decide(
+                beta, peer.isEmpty() ? Map.of() : Map.of(NodeName.of(peer), GRANTS_VOTE)))
+        .isEqualTo(founds ? new Decision.Bootstrap() : new Decision.Wait());
   }
 }

@@ -57,6 +57,7 @@ final class SplitBrainRecoveryTest {
                       return CompletableFuture.completedFuture(null);
                     }),
                 ClusterLifecycle.CAPABILITIES,
+                /* isRelocated= */ false,
                 view -> {},
                 rejection -> {}));
     lifecycle.start(endpoints(name, "127.0.0.1"));

@@ -80,6 +80,7 @@ public final class TestRoutes {
                 /* transport= */ null,
                 members,
                 Set.of(),
+                /* isRelocated= */ false,
                 view -> {},
                 reason -> {})),
         new Events(self, 1, InstantSource.system()),

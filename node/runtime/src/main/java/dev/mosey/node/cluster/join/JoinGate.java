@@ -5,6 +5,8 @@ import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Hello;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -53,7 +55,8 @@ public final class JoinGate {
   }
 
   /**
-   * Starts the probes that are due. Returns the HOST:PORT to join through once the gate is open.
+   * Starts the probes that are due. Returns the HOST:PORT to join through once the gate is open. Of
+   * several clusters, chooses the largest, because the others will merge into it.
    */
   public Optional<String> advance(long nowMillis) {
     admissions.values().removeIf(admission -> admission.expiryMillis() < nowMillis);
@@ -61,7 +64,9 @@ public final class JoinGate {
       reset();
       return Optional.empty();
     }
-    Admission contact = admissions.values().iterator().next();
+    Admission contact =
+        Collections.max(
+            admissions.values(), Comparator.comparingInt(admission -> admission.peers().size()));
     Map<String, String> peers = new HashMap<>(contact.peers());
     peers.remove(self.value());
     // The contact has already applied the rule if this node has a loopback address.

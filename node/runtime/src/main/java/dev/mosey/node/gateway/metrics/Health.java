@@ -117,8 +117,7 @@ public final class Health {
               "no_cluster",
               sources.self() + " has not joined a cluster yet",
               connectivityProblems.isEmpty()
-                  ? "the node keeps trying its seeds and known members; check that a majority of"
-                      + " them is running"
+                  ? "the node keeps trying its seeds and known members; see its log if this lasts"
                   : connectivityProblems.getFirst(),
               false));
     } else if (!status.equals("up")) {

@@ -389,7 +389,9 @@ public final class HomeLinks {
    * boot-time milliseconds. By then all its leases have expired, and the host has had one lease
    * duration to acknowledge the task.
    */
-  public long leaseExpiryMillis(TaskKey task, TaskState taskState, long leaseMillis) {
+  long leaseExpiryMillis(Books books, TaskKey task) {
+    TaskState taskState = books.taskState(task);
+    long leaseMillis = leaseMillis(books.job(task.job()).spec(), books.limits());
     GrantedLeases.Grant grant = leases.latestGrant(task, taskState.incarnation());
     long timeoutMillis = leaseRules.homeWaitMillis(leaseMillis);
     if (grant != null && shortLeases.isConfirmed(task)) {
@@ -404,7 +406,35 @@ public final class HomeLinks {
           rules.homeWaitsAfterRestart() ? openedMillis + timeoutMillis : openedMillis;
       return grant == null ? earliestExpiry : Math.max(earliestExpiry, grant.untilMillis());
     }
-    return Math.max(grant.placedMillis() + timeoutMillis, grant.untilMillis());
+    return Math.max(
+        grant.placedMillis()
+            + leaseRules.homeWaitMillis(limitIfUnconfirmed(books, task, leaseMillis)),
+        grant.untilMillis());
+  }
+
+  /**
+   * True if the attempt may be given up early, because its host has never listed it. That excludes
+   * jobs that would be killed or end as lost, and migrations, whose progress may exist only there.
+   */
+  boolean isUnconfirmed(Books books, TaskKey task) {
+    TaskState taskState = books.taskState(task);
+    JobSpec spec = books.job(task.job()).spec();
+    GrantedLeases.Grant grant = leases.latestGrant(task, taskState.incarnation());
+    HostLink link = hosts.get(taskState.host().node());
+    return spec.survivesLeaseExpiry()
+        && spec.restartsWhenLost()
+        && !taskState.arrivedByMigration()
+        && grant != null
+        && grant.placedMillis() != Long.MIN_VALUE
+        && !hasRun(task, taskState.incarnation())
+        && (link == null || link.guest(books.processOf(task), taskState.incarnation()) == null);
+  }
+
+  /** Limits a lease duration to that of an unconfirmed attempt, if this is one. */
+  long limitIfUnconfirmed(Books books, TaskKey task, long leaseMillis) {
+    return isUnconfirmed(books, task)
+        ? Math.min(leaseMillis, leaseRules.startLeaseMillis())
+        : leaseMillis;
   }
 
   /**
@@ -419,7 +449,8 @@ public final class HomeLinks {
         link != null
             && taskState.host().equals(link.host())
             && link.isMissing(books.processOf(task), taskState.incarnation());
-    long leaseMillis = isMissingOnHost ? leaseMillis(books, task) : 0;
+    long leaseMillis =
+        isMissingOnHost ? limitIfUnconfirmed(books, task, leaseMillis(books, task)) : 0;
     if (leaseMillis == 0 || mayBeExtended(task, taskState)) {
       return false;
     }
@@ -432,9 +463,7 @@ public final class HomeLinks {
 
   /** True if the task is unacknowledged and its last lease has expired. */
   boolean isPlacementExpired(Books books, TaskKey task, ClockReading now) {
-    return isUnacknowledged(books, task, now)
-        && now.bootMillis()
-            >= leaseExpiryMillis(task, books.taskState(task), leaseMillis(books, task));
+    return isUnacknowledged(books, task, now) && now.bootMillis() >= leaseExpiryMillis(books, task);
   }
 
   /**

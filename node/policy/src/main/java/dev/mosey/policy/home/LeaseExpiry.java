@@ -57,16 +57,18 @@ final class LeaseExpiry {
         if (hasReported && !isMissingAfterRestore(node, task, taskState)) {
           continue;
         }
-        long leaseMillis = HomeLinks.leaseMillis(books.job(task.job()).spec(), books.limits());
         boolean isLost =
             hasReported
-                ? now.bootMillis() >= links.leaseExpiryMillis(task, taskState, leaseMillis)
+                ? now.bootMillis() >= expiryMillis(task)
                 : now.bootMillis() >= earliestLossMillis(task) && isLossConfirmed(task);
         if (isLost && !new PartialImages(books, links, now).awaitsSource(task, taskState)) {
           Reason reason =
               hasReported
                   ? InterruptionReasons.missingOnHost(node)
-                  : expiryReason(node, links.enforcedLeaseMillis(books, task));
+                  : expiryReason(
+                      node,
+                      links.limitIfUnconfirmed(
+                          books, task, links.enforcedLeaseMillis(books, task)));
           reconciler.onAttemptLost(
               task,
               taskState,
@@ -97,8 +99,7 @@ final class LeaseExpiry {
   }
 
   private long expiryMillis(TaskKey task) {
-    long leaseMillis = HomeLinks.leaseMillis(books.job(task.job()).spec(), books.limits());
-    return links.leaseExpiryMillis(task, books.taskState(task), leaseMillis);
+    return links.leaseExpiryMillis(books, task);
   }
 
   private boolean isLossConfirmed(TaskKey task) {
@@ -126,6 +127,7 @@ final class LeaseExpiry {
     boolean mayHaveStarted = grant == null || grant.untilMillis() > grant.placedMillis();
     return books.job(task.job()).spec().survivesLeaseExpiry()
         && mayHaveStarted
+        && !links.isUnconfirmed(books, task)
         && !taskState.cancelled()
         && links.peers().isRemote(taskState.host().node())
         && !links.leaseRules().requiresLocalLeases()

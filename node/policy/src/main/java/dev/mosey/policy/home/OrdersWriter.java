@@ -460,10 +460,7 @@ final class OrdersWriter {
   }
 
   private Order startOrder(TaskKey task, TaskState taskState, ProcessId id, HostLink link) {
-    long leaseMillis =
-        MultiNodeAttempts.awaitsOtherNodes(books, links, task)
-            ? Order.Start.NO_LEASE
-            : links.leaseMillis(books, task);
+    long leaseMillis = startLeaseMillis(task, link);
     links.shortLeases().withdraw(task);
     if (link.hasReported()) {
       recordGrant(task, taskState, leaseMillis, link.receivedMillis());
@@ -473,9 +470,22 @@ final class OrdersWriter {
         taskState.incarnation(),
         taskState.image(),
         taskState.move(),
-        leaseMillis,
+        links.rules().enforces(ProtocolRule.START_GRANTS_SHORT_LEASE)
+            ? leaseMillis
+            : links.leaseMillis(books, task),
         /* entry= */ null,
         books.job(task.job()).runsNow());
+  }
+
+  private long startLeaseMillis(TaskKey task, HostLink link) {
+    long fullMillis = links.leaseMillis(books, task);
+    long millis = links.limitIfUnconfirmed(books, task, fullMillis);
+    // A lease counts from the last report, and a task should not start on its last seconds.
+    boolean isHalfExpired =
+        millis < fullMillis && now.bootMillis() - link.receivedMillis() > millis / 2;
+    return isHalfExpired || MultiNodeAttempts.awaitsOtherNodes(books, links, task)
+        ? Order.Start.NO_LEASE
+        : millis;
   }
 
   private boolean isRenewalDue(

@@ -9,14 +9,19 @@ package dev.mosey.policy.lease;
  * @param marginMillis extra time for the keeper's kill to take effect; not negative
  * @param requiresLocalLeases true if tasks on the home's own node also need leases, because another
  *     node can take over the job records
+ * @param startLeaseMillis the longest lease of an attempt that its host has not confirmed
  */
-public record LeaseRules(double drift, long marginMillis, boolean requiresLocalLeases) {
+public record LeaseRules(
+    double drift, long marginMillis, boolean requiresLocalLeases, long startLeaseMillis) {
+  /** The default for unconfirmed attempts, which lets them run elsewhere within 30 s. */
+  public static final long START_LEASE_MILLIS = 20_000;
+
   /** The defaults: 1% drift and 250 ms for the kill. */
   public static final LeaseRules DEFAULTS = new LeaseRules(0.01, 250);
 
   /** Creates the rules for a home whose job records no other node can open. */
   public LeaseRules(double drift, long marginMillis) {
-    this(drift, marginMillis, false);
+    this(drift, marginMillis, false, START_LEASE_MILLIS);
   }
 
   /** Checks the ranges. */

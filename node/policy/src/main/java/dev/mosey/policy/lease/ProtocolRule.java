@@ -11,6 +11,8 @@ public enum ProtocolRule {
   /** The home relies on a shortened lease only after the host has confirmed it. */
   HOST_CONFIRMS_SHORT_LEASE,
 
+  /** A start order grants no more than the home waits for an unconfirmed attempt. */
+  START_GRANTS_SHORT_LEASE,
   /** The home declares an extensible attempt lost only if its witnesses confirm the expiry. */
   HOME_CONSULTS_WITNESSES,
 

@@ -182,7 +182,9 @@ class HomeMachineTest {
 
   @Test
   void localTasksNeedLeasesWhenHomeCanFailOver() {
-    home = new HomeMachineFixture(BooksLimits.DEFAULTS, new LeaseRules(0.01, 0, true));
+    home =
+        new HomeMachineFixture(
+            BooksLimits.DEFAULTS, new LeaseRules(0.01, 0, true, LeaseRules.START_LEASE_MILLIS));
     HostId localHost = new HostId(HOME, 1);
     long jobNumber = home.submit(JobFixtures.job().spec());
     home.place(jobNumber, localHost, 0);

@@ -5,6 +5,7 @@ import dev.mosey.policy.home.books.CircuitBreakerSettings;
 import dev.mosey.policy.home.books.UserLimits;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.LeaseRules;
+import dev.mosey.protocol.option.TimeFactor;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -26,7 +27,11 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, HostPolicySett
   }
 
   private static LeaseRules readLeaseRules(ConfigSection section, boolean isStoreShared) {
-    return new LeaseRules(section.number("drift"), section.millis("margin"), isStoreShared);
+    return new LeaseRules(
+        section.number("drift"),
+        section.millis("margin"),
+        isStoreShared,
+        TimeFactor.scale(LeaseRules.START_LEASE_MILLIS));
   }
 
   private static BooksLimits readBooksLimits(ConfigSection section) {

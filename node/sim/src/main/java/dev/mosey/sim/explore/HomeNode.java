@@ -245,7 +245,12 @@ final class HomeNode {
       Books replayedBooks, boolean fromBackup, ModelEnvironment environment, HostId daemonId) {
     isStalled = false;
     pendingWrite = null;
-    LeaseRules lease = new LeaseRules(0.01, environment.killMillis());
+    LeaseRules lease =
+        new LeaseRules(
+            0.01,
+            environment.killMillis(),
+            /* requiresLocalLeases= */ false,
+            environment.startLeaseMillis());
     machine = new HomeMachine(replayedBooks, lease, environment.rules(), environment.nowAt(name));
     machine.links().setPeers(environment.peersOf(name), environment.nowAt(name));
     handle(environment, List.of(new BooksCommand.Open(daemonId, "store", fromBackup, fromBackup)));

@@ -3,6 +3,7 @@ package dev.mosey.sim.explore;
 import dev.mosey.policy.home.books.BooksLimits;
 import dev.mosey.policy.host.HostPolicySettings;
 import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.PeerTable;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.NodeName;
@@ -32,6 +33,11 @@ interface ModelEnvironment {
 
   /** Returns the maximum time that a kill takes, or 0 if kills are immediate. */
   long killMillis();
+
+  /** Returns the longest lease of an attempt that its host has not confirmed. */
+  default long startLeaseMillis() {
+    return LeaseRules.START_LEASE_MILLIS;
+  }
 
   /** Returns the other nodes that a home knows. */
   PeerTable peersOf(NodeName home);

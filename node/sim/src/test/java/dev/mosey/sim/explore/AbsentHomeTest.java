@@ -15,6 +15,7 @@ import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.NodeLoss;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.sim.cluster.PlainJob;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -162,6 +163,28 @@ class AbsentHomeTest {
     assertThat(task().isPlaced()).isFalse();
     reconnect();
     assertThat(cluster.host("a").workloads).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "a b", "a b c d"})
+  void taskPlacedOnUnpluggedHostIsRequeuedSoon(String hosts) {
+    submit(hosts, MoveMode.NEVER, ExpiryAction.EXTEND);
+    cluster.runSeconds(10);
+    cluster.offline.add("a");
+    runOn("a");
+    assertThat(task().isPlaced()).isTrue();
+    cluster.runSeconds(12);
+    assertThat(task().isPlaced()).isFalse();
+    reconnect();
+    assertThat(cluster.executing()).isEmpty();
+  }
+
+  @Test
+  void taskContinuesWhileAllItsWitnessesAreOff() {
+    start("a b c d", MoveMode.NEVER, ExpiryAction.EXTEND);
+    cluster.offline.addAll(List.of("b", "c", "d"));
+    cluster.runSeconds(QUARTER_HOUR);
+    assertThat(cluster.executing()).containsExactly("a/1");
   }
 
   @Test

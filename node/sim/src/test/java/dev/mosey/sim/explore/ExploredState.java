@@ -257,6 +257,13 @@ final class ExploredState implements ModelEnvironment {
   }
 
   @Override
+  public long startLeaseMillis() {
+    return profile.startLeaseSteps > 0
+        ? profile.startLeaseSteps * HOST_STEP_MILLIS
+        : Long.MAX_VALUE;
+  }
+
+  @Override
   public long killMillis() {
     return profile.slowKills ? HOST_STEP_MILLIS : 0;
   }

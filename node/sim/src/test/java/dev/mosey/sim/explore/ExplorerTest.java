@@ -84,6 +84,11 @@ class ExplorerTest {
   }
 
   @Test
+  void invariantsHoldWhenUnconfirmedAttemptIsGivenUp() {
+    assertThat(assertInvariantsHold(Profiles.UNCONFIRMED).isComplete()).isTrue();
+  }
+
+  @Test
   void invariantsHoldForMultiNodeTask() {
     assertThat(assertInvariantsHold(Profiles.MULTI_NODE).isComplete()).isTrue();
     assertThat(assertInvariantsHold(Profiles.MULTI_NODE_EXPIRY).isComplete()).isTrue();
@@ -124,6 +129,7 @@ class ExplorerTest {
       case HOME_NEEDS_CONTACT, HOST_KEEPS_SUSPENDED_GUESTS ->
           assertNeeds(Profiles.ABSENT_HOME, rule, "work was lost");
       case HOST_CONFIRMS_SHORT_LEASE -> assertNeeds(Profiles.SHORT_LEASE, rule, runsTwice);
+      case START_GRANTS_SHORT_LEASE -> assertNeeds(Profiles.UNCONFIRMED, rule, runsTwice);
       case TARGET_RESTORES_FIRST -> assertNeeds(Profiles.FAILED_RESTORE, rule, "lost its host");
       case SOURCE_AWAITS_TARGET -> assertNeeds(Profiles.DIRECT, rule, "work was lost");
       case PAUSED_GUESTS_DEFER_SIGNALS, SIGNALS_FOLLOW_TASK ->
@@ -177,6 +183,7 @@ class ExplorerTest {
         Profiles.ALL_SUSPENDED,
         Profiles.ALL_EXTENDED,
         Profiles.ALL_TWO_MACHINES,
+        Profiles.ALL_UNCONFIRMED,
         Profiles.ALL_SHORT_LEASE);
   }
 

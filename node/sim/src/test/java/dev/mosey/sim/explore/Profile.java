@@ -87,6 +87,9 @@ public final class Profile implements Cloneable {
   /** If positive, the first task is live, and has this shorter lease after a checkpoint. */
   int shortLeaseSteps;
 
+  /** If positive, the lease of an attempt that its host has not confirmed. */
+  int startLeaseSteps;
+
   /** If true, the second host cannot restore the task, which must keep its process and slot. */
   boolean targetFailsRestores;
 

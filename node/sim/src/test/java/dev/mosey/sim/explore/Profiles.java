@@ -476,6 +476,30 @@ public final class Profiles {
             profile.timeSteps = 8;
           });
 
+  /** The home gives up a placement that its host has not confirmed, long before a full lease. */
+  public static final Profile UNCONFIRMED =
+      Profile.of(
+          "unconfirmed",
+          profile -> {
+            profile.onExpiry = ExpiryAction.EXTEND;
+            profile.homeIsHost = true;
+            profile.placements = 2;
+            profile.leaseSteps = 6;
+            profile.startLeaseSteps = 2;
+            profile.timeSteps = 3;
+            profile.statesMax = 300_000;
+          });
+
+  /** Like {@link #ALL_EXTENDED}, with a shorter lease until the host has confirmed an attempt. */
+  public static final Profile ALL_UNCONFIRMED =
+      ALL_EXTENDED.with(
+          "all-unconfirmed",
+          profile -> {
+            profile.leaseSteps = 4;
+            profile.startLeaseSteps = 2;
+            profile.timeSteps = 8;
+          });
+
   /** Profiles that take hours to explore. */
   public static final List<Profile> LARGE =
       List.of(

@@ -93,6 +93,11 @@ public record Tunes(TuneSet tuneSet) {
     return errors;
   }
 
+  /** True unless tunes contradict each other, which {@link #validate} prevents on a single node. */
+  boolean isConsistent() {
+    return number(Tune.MEMORY_HIGH) >= number(Tune.MEMORY_LOW) && partners().findOverlap() == null;
+  }
+
   /** Returns the value to store, or an empty string for the default, which is not stored. */
   private static String storedValue(String name, String value) {
     if (Partners.isKey(name)) {
@@ -108,9 +113,9 @@ public record Tunes(TuneSet tuneSet) {
     return Partners.of(tuneSet.values());
   }
 
-  /** Calls {@link #with(Map, NodeName, String)} with an unknown user. */
+  /** Calls {@link #with(Map, NodeName, String, long)} with an unknown user and time. */
   public Tunes with(Map<String, String> changes, NodeName originNode) {
-    return with(changes, originNode, null);
+    return with(changes, originNode, /* user= */ null, /* epochMillis= */ 0);
   }
 
   /**
@@ -119,10 +124,14 @@ public record Tunes(TuneSet tuneSet) {
    * @param originNode the node on which the change is made
    * @param user the requesting user, or null if unknown
    */
-  public Tunes with(Map<String, String> changes, NodeName originNode, String user) {
+  public Tunes with(
+      Map<String, String> changes, NodeName originNode, String user, long epochMillis) {
+    Map<String, Long> changedAt = new TreeMap<>(tuneSet.changedAt());
     Map<String, String> values = new TreeMap<>(tuneSet.values());
     changes.forEach(
         (name, value) -> {
+          // A change supersedes the one that this node knows, even if its clock is behind.
+          changedAt.put(name, Math.max(epochMillis, changedAt.getOrDefault(name, 0L) + 1));
           String normalised = storedValue(name, value);
           if (normalised.isEmpty()) {
             values.remove(name);
@@ -130,7 +139,7 @@ public record Tunes(TuneSet tuneSet) {
             values.put(name, normalised);
           }
         });
-    return new Tunes(new TuneSet(tuneSet.version() + 1, originNode, user, values));
+    return new Tunes(new TuneSet(tuneSet.version() + 1, originNode, user, values, changedAt));
   }
 
   /**

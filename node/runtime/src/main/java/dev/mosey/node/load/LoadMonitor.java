@@ -13,6 +13,7 @@ import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.schedule.LoadSnapshot;
 import dev.mosey.policy.software.CopyStatus;
+import dev.mosey.policy.tune.TuneMerge;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.load.LoadReport;
@@ -478,8 +479,9 @@ public final class LoadMonitor {
     if (hasNewCapacity && localLoad.hasRunningTasks()) {
       refreshSoon(); // Local tasks may benefit from the freed capacity, so do not wait.
     }
-    if (message.tunes().beats(tunes.tuneSet())) {
-      applyTunes(new Tunes(message.tunes()));
+    TuneSet mergedTunes = TuneMerge.merge(tunes.tuneSet(), message.tunes());
+    if (!mergedTunes.equals(tunes.tuneSet())) {
+      applyTunes(new Tunes(mergedTunes));
     }
   }
 
@@ -503,7 +505,10 @@ public final class LoadMonitor {
     Map<String, String> errors = tunes.validate(request.values());
     CompletableFuture<Void> saved = CompletableFuture.completedFuture(null);
     if (errors.isEmpty()) {
-      saved = applyTunes(tunes.with(request.values(), self, request.user()));
+      saved =
+          applyTunes(
+              tunes.with(
+                  request.values(), self, request.user(), dependencies.wallClock().millis()));
       gossipUrgently();
     }
     request.replyTo().tell(new SetTunesResult(tunes.tuneSet(), errors, saved));

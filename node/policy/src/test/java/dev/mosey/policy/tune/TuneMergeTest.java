@@ -1,0 +1,71 @@
+package dev.mosey.policy.tune;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.load.TuneSet;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+final class TuneMergeTest {
+  private static TuneSet set(TuneSet base, String name, String value, long millis) {
+    return new Tunes(base)
+        .with(Map.of(name, value), NodeName.of("n" + millis % 3), "ann", millis)
+        .tuneSet();
+  }
+
+  private static TuneSet withoutTimes(TuneSet tunes) {
+    return new TuneSet(tunes.version(), tunes.by(), tunes.user(), tunes.values());
+  }
+
+  @Test
+  void nodesConvergeOnLatestChangeOfEachTune() {
+    Random random = new Random(1);
+    for (int trial = 0; trial < 200; trial++) {
+      List<TuneSet> nodes = new ArrayList<>(Collections.nCopies(4, TuneSet.DEFAULTS));
+      TuneSet expected = TuneSet.DEFAULTS;
+      for (int step = 1; step < 200; step++) {
+        int node = random.nextInt(4);
+        if (step < 20 && random.nextBoolean()) {
+          String name = random.nextBoolean() ? "residency" : "differential";
+          String value = List.of("", "1", "2").get(random.nextInt(3));
+          nodes.set(node, set(nodes.get(node), name, value, step));
+          expected = set(expected, name, value, step);
+        } else {
+          nodes.set(node, TuneMerge.merge(nodes.get(node), nodes.get(random.nextInt(4))));
+        }
+      }
+      assertThat(nodes).containsOnly(nodes.getFirst());
+      assertThat(nodes.getFirst().values()).isEqualTo(expected.values());
+    }
+  }
+
+  @Test
+  void changeOnNodeWithSlowClockTakesEffect() {
+    TuneSet first = set(TuneSet.DEFAULTS, "residency", "1", 1_000);
+    TuneSet second = set(first, "residency", "2", 5);
+    assertThat(TuneMerge.merge(first, second)).isEqualTo(second);
+  }
+
+  @Test
+  void olderReleaseCanRelayAndChangeTunes() {
+    TuneSet first = set(TuneSet.DEFAULTS, "residency", "1", 1_000);
+    assertThat(TuneMerge.merge(first, withoutTimes(first))).isEqualTo(first);
+    TuneSet adopted = TuneMerge.merge(first, withoutTimes(set(first, "residency", "2", 0)));
+    assertThat(TuneMerge.merge(first, adopted).values()).containsEntry("residency", "2");
+  }
+
+  @Test
+  void contradictoryChangesAreNotCombined() {
+    TuneSet base = set(set(TuneSet.DEFAULTS, "memory-low", "0.1", 1), "memory-high", "0.4", 2);
+    TuneSet raised = set(base, "memory-low", "0.3", 10);
+    TuneSet lowered = set(base, "memory-high", "0.2", 11);
+    TuneSet merged = TuneMerge.merge(raised, lowered);
+    assertThat(merged.values()).isEqualTo(lowered.values());
+    assertThat(TuneMerge.merge(raised, merged)).isEqualTo(merged);
+  }
+}

@@ -18,6 +18,7 @@ import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.option.TimeFactor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -32,6 +33,9 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * Implements both sides of the calls through which homes resolve dependencies on each other's jobs.
  */
 public final class DependencyApi {
+  /** A node is no member for up to this long while it restarts or its group merges. */
+  private static final long REJOIN_MILLIS = TimeFactor.scale(30_000);
+
   private final ActorQueries queries;
   private final HomeReader reader;
   private final ClusterQueries clusterQueries;
@@ -115,7 +119,9 @@ public final class DependencyApi {
     List<CompletableFuture<List<SingletonClaim>>> answers = new ArrayList<>();
     for (MembershipView.Node node : clusterQueries.nodes()) {
       if (!node.member()) {
-        departed.add(node.name());
+        boolean mayBeRejoining =
+            Math.abs(System.currentTimeMillis() - node.unreachableSinceMillis()) < REJOIN_MILLIS;
+        (mayBeRejoining ? unreachable : departed).add(node.name());
       } else if (node.isHome() && !clusterQueries.isSelf(node.name())) {
         answers.add(
             claimsAt(node.name(), check)

@@ -10,21 +10,24 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Starts thirty local daemons at once, measures how long they take to form one cluster, and checks
- * that the cluster stays intact. Reads their logs, because API requests would add load.
+ * Takes thirty local daemons through a day: they start one after another and run an array, all but
+ * three lose power, and those return. Reads their logs, because API requests would add load.
  */
 final class ClusterFormationBench implements AutoCloseable {
   private static final int NODES = 30;
   private static final int QUICK_NODES = 4;
+  private static final int SERVERS = 3;
+  private static final int START_INTERVAL_MILLIS = 2_500;
   private static final int TIMEOUT_SECONDS = 600;
   private static final int OBSERVATION_SECONDS = 60;
 
   private final Testbed testbed;
   private final List<String> names = new ArrayList<>();
-  private final List<Process> daemons = new CopyOnWriteArrayList<>();
+  private final Map<String, Process> daemons = new ConcurrentHashMap<>();
 
   /** Stops the nodes even if the benchmark is interrupted. */
   private final CleanUp cleanUp;
@@ -38,54 +41,103 @@ final class ClusterFormationBench implements AutoCloseable {
       throws IOException {
     int nodeCount = quick ? QUICK_NODES : NODES;
     try (ClusterFormationBench bench = new ClusterFormationBench(distribution)) {
-      long startNanos = System.nanoTime();
-      bench.start(nodeCount);
-      for (int converged = 0; converged < nodeCount; converged = bench.countConverged()) {
-        report.step("nodes that see all others:", converged, nodeCount);
-        if (System.nanoTime() - startNanos > TIMEOUT_SECONDS * 1e9) {
-          throw new TestbedException(
-              "the nodes did not form one cluster within " + TIMEOUT_SECONDS + " s");
-        }
-        BenchCluster.pause(1_000);
-      }
-      double seconds = (System.nanoTime() - startNanos) / 1e9;
-      for (int second = 1; !quick && second <= OBSERVATION_SECONDS; second++) {
-        report.step("watching for removals, second", second, OBSERVATION_SECONDS);
-        BenchCluster.pause(1_000);
-      }
-      long removedCount =
-          bench.names.stream()
-              .filter(name -> bench.readLog(name).contains("event=removed"))
-              .count();
-      return List.of(
-          new BenchResult(
-              "crowd", nodeCount + " daemons form one cluster", seconds, "s", "< 120", 1),
-          new BenchResult(
-              "crowd", "nodes removed by one minute later", removedCount, "", "< 1", 1));
+      return bench.measure(nodeCount, quick, report);
     }
   }
 
-  private void start(int nodeCount) throws IOException {
-
+  private List<BenchResult> measure(int nodeCount, boolean quick, BenchReport report)
+      throws IOException {
     for (int i = 0; i < nodeCount; i++) {
-      String name = "n%02d".formatted(i);
-      testbed.add(Machine.named(name));
-      ProcessBuilder daemon = testbed.shell(name).builder("mosd", "--seed", testbed.address("n00"));
+      names.add("n%02d".formatted(i));
+      testbed.add(Machine.named(names.getLast()));
+    }
+    List<String> servers = names.subList(0, Math.min(SERVERS, nodeCount / 2));
+    List<String> desktops = names.subList(servers.size(), nodeCount);
+    List<BenchResult> results = new ArrayList<>();
+
+    start(names);
+    results.add(
+        awaitCluster(names, "one cluster of " + nodeCount + ", after the last start", report));
+    runArrayOn(names);
+
+    desktops.forEach(name -> daemons.remove(name).destroyForcibly().onExit().join());
+    results.add(awaitCluster(servers, desktops.size() + " killed nodes are removed", report));
+    runArrayOn(servers);
+
+    start(desktops);
+    results.add(awaitCluster(names, "they are back, after the last start", report));
+    runArrayOn(names);
+    for (int second = 1; !quick && second <= OBSERVATION_SECONDS; second++) {
+      report.step("watching for removals, second", second, OBSERVATION_SECONDS);
+      BenchCluster.pause(1_000);
+    }
+    long removedCount =
+        names.stream().filter(name -> readLog(name).contains("event=removed")).count();
+    results.add(
+        new BenchResult("crowd", "running nodes that were removed", removedCount, "", "< 1", 1));
+    return results;
+  }
+
+  private void start(List<String> nodes) throws IOException {
+    for (String name : nodes) {
+      BenchCluster.pause(START_INTERVAL_MILLIS);
+      ProcessBuilder daemon =
+          testbed.shell(name).builder("mosd", "--slots", "1", "--seed", testbed.address("n00"));
       daemon.command().addAll(testbed.daemonOptions(name));
-      daemon.redirectErrorStream(true).redirectOutput(testbed.directory().resolve(name).toFile());
-      names.add(name);
-      daemons.add(daemon.start());
+      daemon
+          .redirectErrorStream(true)
+          .redirectOutput(
+              ProcessBuilder.Redirect.appendTo(testbed.directory().resolve(name).toFile()));
+      daemons.put(name, daemon.start());
     }
   }
 
-  /** Counts the daemons whose latest membership log line lists all nodes as reachable members. */
-  private int countConverged() {
-    if (!daemons.stream().allMatch(Process::isAlive)) {
+  private BenchResult awaitCluster(List<String> nodes, String title, BenchReport report) {
+    long startNanos = System.nanoTime();
+    for (int converged = 0; converged < nodes.size(); converged = countConverged(nodes)) {
+      report.step("nodes that see all others:", converged, nodes.size());
+      if (System.nanoTime() - startNanos > TIMEOUT_SECONDS * 1e9) {
+        throw new TestbedException(
+            "the nodes did not form one cluster within " + TIMEOUT_SECONDS + " s");
+      }
+      BenchCluster.pause(1_000);
+    }
+    return new BenchResult("crowd", title, (System.nanoTime() - startNanos) / 1e9, "s", "< 120", 1);
+  }
+
+  /** Runs an array whose tasks finish only once every node has one. */
+  private void runArrayOn(List<String> nodes) throws IOException {
+    Path hosts = Files.createTempDirectory(testbed.directory(), "hosts");
+    String barrier =
+        "touch $MOSEY_HOST; until set -- *; [ $# = %d ]; do sleep 2; done".formatted(nodes.size());
+    testbed
+        .shell("n00")
+        .run(
+            "timeout",
+            Integer.toString(TIMEOUT_SECONDS),
+            "mosq",
+            "--node",
+            testbed.url("n00"),
+            "submit",
+            "--wait",
+            "--cwd",
+            hosts.toString(),
+            "-a",
+            "1-" + nodes.size(),
+            "--",
+            "sh",
+            "-c",
+            barrier);
+  }
+
+  /** Counts the nodes whose latest membership log line lists just these, as reachable members. */
+  private int countConverged(List<String> nodes) {
+    if (!daemons.values().stream().allMatch(Process::isAlive)) {
       throw new TestbedException("a daemon exited");
     }
-    String expectedLine = "event=membership members=" + names + " unreachable=[]";
+    String expectedLine = "event=membership members=" + nodes + " unreachable=[]";
     return (int)
-        names.stream()
+        nodes.stream()
             .map(this::readLog)
             .filter(log -> log.startsWith(expectedLine, log.lastIndexOf("event=membership")))
             .count();
@@ -100,8 +152,8 @@ final class ClusterFormationBench implements AutoCloseable {
   }
 
   private void killAndDelete() {
-    daemons.forEach(Process::destroyForcibly);
-    daemons.forEach(daemon -> daemon.onExit().join());
+    daemons.values().forEach(Process::destroyForcibly);
+    daemons.values().forEach(daemon -> daemon.onExit().join());
     testbed.close();
   }
 

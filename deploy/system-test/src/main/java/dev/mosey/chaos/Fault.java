@@ -82,4 +82,7 @@ public sealed interface Fault {
 
   /** Kills all daemons at once and restarts them in the given order. */
   record PowerCut(List<String> order, long downMillis) implements Fault {}
+
+  /** Kills all daemons. The first two must then form a cluster before the others are restarted. */
+  record Night(List<String> order) implements Fault {}
 }

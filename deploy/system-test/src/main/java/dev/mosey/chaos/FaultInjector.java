@@ -31,6 +31,8 @@ final class FaultInjector {
   private static final long DRAIN_TIMEOUT_SECONDS = 6;
 
   private static final long MIGRATION_HALT_TIMEOUT_SECONDS = 30;
+  private static final long MINORITY_TIMEOUT_SECONDS = 120;
+  private static final long MINORITY_MILLIS = 3_000;
   private static final long CORRUPTION_EXIT_TIMEOUT_SECONDS = 60;
 
   private final Map<String, ChaosNode> nodes = new TreeMap<>();
@@ -42,7 +44,7 @@ final class FaultInjector {
   /** The steps of a migration at which a daemon has yet to be halted. */
   private final Queue<String> remainingSteps = new ConcurrentLinkedQueue<>();
 
-  /** A power cut holds the write lock. All other faults hold the read lock. */
+  /** A fault that kills all daemons holds the write lock. All other faults hold the read lock. */
   private final ReadWriteLock faultLock = new ReentrantReadWriteLock(true);
 
   private final Map<FaultPlan.Kind, Integer> faultCounts = new ConcurrentSkipListMap<>();
@@ -124,7 +126,8 @@ final class FaultInjector {
           faultCount++) {
         FaultPlan.Step step = plan.next();
         Chaos.pause(step.pauseMillis());
-        boolean isExclusive = step.fault() instanceof Fault.PowerCut;
+        boolean isExclusive =
+            step.fault() instanceof Fault.PowerCut || step.fault() instanceof Fault.Night;
         Lock lock = isExclusive ? faultLock.writeLock() : faultLock.readLock();
         lock.lock();
         try {
@@ -199,15 +202,39 @@ final class FaultInjector {
         testbed.database().crash();
         repairAfter(crash.downMillis(), () -> testbed.database().start());
       }
-      case Fault.PowerCut powerCut -> {
-        nodes.values().forEach(ChaosNode::kill);
-        Chaos.pause(powerCut.downMillis());
-        for (String node : powerCut.order()) {
-          nodes.get(node).start();
-          Chaos.pause(Math.min(1_000, powerCut.downMillis()));
-        }
-      }
+      case Fault.PowerCut powerCut -> cutPower(powerCut);
+      case Fault.Night night -> runMinority(night.order().stream().map(nodes::get).toList());
     }
+  }
+
+  private void cutPower(Fault.PowerCut powerCut) {
+    nodes.values().forEach(ChaosNode::kill);
+    Chaos.pause(powerCut.downMillis());
+    for (String node : powerCut.order()) {
+      nodes.get(node).start();
+      Chaos.pause(Math.min(1_000, powerCut.downMillis()));
+    }
+  }
+
+  private void runMinority(List<ChaosNode> order) {
+    order.forEach(ChaosNode::kill);
+    order.subList(0, 2).forEach(ChaosNode::start);
+    for (int second = 0; !seesAsUp(order.get(0), order.get(1)); second++) {
+      if (second == MINORITY_TIMEOUT_SECONDS) {
+        throw new TestbedException(
+            order.get(0).name() + " and " + order.get(1).name() + " formed no cluster");
+      }
+      Chaos.pause(1_000);
+    }
+    Chaos.pause(MINORITY_MILLIS);
+    order.subList(2, order.size()).forEach(ChaosNode::start);
+  }
+
+  private boolean seesAsUp(ChaosNode observer, ChaosNode node) {
+    return client
+        .get(observer, "nodes/" + node.name())
+        .filter(view -> view.body().path("state").asText().equals("up"))
+        .isPresent();
   }
 
   private void killOneWorkload(ChaosNode node) {

@@ -90,6 +90,7 @@ final class FaultPlan {
     /** Cuts one node off for several leases, like a laptop that leaves. */
     LONG_ABSENCE(Requirement.NETWORKS, /* isClusterWide= */ true),
     CRASH_DATABASE(Requirement.DATABASE, /* isClusterWide= */ true),
+    NIGHT(Requirement.NOTHING, /* isClusterWide= */ true),
     POWER_CUT(Requirement.NOTHING, /* isClusterWide= */ true);
 
     private final Requirement requirement;
@@ -213,6 +214,7 @@ final class FaultPlan {
       case CUT_ONE_WAY -> new Fault.Partition(randomSubset(), /* oneWay= */ true, 2 * millis);
       case LONG_ABSENCE -> new Fault.Partition(Set.of(node), /* oneWay= */ false, absenceMillis);
       case CRASH_DATABASE -> new Fault.CrashDatabase(millis);
+      case NIGHT -> new Fault.Night(shuffledNodes());
       case POWER_CUT -> new Fault.PowerCut(shuffledNodes(), millis / 2);
     };
   }

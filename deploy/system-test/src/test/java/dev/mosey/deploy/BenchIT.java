@@ -71,6 +71,25 @@ class BenchIT {
 
   @Test
   @Tag("long")
+  @ResourceLock(GLOBAL)
+  @Timeout(value = 21, unit = TimeUnit.MINUTES)
+  void thirtyDaemonsStayTogetherThroughNight() throws IOException {
+    try (Installation mosey = new Installation()) {
+      mosey
+          .run(Duration.ofMinutes(20), mosey.root().resolve("deploy/bench").toString(), "crowd")
+          .ok();
+      JsonNode report =
+          Json.MAPPER.readTree(mosey.root().resolve("deploy/target/bench/bench.json").toFile());
+      assertThat(report.path("figures"))
+          .filteredOn(
+              figure -> figure.path("name").asText().equals("running nodes that were removed"))
+          .map(figure -> figure.path("value").asInt())
+          .containsExactly(0);
+    }
+  }
+
+  @Test
+  @Tag("long")
   void interruptLeavesNoNodesRunning() throws Exception {
     try (Installation mosey = new Installation()) {
       Path bench = mosey.root().resolve("deploy/bench");

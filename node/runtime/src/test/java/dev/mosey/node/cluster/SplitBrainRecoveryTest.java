@@ -14,6 +14,7 @@ import dev.mosey.protocol.key.KeyDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +43,7 @@ final class SplitBrainRecoveryTest {
     Map<String, Object> flags =
         new HashMap<>(Map.of("name", name.value(), "data", directory.toString(), "port", "0"));
     flags.put("seed", List.of(seeds));
+    flags.put("cluster.stable-after", "1s");
     NodeSettings settings = SettingsLoader.load(flags, null, Map.of(), new ConfigProblems());
     AtomicReference<String> membersJson = new AtomicReference<>();
     ClusterLifecycle lifecycle =
@@ -140,6 +142,37 @@ final class SplitBrainRecoveryTest {
       for (ClusterLifecycle lifecycle : List.of(beta, alpha)) {
         lifecycle.leave(Duration.ofSeconds(5));
         lifecycle.close();
+      }
+    }
+  }
+
+  @Test
+  void minorityContinuesAndTellsNewNodeAboutAbsentOnes() throws IOException {
+    ClusterLifecycle alpha = startNode(ALPHA);
+    awaitMembers("alpha to form a cluster", Set.of(ALPHA), alpha);
+    ActorSystem<?> system = alpha.system();
+    String seed = alpha.view().nodes().get(ALPHA).address();
+    List<NodeName> desktops = List.of(NodeName.of("pc1"), NodeName.of("pc2"));
+    List<ClusterLifecycle> nodes =
+        new ArrayList<>(
+            List.of(startNode(desktops.get(0), seed), startNode(desktops.get(1), seed), alpha));
+    try {
+      awaitMembers("the desktops to join", Set.of(ALPHA, desktops.get(0), desktops.get(1)), alpha);
+      for (ClusterLifecycle desktop : nodes.subList(0, 2)) {
+        // Stopping the cluster extension first keeps the node from announcing its departure.
+        desktop.close();
+        org.apache.pekko.cluster.Cluster.get(desktop.system()).shutdown();
+        desktop.leave(Duration.ZERO);
+      }
+      awaitMembers("alpha to remove them", Set.of(ALPHA), alpha);
+      nodes.add(startNode(BETA, seed));
+      awaitMembers("beta to join", BOTH_NODES, alpha, nodes.getLast());
+      assertThat(alpha.system()).isSameAs(system);
+      assertThat(nodes.getLast().view().formerMembers()).hasSameElementsAs(desktops);
+    } finally {
+      for (ClusterLifecycle node : nodes) {
+        node.leave(Duration.ZERO);
+        node.close();
       }
     }
   }

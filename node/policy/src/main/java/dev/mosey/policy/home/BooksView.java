@@ -340,7 +340,7 @@ public final class BooksView {
 
   private Set<NodeName> nodesToAvoid(Job job, ClockReading now) {
     Set<NodeName> nodes = new TreeSet<>(links.refusals(job, now).keySet());
-    nodes.addAll(links.circuitBreaker().blockedHosts(now.bootMillis()).keySet());
+    nodes.addAll(links.circuitBreaker().blockedHosts(job.number(), now.bootMillis()).keySet());
     return nodes;
   }
 
@@ -559,7 +559,7 @@ public final class BooksView {
     Map<NodeName, Reason> refusals = new TreeMap<>();
     links
         .circuitBreaker()
-        .blockedHosts(now.bootMillis())
+        .blockedHosts(job.number(), now.bootMillis())
         .forEach((node, failures) -> refusals.put(node, NodeReasons.failing(failures)));
     links
         .refusals(job, now)

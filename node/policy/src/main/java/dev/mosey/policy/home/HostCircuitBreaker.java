@@ -21,6 +21,9 @@ import java.util.function.Predicate;
  * Failures of a job that also fails elsewhere are ignored. If the job has succeeded elsewhere, each
  * task counts. Any other job counts once, and only while some task succeeds on another host.
  *
+ * <p>A broken host can fail a whole array before one task has finished elsewhere. At the threshold,
+ * it therefore gets no more tasks of that job until those on other hosts show where the fault lies.
+ *
  * <p>An excluded host receives one probe task at a time, with exponential backoff, and is
  * readmitted when a task succeeds. Times are in boot-time milliseconds. The state is not durable.
  */
@@ -30,6 +33,8 @@ public final class HostCircuitBreaker {
   private static final int DOUBLINGS_MAX = 20;
 
   private record Failure(TaskKey task, long atMillis, String reason) {}
+
+  private record Suspect(NodeName node, long job) {}
 
   /** The recent failures and probe state of one host. */
   private static final class HostHealth {
@@ -58,6 +63,8 @@ public final class HostCircuitBreaker {
   private final Map<NodeName, HostHealth> healthByHost = new TreeMap<>();
   private final Map<Long, Map<NodeName, Long>> successesByJob = new LinkedHashMap<>();
   private final Map<NodeName, String> foreignHosts = new TreeMap<>();
+  private final Map<Suspect, Long> suspectedUntilMillis = new HashMap<>();
+  private Set<Suspect> lastSuspects = Set.of();
   private Set<NodeName> lastBlockedHosts = Set.of();
   private Set<NodeName> lastExcludedHosts = Set.of();
 
@@ -70,6 +77,8 @@ public final class HostCircuitBreaker {
     HostCircuitBreaker copy = new HostCircuitBreaker(settings);
     healthByHost.forEach((node, health) -> copy.healthByHost.put(node, health.copy()));
     copy.foreignHosts.putAll(foreignHosts);
+    copy.suspectedUntilMillis.putAll(suspectedUntilMillis);
+    copy.lastSuspects = lastSuspects;
     copy.lastBlockedHosts = lastBlockedHosts;
     copy.lastExcludedHosts = lastExcludedHosts;
     copy.successesByJob.putAll(successesByJob);
@@ -104,6 +113,24 @@ public final class HostCircuitBreaker {
       scheduleProbe(health, nowMillis);
     }
     updateExclusions(nowMillis);
+  }
+
+  /**
+   * True if one job accounts for enough failures to exclude the host, were the job known to work.
+   */
+  boolean awaitsVerdict(NodeName node, long job) {
+    HostHealth health = healthByHost.get(node);
+    return health != null
+        && health.exclusionReason == null
+        && health.failures.stream().filter(failure -> failure.task().job() == job).count()
+            >= settings.failureThreshold();
+  }
+
+  /** Keeps a job off a host while its tasks on other hosts are too young to tell. */
+  void suspect(NodeName node, long job, long nowMillis) {
+    suspectedUntilMillis.put(
+        new Suspect(node, job),
+        nowMillis + settings.immediateFailureMillis() + settings.backoffMillis());
   }
 
   /**
@@ -148,6 +175,13 @@ public final class HostCircuitBreaker {
     HostHealth health = healthOf(node);
     health.lastSuccessMillis = nowMillis;
     health.failures.clear();
+    if (health.exclusionReason != null) {
+      readmit(health);
+    }
+    recordJobWorks(node, task, nowMillis);
+  }
+
+  private void recordJobWorks(NodeName node, TaskKey task, long nowMillis) {
     // Copies of the breaker share the inner maps, so these are replaced and never modified.
     Map<NodeName, Long> successes =
         new HashMap<>(successesByJob.getOrDefault(task.job(), Map.of()));
@@ -157,9 +191,6 @@ public final class HostCircuitBreaker {
       Iterator<Long> oldest = successesByJob.keySet().iterator();
       oldest.next();
       oldest.remove();
-    }
-    if (health.exclusionReason != null) {
-      readmit(health);
     }
     updateExclusions(nowMillis);
   }
@@ -272,6 +303,13 @@ public final class HostCircuitBreaker {
     return health.probeTask == null && nowMillis >= health.nextProbeMillis ? 1 : 0;
   }
 
+  /** Returns the limit for the tasks of one job. */
+  int placementLimit(NodeName node, long job, long nowMillis) {
+    return suspectedUntilMillis.containsKey(new Suspect(node, job))
+        ? 0
+        : placementLimit(node, nowMillis);
+  }
+
   /** Records a placement. On an excluded host, the task becomes the probe. */
   void onTaskPlaced(NodeName node, TaskKey task, long nowMillis) {
     HostHealth health = healthByHost.get(node);
@@ -293,7 +331,13 @@ public final class HostCircuitBreaker {
   }
 
   /** Records that a task is running. A probe that runs long enough readmits its host. */
-  void onTaskRunning(NodeName node, TaskKey task, long nowMillis) {
+  void onTaskRunning(NodeName node, TaskKey task, long runMillis, long nowMillis) {
+    if (!suspectedUntilMillis.isEmpty()
+        && !isImmediateFailure(runMillis)
+        && suspectedUntilMillis.keySet().stream()
+            .anyMatch(suspect -> suspect.job() == task.job())) {
+      recordJobWorks(node, task, nowMillis);
+    }
     HostHealth health = healthByHost.get(node);
     if (health != null
         && task.equals(health.probeTask)
@@ -305,7 +349,14 @@ public final class HostCircuitBreaker {
   /** True if the set of hosts that accept no tasks has changed since the last call. */
   boolean haveBlockedHostsChanged(long nowMillis) {
     Set<NodeName> blockedHosts = blockedHosts(nowMillis).keySet();
-    boolean changed = !blockedHosts.equals(lastBlockedHosts);
+    suspectedUntilMillis.values().removeIf(untilMillis -> untilMillis <= nowMillis);
+    suspectedUntilMillis
+        .keySet()
+        .removeIf(suspect -> !awaitsVerdict(suspect.node(), suspect.job()));
+    boolean changed =
+        !blockedHosts.equals(lastBlockedHosts)
+            || !lastSuspects.equals(suspectedUntilMillis.keySet());
+    lastSuspects = Set.copyOf(suspectedUntilMillis.keySet());
     lastBlockedHosts = Set.copyOf(blockedHosts);
     return changed;
   }
@@ -328,6 +379,17 @@ public final class HostCircuitBreaker {
                 result.put(node, reason);
               }
             });
+    return result;
+  }
+
+  /** Returns the hosts that accept no tasks of one job, with the reasons. */
+  Map<NodeName, String> blockedHosts(long job, long nowMillis) {
+    Map<NodeName, String> result = blockedHosts(nowMillis);
+    for (Suspect suspect : suspectedUntilMillis.keySet()) {
+      if (suspect.job() == job) {
+        result.put(suspect.node(), "this job's last tasks failed immediately on this node");
+      }
+    }
     return result;
   }
 

@@ -56,7 +56,9 @@ final class HostObservations {
         case GuestState.Running running -> {
           links.recordStarted(task, guest.incarnation());
           books.index().onTaskRunning(guest.id().jobId());
-          links.circuitBreaker().onTaskRunning(node, task, now.bootMillis());
+          links
+              .circuitBreaker()
+              .onTaskRunning(node, task, links.runMillis(task, taskState, now), now.bootMillis());
         }
         case GuestState.AsksToMove moveRequest -> links.recordStarted(task, guest.incarnation());
         case GuestState.Ended ended -> {
@@ -180,7 +182,18 @@ final class HostObservations {
     } else if (mayIndicateFaultyHost(task, exit)) {
       String reason = books.processOf(task) + " exited with status " + exit.shellStatus();
       links.circuitBreaker().recordFailure(node, task, reason, now.bootMillis());
+      if (links.circuitBreaker().awaitsVerdict(node, task.job())
+          && runsElsewhere(task.job(), node)) {
+        links.circuitBreaker().suspect(node, task.job(), now.bootMillis());
+      }
     }
+  }
+
+  private boolean runsElsewhere(long job, NodeName node) {
+    return books.hosts().stream()
+        .filter(host -> !host.equals(node))
+        .flatMap(host -> books.placedAt(host).stream())
+        .anyMatch(task -> task.job() == job);
   }
 
   /** A job that is pinned to one host cannot show whether it would succeed on another. */

@@ -86,7 +86,7 @@ final class PlacementCheck {
     TaskRangeSet alreadyPlaced =
         placedByJob.computeIfAbsent(job.number(), key -> new TaskRangeSet());
     NodeName node = assignment.host().node();
-    int hostLimit = links.circuitBreaker().placementLimit(node, now.bootMillis());
+    int hostLimit = links.circuitBreaker().placementLimit(node, job.number(), now.bootMillis());
     if (hostLimit != Integer.MAX_VALUE) {
       hostLimit = Math.max(0, hostLimit - placedCountByNode.getOrDefault(node, 0));
     }

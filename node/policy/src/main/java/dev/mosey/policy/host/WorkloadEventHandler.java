@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.Cause;
@@ -197,7 +198,8 @@ final class WorkloadEventHandler {
       builder.outputTaken(event.outputAcknowledged());
       builder.endedAtMillis(event.epochMillis());
       if (guest.startedAtMillis() > 0) {
-        table.prefetchQueue.recordRunTime(guest, event.epochMillis());
+        table.prefetchQueue.recordRunTime(
+            guest, event.epochMillis(), ExitClassifier.of(event.exit()) == ExitClassifier.SUCCESS);
       }
       transition.finishAttempt(
           builder,

@@ -209,6 +209,27 @@ class HostCircuitBreakerTest {
     assertThat(isBetaExcluded()).isTrue();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void withholdsArrayUntilItsTaskElsewhereShowsWhereTheFaultLies(boolean isJobFaulty) {
+    long arrayJob = home.submit(JobFixtures.job().array("0-9").spec());
+    home.place(arrayJob, GAMMA, 9);
+    for (int i = 0; i < SETTINGS.failureThreshold(); i++) {
+      home.place(arrayJob, BETA, i);
+      home.report(BETA, guest(arrayJob, i, 1, exited(1)));
+    }
+    assertThat(((BooksReply.Placed) home.place(arrayJob, BETA, 5)).assignments()).isEmpty();
+    assertThat(isBetaExcluded()).as("other jobs may still use it").isFalse();
+
+    home.advance(SETTINGS.immediateFailureMillis() + 1);
+    home.report(
+        GAMMA, guest(arrayJob, 9, 1, isJobFaulty ? exited(1) : HomeMachineFixture.running()));
+    assertThat(home.effects()).contains(new HomeEffect.QueueChanged());
+    assertThat(isBetaExcluded()).isEqualTo(!isJobFaulty);
+    assertThat(((BooksReply.Placed) home.place(arrayJob, BETA, 5)).assignments())
+        .hasSize(isJobFaulty ? 1 : 0);
+  }
+
   @Test
   void countsStartFailures() {
     runJob(GAMMA, exited(0));

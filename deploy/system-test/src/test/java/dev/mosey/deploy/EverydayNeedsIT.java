@@ -30,7 +30,7 @@ class EverydayNeedsIT {
       """
       #!/bin/sh
       case $1 in
-      --query-gpu*) echo "GPU-a, 0, 3, $(cat /tmp/used || echo 0), 8192"
+      --query-gpu*) echo "GPU-a, 0, 3, $(cat /tmp/used 2>/dev/null || echo 0), 8192"
                     echo 'GPU-b, 1, [N/A], 2048, 8192';;
       *) cat /tmp/apps;;
       esac

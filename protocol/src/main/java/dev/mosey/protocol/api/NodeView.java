@@ -11,9 +11,9 @@ import java.util.Map;
  * @param name the node's permanent name
  * @param state {@code up}, {@code joining}, {@code leaving} or {@code away} (unreachable, or a
  *     former member)
- * @param mode {@code open}, {@code blocked}, {@code draining}, {@code isolated}, {@code full} (out
- *     of disk space), or one of {@code in-use}, {@code off-hours} and {@code busy}, which {@code
- *     closed} explains
+ * @param mode {@code open}, {@code blocked}, {@code draining}, {@code isolated}, {@code unhealthy},
+ *     {@code full} (out of disk space), or one of {@code in-use}, {@code off-hours} and {@code
+ *     busy}, which {@code closed} explains
  * @param stay true if the balancer must not migrate tasks away from this node
  * @param ownStay the same restriction, but only for tasks whose home is this node
  * @param load the advertised load; 1.0 means one runnable task per core
@@ -52,6 +52,9 @@ import java.util.Map;
  * @param allocated the cores, memory and named resources that tasks hold
  * @param copying the progress in percent of the snapshots that the node is copying, by home
  * @param gpus the measured GPUs
+ * @param gpuFaults one line for each GPU that the node withholds because of an error
+ * @param reason why the node takes no new tasks, from an administrator or the health command
+ * @param shutDown true if the node is away because it was stopped in an orderly way
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record NodeView(
@@ -88,7 +91,86 @@ public record NodeView(
     Double caution,
     Map<String, Double> allocated,
     Map<String, Integer> copying,
-    List<GpuView> gpus) {
+    List<GpuView> gpus,
+    List<String> gpuFaults,
+    String reason,
+    Boolean shutDown) {
+  /** Creates the view as an older node sends it, without faults and reasons. */
+  public NodeView(
+      String name,
+      String state,
+      String mode,
+      Boolean stay,
+      Boolean ownStay,
+      Double load,
+      Double speed,
+      Integer cores,
+      Integer slots,
+      Integer running,
+      Long memoryTotalMb,
+      Long memoryFreeMb,
+      Long swapTotalMb,
+      Long swapFreeMb,
+      Map<String, Double> pressure,
+      Long waiting,
+      Double ageSeconds,
+      String http,
+      String address,
+      String supervision,
+      List<String> unread,
+      Books books,
+      String version,
+      String away,
+      String movesPay,
+      Map<String, Double> ages,
+      String leftOut,
+      List<String> labels,
+      Map<String, Double> resources,
+      String closed,
+      Double caution,
+      Map<String, Double> allocated,
+      Map<String, Integer> copying,
+      List<GpuView> gpus) {
+    this(
+        name,
+        state,
+        mode,
+        stay,
+        ownStay,
+        load,
+        speed,
+        cores,
+        slots,
+        running,
+        memoryTotalMb,
+        memoryFreeMb,
+        swapTotalMb,
+        swapFreeMb,
+        pressure,
+        waiting,
+        ageSeconds,
+        http,
+        address,
+        supervision,
+        unread,
+        books,
+        version,
+        away,
+        movesPay,
+        ages,
+        leftOut,
+        labels,
+        resources,
+        closed,
+        caution,
+        allocated,
+        copying,
+        gpus,
+        /* gpuFaults= */ null,
+        /* reason= */ null,
+        /* shutDown= */ null);
+  }
+
   /** Creates the view as an older node sends it, without {@code copying} and {@code gpus}. */
   public NodeView(
       String name,

@@ -99,6 +99,7 @@ public record Hello(
    * @param hostOnly true if it stores no jobs
    * @param awaySinceMillis when it became unreachable, in epoch milliseconds
    * @param resources the resources that it last published
+   * @param shutDown true if it announced its departure
    */
   public record AbsentNode(
       NodeName name,
@@ -107,7 +108,8 @@ public record Hello(
       String hostName,
       boolean hostOnly,
       long awaySinceMillis,
-      Resources resources) {}
+      Resources resources,
+      boolean shutDown) {}
 
   /** Copies the sets, and derives the cause of a refusal if an older node sent no code. */
   public Hello {

@@ -93,7 +93,7 @@ final class DetailRenderer {
             state
                 + (unreachableSince == null
                     ? ""
-                    : ", unreachable for " + formatAge(unreachableSince))));
+                    : ", " + NodeText.absence(node) + " for " + formatAge(unreachableSince))));
     lines.add(
         fieldLine("address", node.text(NodeKey.ADDRESS, "-") + "  " + node.text(NodeKey.HTTP, "")));
     lines.add(
@@ -123,6 +123,7 @@ final class DetailRenderer {
       lines.add(fieldLine("refuses guests", node.text(NodeKey.CLOSED)));
     }
     NodeText.copies(node).forEach(copy -> lines.add(fieldLine("copying", copy)));
+    NodeText.problems(node).forEach(problem -> lines.add(fieldLine("note", problem)));
     if (node.has(NodeKey.LEFT_OUT)) {
       lines.add(fieldLine("excluded", node.text(NodeKey.LEFT_OUT)));
     }

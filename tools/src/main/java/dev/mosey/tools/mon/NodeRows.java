@@ -113,7 +113,7 @@ final class NodeRows {
           unreachableSince == null
               ? ""
               : " for " + Units.formatDuration(Units.secondsSince(unreachableSince, now));
-      return line.put("unreachable" + durationText, Style.BAD).build();
+      return line.put(NodeText.absence(node) + durationText, Style.BAD).build();
     }
     List<Integer> barWidths = barWidths();
     Bars.draw(line, metric, cluster, node, scale, barWidths.getFirst());

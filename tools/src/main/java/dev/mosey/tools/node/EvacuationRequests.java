@@ -26,7 +26,10 @@ final class EvacuationRequests {
     while (true) {
       double seconds = Math.min(remainingSeconds, REQUEST_SECONDS_MAX);
       long startNanos = System.nanoTime();
-      JsonValue body = new JsonValue.Members().put("deadline_seconds", seconds);
+      JsonValue body =
+          new JsonValue.Members()
+              .put("deadline_seconds", seconds)
+              .put("reason", context.arguments().text(Mosctl.REASON));
       JsonValue response =
           client
               .apply(

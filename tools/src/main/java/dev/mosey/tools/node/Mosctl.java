@@ -24,6 +24,9 @@ public final class Mosctl {
           Values.NODE,
           "Node names (default: the node you are connected to, with no failover to another node).");
 
+  static final Option REASON =
+      Option.value("--reason", "TEXT", "Show all users this reason until the node is reopened.");
+
   private static final Operand CLUSTERS =
       Operand.any("CLUSTER", Values.ANY, "Partner clusters (default: all).");
 
@@ -95,7 +98,8 @@ public final class Mosctl {
         nodeAction("block", "Stop a node from accepting new work")
             .details(
                 "Running processes continue. No new task starts on the node, even if it was"
-                    + " submitted there."),
+                    + " submitted there.")
+            .options(REASON),
         nodeAction("noblock", "Let a node accept new work (undo block)")
             .details(
                 "Also clears any temporary exclusion of the node that was caused by repeated task"
@@ -111,7 +115,7 @@ public final class Mosctl {
                 "Stops the node from accepting new work, migrates or checkpoints its running"
                     + " processes, and waits for them to leave. Lists the processes that remain at"
                     + " the deadline.")
-            .options(DEADLINE)
+            .options(DEADLINE, REASON)
             .examples("mosctl drain gamma", "mosctl drain gamma --deadline 10m"),
         nodeAction("undrain", "Return a drained node to service"),
         nodeAction("shutdown", "Drain a node and stop its daemon")

@@ -188,8 +188,10 @@ final class NodeSubcommands {
   private static String formatNotes(CommandContext context, JsonValue node) {
     List<String> notes = new ArrayList<>();
     if (node.has(NodeKey.AWAY)) {
-      notes.add("unreachable since " + context.localizeTimes(node.text(NodeKey.AWAY)));
+      notes.add(
+          NodeText.absence(node) + " since " + context.localizeTimes(node.text(NodeKey.AWAY)));
     }
+    notes.addAll(NodeText.problems(node));
     if (node.has(NodeKey.CLOSED)) {
       notes.add("not accepting guests: " + node.text(NodeKey.CLOSED));
     }
@@ -222,7 +224,8 @@ final class NodeSubcommands {
     String deadlineText = context.arguments().text(Mosctl.DEADLINE);
     double deadlineSeconds =
         deadlineText == null ? DEFAULT_DEADLINE_SECONDS : context.seconds(Mosctl.DEADLINE);
-    JsonValue.Members body = new JsonValue.Members();
+    JsonValue.Members body =
+        new JsonValue.Members().put("reason", context.arguments().text(Mosctl.REASON));
     if (deadlineText != null) {
       body.put("deadline_seconds", deadlineSeconds);
     }

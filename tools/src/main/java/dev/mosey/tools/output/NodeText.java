@@ -16,6 +16,18 @@ public final class NodeText {
     return "draining".equals(mode) && node.number(NodeKey.RUNNING) == 0 ? "drained" : mode;
   }
 
+  /** Says whether a node that is away was stopped or has vanished. */
+  public static String absence(JsonValue node) {
+    return node.isTrue(NodeKey.SHUT_DOWN) ? "shut down" : "unreachable";
+  }
+
+  /** Returns why the node takes no new tasks, if a reason is known, and why it withholds GPUs. */
+  public static List<String> problems(JsonValue node) {
+    return Stream.concat(
+            Stream.ofNullable(node.text(NodeKey.REASON)), node.texts(NodeKey.GPU_FAULTS).stream())
+        .toList();
+  }
+
   /** Describes each snapshot that the node is copying. */
   public static List<String> copies(JsonValue node) {
     return node.get(NodeKey.COPYING).members().entrySet().stream()

@@ -161,6 +161,7 @@ public final class Table {
           "joining",
           "leaving",
           "draining",
+          "unhealthy",
           "drained",
           "blocked",
           "full",

@@ -43,7 +43,7 @@ public final class Sinfo {
                       + " drained, draining or down."),
               flag("-d, --dead", "List only unreachable nodes."),
               flag("-r, --responding", "List only reachable nodes."),
-              flag("-R, --list-reasons", "List the nodes that accept no tasks, with the reason."),
+              flag("-R, --list-reasons", "List unavailable nodes and GPUs, with the reason."),
               flag("-T, --reservation", "Report that there are no reservations."),
               flag("-s, --summarize", "Print one row for each partition."),
               flag("-l, --long", "Show more columns."),
@@ -151,8 +151,8 @@ public final class Sinfo {
   private static Predicate<SlurmNode> filter(CommandContext context, OptionValues values) {
     List<String> names = NodeNames.resolve(context, HostList.expand(values.text("nodes", "")));
     NodeNames.noteUnknown(context, names);
-    return SlurmNode.parseStates(
-            values.text("states", values.has("list-reasons") ? "down,drain" : "all"))
+    return SlurmNode.parseStates(values.text("states", "all"))
+        .and(node -> !values.has("list-reasons") || values.has("states") || node.hasReason())
         .and(node -> !values.has("nodes") || names.contains(node.name()))
         .and(node -> !values.has(node.isResponding() ? "dead" : "responding"));
   }

@@ -63,6 +63,7 @@ final class MachineChecks {
           Check.CGROUPS.warning(node.name(), "CPU shares are not enforced", features.cgroupFix()));
     }
     fuse(node, nodes, findings);
+    faults(node, findings);
     gpus(node, findings);
     sleep(node, findings);
     systemDefaults(node, findings);
@@ -118,6 +119,26 @@ final class MachineChecks {
             "cannot mount the files of " + homes + ": " + obstacle,
             "copy the files of jobs with --in and --out, or use a shared directory")
         .withEmbeddedFix();
+  }
+
+  private static void faults(NodeSurvey node, List<Finding> findings) {
+    NodeFacts facts = node.facts();
+    if (facts.healthProblem() != null) {
+      findings.add(
+          Check.SYSTEM.error(
+              node.name(),
+              "unhealthy: " + facts.healthProblem(),
+              "the node takes tasks again as soon as its mosd.health.command succeeds"));
+    }
+    if (facts.gpuFaults() != null) {
+      for (String fault : facts.gpuFaults()) {
+        findings.add(
+            Check.GPUS.error(
+                node.name(),
+                "withholding " + fault,
+                "check it with 'nvidia-smi' or 'rocminfo'; after a driver upgrade, reboot"));
+      }
+    }
   }
 
   private static void gpus(NodeSurvey node, List<Finding> findings) {

@@ -20,6 +20,8 @@ import java.util.Set;
  * @param gpus null if the driver did not answer in time
  * @param unsavedTasks some of the tasks that were not saved before the last sleep, with the reasons
  * @param system null if the node runs a version that does not report it
+ * @param healthProblem why the health command has closed the node, or null
+ * @param gpuFaults why the node withholds GPUs; null from older versions
  */
 public record NodeFacts(
     List<FailedConnection> failedConnections,
@@ -32,7 +34,9 @@ public record NodeFacts(
     Gpus gpus,
     Sleep sleep,
     Map<String, String> unsavedTasks,
-    SystemDefaults system) {
+    SystemDefaults system,
+    String healthProblem,
+    List<String> gpuFaults) {
   /** A failed TCP connection to a node's cluster port or HTTP port. */
   public record FailedConnection(
       String node, String address, boolean http, String error, boolean randomPort) {

@@ -12,10 +12,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Tracks which of a host's GPUs are occupied by programs to which Mosey did not assign them. */
+/**
+ * Tracks which of a host's GPUs are faulty, or occupied by programs to which Mosey did not assign
+ * them.
+ */
 final class GpuOccupancy {
   private Map<String, GpuReading> readings = Map.of();
   private Set<String> occupied = Set.of();
+  private Map<String, String> faults = Map.of();
   private double shareMax;
 
   /** The GPUs that tasks have held since the last measurement, and whose use the next may show. */
@@ -24,11 +28,15 @@ final class GpuOccupancy {
   void copyFrom(GpuOccupancy other) {
     readings = other.readings;
     occupied = other.occupied;
+    faults = other.faults;
     shareMax = other.shareMax;
     recentlyAssigned.addAll(other.recentlyAssigned);
   }
 
-  /** Returns the occupied GPUs, and the released ones for which only a new measurement can tell. */
+  /**
+   * Returns the faulty and occupied GPUs, and the released ones for which only a new measurement
+   * can tell.
+   */
   Set<String> withheld(Collection<Guest> guests) {
     Set<String> ids = new HashSet<>(readings.keySet());
     ids.removeIf(id -> !readings.get(id).mayBeOccupied(shareMax));
@@ -36,6 +44,7 @@ final class GpuOccupancy {
         .filter(Guest::bodyThere)
         .forEach(guest -> gpusIn(guest.devices()).forEach(ids::remove));
     ids.addAll(occupied);
+    ids.addAll(faults.keySet());
     return ids;
   }
 
@@ -51,6 +60,7 @@ final class GpuOccupancy {
 
   void onSample(HostInput.GpusSampled sample, Collection<Guest> guests) {
     readings = sample.readings();
+    faults = sample.faults();
     shareMax = sample.shareMax();
     occupied =
         readings.keySet().stream()
@@ -83,7 +93,11 @@ final class GpuOccupancy {
         views,
         indicesByTask,
         DeviceAllocator.unassignedPart(capacity.devices(), withheld(guests), guests)
-            .get(Resources.GPU));
+            .get(Resources.GPU),
+        faults.entrySet().stream()
+            .map(fault -> "GPU " + indexOf(fault.getKey(), capacity) + ": " + fault.getValue())
+            .sorted()
+            .toList());
   }
 
   /** Returns the indices of a guest's GPUs, separated by commas, or null if it has none. */

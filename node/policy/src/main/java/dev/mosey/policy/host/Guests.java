@@ -2,6 +2,7 @@ package dev.mosey.policy.host;
 
 import dev.mosey.policy.load.GpuLoads;
 import dev.mosey.policy.load.Loads;
+import dev.mosey.policy.load.NodeNote;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
@@ -63,10 +64,13 @@ public record Guests(
             .mapToDouble(guest -> guest.demand() - Loads.demand(guest.spec().resources()))
             .sum();
     Resources reported =
-        gpus.measured().isEmpty()
+        gpus.measured().isEmpty() && gpus.faults().isEmpty()
             ? free
             : free.plus(GpuLoads.toResources(gpus.measured()))
                 .with(GpuLoads.WITHHELD, gpus.withheld());
+    for (String fault : gpus.faults()) {
+      reported = NodeNote.GPU_FAULT.addTo(reported, fault);
+    }
     return cores == 0 ? reported : reported.with(Loads.UNDECLARED, cores);
   }
 }

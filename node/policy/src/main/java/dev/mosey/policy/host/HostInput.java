@@ -237,9 +237,11 @@ public sealed interface HostInput {
    * A measurement that began after the previous one had been sent.
    *
    * @param readings by device name; a GPU that could not be measured is absent, and is assigned
+   * @param faults the error of each GPU that must not be assigned
    * @param shareMax the share of a GPU above which other programs occupy it
    */
-  record GpusSampled(Map<String, GpuReading> readings, double shareMax) implements HostInput {}
+  record GpusSampled(Map<String, GpuReading> readings, Map<String, String> faults, double shareMax)
+      implements HostInput {}
 
   /** Sets the host's capacity and admission mode. */
   record CapacityChanged(Capacity capacity, Mode mode) implements HostInput {}
@@ -310,11 +312,13 @@ public sealed interface HostInput {
     /** Accepts only this node's own tasks, because it is outside the guest hours. */
     OFF_HOURS,
     /** Accepts only this node's own tasks, because the owner's programs are using the CPU. */
-    BUSY;
+    BUSY,
+    /** Accepts no tasks, because the health command fails. */
+    UNHEALTHY;
 
     /** True if the host accepts at least its own node's tasks. */
     public boolean admitsLocalTasks() {
-      return this != BLOCKED && this != DRAINING;
+      return this != BLOCKED && this != DRAINING && this != UNHEALTHY;
     }
 
     /**

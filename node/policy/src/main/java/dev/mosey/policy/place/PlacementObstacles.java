@@ -3,6 +3,7 @@ package dev.mosey.policy.place;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.load.GpuLoads;
+import dev.mosey.policy.load.NodeNote;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.JobId;
@@ -222,6 +223,11 @@ public final class PlacementObstacles {
     Resources request = state.sized(spec.resources());
     String gpus =
         request.gpuType() == null ? Resources.GPU : Resources.gpuResource(request.gpuType());
+    List<String> faults = NodeNote.GPU_FAULT.listIn(state.free());
+    if (!faults.isEmpty() && request.get(gpus) > Math.max(0, state.available(gpus))) {
+      return NodeReasons.gpusFaulty(
+          gpus, request.get(gpus), state.available(gpus), faults.getFirst());
+    }
     if (occupied > 0 && request.get(gpus) > Math.max(0, state.available(gpus))) {
       return NodeReasons.gpusOccupied(gpus, request.get(gpus), state.available(gpus), occupied);
     }

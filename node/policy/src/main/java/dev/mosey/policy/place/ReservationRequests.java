@@ -3,6 +3,7 @@ package dev.mosey.policy.place;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.home.queue.QueueHead;
 import dev.mosey.policy.load.GpuLoads;
+import dev.mosey.policy.load.NodeNote;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
@@ -178,10 +179,15 @@ public final class ReservationRequests {
     return state.open() && head.prefers(state) && !awaitsOccupiedGpu(head.spec(), state);
   }
 
-  /** Reserving such a node would keep it idle for as long as another program runs. */
+  /**
+   * Reserving such a node would keep it idle for as long as another program runs or a fault lasts.
+   */
   static boolean awaitsOccupiedGpu(JobSpec spec, NodeState state) {
     double gpus = state.sized(spec.resources()).get(Resources.GPU);
-    int occupied = gpus > 0 ? GpuLoads.occupiedCount(state.free()) : 0;
+    int occupied =
+        gpus > 0
+            ? GpuLoads.occupiedCount(state.free()) + NodeNote.GPU_FAULT.listIn(state.free()).size()
+            : 0;
     return occupied > 0 && gpus > state.totalAmount(Resources.GPU) - occupied;
   }
 

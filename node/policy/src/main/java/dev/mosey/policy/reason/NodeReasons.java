@@ -143,6 +143,11 @@ public final class NodeReasons {
         notFree(resource, needed, free).text() + " (other programs occupy " + occupied + ")");
   }
 
+  /** Too few GPUs are free, and some are withheld because of an error. */
+  public static Reason gpusFaulty(String resource, double needed, double free, String fault) {
+    return new Reason(Cause.NODE_BUSY, notFree(resource, needed, free).text() + " (" + fault + ")");
+  }
+
   private static String describeShortage(String resource, double needed, double available) {
     String gpuType = Resources.gpuTypeIn(resource);
     String plural = needed == 1 ? "" : "s";

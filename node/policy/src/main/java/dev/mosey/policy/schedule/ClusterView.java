@@ -10,6 +10,7 @@ import dev.mosey.policy.gossip.ClusterUsage;
 import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.Loads;
+import dev.mosey.policy.load.NodeNote;
 import dev.mosey.policy.load.SpeedCurve;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.policy.software.CopyStatus;
@@ -139,7 +140,11 @@ public final class ClusterView {
         : loads.get().peers().stream()
             .filter(peer -> peer.report().host().node().equals(node))
             .findFirst()
-            .map(peer -> Mode.explain(peer.report().mode()))
+            .map(
+                peer ->
+                    NodeNote.REASON.listIn(peer.report().free()).stream()
+                        .findFirst()
+                        .orElse(Mode.explain(peer.report().mode())))
             .orElse(null);
   }
 

@@ -80,7 +80,9 @@ class DiagnosisTest {
               gpus,
               new NodeFacts.Sleep(inhibitor, false),
               Map.of(),
-              system);
+              system,
+              /* healthProblem= */ null,
+              /* gpuFaults= */ null);
       return new NodeSurvey(
           name,
           contact,

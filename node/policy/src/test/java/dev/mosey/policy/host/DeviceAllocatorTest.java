@@ -141,7 +141,9 @@ class DeviceAllocatorTest {
 
   private static HostInput sample(long usedMb, long outsideMb) {
     return new HostInput.GpusSampled(
-        Map.of("a", new GpuReading(0, 0L, usedMb, 100L, outsideMb, usedMb - outsideMb)), 0.5);
+        Map.of("a", new GpuReading(0, 0L, usedMb, 100L, outsideMb, usedMb - outsideMb)),
+        Map.of(),
+        0.5);
   }
 
   @Test
@@ -175,7 +177,9 @@ class DeviceAllocatorTest {
     ProcessId next = new ProcessId(HOME, 3, ProcessId.SINGLE);
     start(host, now, 3, next);
     host.handle(
-        new HostInput.GpusSampled(Map.of("a", new GpuReading(0, 0L, 90L, 100L, 0, 0)), 0.5), now);
+        new HostInput.GpusSampled(
+            Map.of("a", new GpuReading(0, 0L, 90L, 100L, 0, 0)), Map.of(), 0.5),
+        now);
     host.handle(
         new HostInput.WorkloadExited(next, 1, Exit.code(0), Report.OutputEnds.NONE, 1, true), now);
     assertThat(host.freeResources().get("gpu")).as("the memory's owner is unknown").isZero();

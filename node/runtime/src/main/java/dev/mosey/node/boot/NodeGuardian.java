@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.config.UnsafeSettings;
 import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.gateway.Gateway;
@@ -24,6 +25,7 @@ import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.node.load.LoadStateFiles;
 import dev.mosey.node.load.UserActivityMonitor;
 import dev.mosey.node.load.UserActivityProbe;
+import dev.mosey.node.schedule.HealthMonitor;
 import dev.mosey.node.schedule.MigrationCostFile;
 import dev.mosey.node.schedule.MoveLedger;
 import dev.mosey.node.schedule.NodeModeFile;
@@ -194,6 +196,11 @@ final class NodeGuardian {
               this::onUserActivity),
           "keyboard");
     }
+    ScheduleSettings.Health health = dependencies.settings().schedule().health();
+    if (health.isEnabled()) {
+      Thread monitor = new HealthMonitor(health).start(this::onHealthChanged);
+      context.getSystem().getWhenTerminated().thenRun(monitor::interrupt);
+    }
   }
 
   /** Returns the actors whose failure shuts the node down, by their user-facing names. */
@@ -301,9 +308,9 @@ final class NodeGuardian {
         new SplittableRandom(),
         update -> home.tell(new Home.InternalCommand(update)),
         host::tell,
-        mode ->
+        (mode, reason) ->
             loadMonitorFuture.thenAccept(
-                monitor -> monitor.tell(new LoadMonitor.ModeChanged(mode))),
+                monitor -> monitor.tell(new LoadMonitor.ModeChanged(mode, reason))),
         next ->
             loadMonitorFuture.thenAccept(
                 monitor -> monitor.tell(new LoadMonitor.NextJobChanged(next))),
@@ -340,6 +347,12 @@ final class NodeGuardian {
   private void onUserActivity(long idleMillis) {
     if (!services.isLeaving().getAsBoolean()) {
       scheduler.tell(new Scheduler.IdleTimeSampled(idleMillis));
+    }
+  }
+
+  private void onHealthChanged(String problem) {
+    if (!services.isLeaving().getAsBoolean()) {
+      scheduler.tell(new Scheduler.HealthChanged(problem));
     }
   }
 }

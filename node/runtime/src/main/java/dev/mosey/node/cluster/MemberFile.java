@@ -37,6 +37,7 @@ public final class MemberFile {
    * @param hostOnly true if it lacks the home role, so that it has no jobs to lose
    * @param awaySinceMillis when it became unreachable, in epoch milliseconds, or 0
    * @param resources the resources that it last published; older versions stored none
+   * @param shutDown true if it announced its departure
    */
   public record KnownMember(
       NodeName name,
@@ -45,13 +46,15 @@ public final class MemberFile {
       String hostName,
       boolean hostOnly,
       long awaySinceMillis,
-      Resources resources) {
+      Resources resources,
+      boolean shutDown) {
     public KnownMember {
       resources = Objects.requireNonNullElse(resources, Resources.NONE);
     }
 
-    KnownMember withAwaySince(long millis) {
-      return new KnownMember(name, address, storeId, hostName, hostOnly, millis, resources);
+    KnownMember withAbsence(long sinceMillis, boolean wasShutDown) {
+      return new KnownMember(
+          name, address, storeId, hostName, hostOnly, sinceMillis, resources, wasShutDown);
     }
 
     PeerLocator.Peer toPeer() {

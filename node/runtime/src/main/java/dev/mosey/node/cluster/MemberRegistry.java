@@ -29,6 +29,8 @@ import org.apache.pekko.cluster.UniqueAddress;
 final class MemberRegistry {
   private static final Set<MemberStatus> ACTIVE_STATUSES =
       Set.of(MemberStatus.up(), MemberStatus.weaklyUp(), MemberStatus.leaving());
+  private static final Set<MemberStatus> DEPARTING_STATUSES =
+      Set.of(MemberStatus.leaving(), MemberStatus.exiting());
 
   private final NodeName self;
   private final Map<UniqueAddress, Member> members = new HashMap<>();
@@ -36,6 +38,7 @@ final class MemberRegistry {
   private final Map<NodeName, ReceivedHello> hellos = new HashMap<>();
   private final Map<NodeName, KnownMember> knownMembers = new TreeMap<>();
   private final Map<NodeName, Long> unreachableSinceMillis = new HashMap<>();
+  private final Set<NodeName> shutDown = new HashSet<>();
 
   /** The relay for each member that this node cannot reach directly. */
   private Map<NodeName, NodeName> brokenRoutes = Map.of();
@@ -58,15 +61,30 @@ final class MemberRegistry {
 
   MemberRegistry(NodeName self, List<KnownMember> knownMembers) {
     this.self = self;
-    knownMembers.forEach(knownMember -> this.knownMembers.put(knownMember.name(), knownMember));
-    this.knownMembers.remove(self);
-    knownMembers.stream()
-        .filter(known -> known.awaySinceMillis() != 0)
-        .forEach(known -> unreachableSinceMillis.put(known.name(), known.awaySinceMillis()));
+    knownMembers.forEach(this::restore);
+  }
+
+  private void restore(KnownMember known) {
+    if (known.name().equals(self)) {
+      return;
+    }
+    knownMembers.put(known.name(), known);
+    if (known.awaySinceMillis() != 0) {
+      unreachableSinceMillis.put(known.name(), known.awaySinceMillis());
+    }
+    if (known.shutDown()) {
+      shutDown.add(known.name());
+    }
   }
 
   /** Adds or removes a member according to its status. */
   void updateMember(Member member) {
+    String name = PekkoConfig.parseName(member.getRoles());
+    if (name != null && DEPARTING_STATUSES.contains(member.status())) {
+      shutDown.add(NodeName.of(name));
+    } else if (name != null && ACTIVE_STATUSES.contains(member.status())) {
+      shutDown.remove(NodeName.of(name));
+    }
     membersByName = null;
     if (ACTIVE_STATUSES.contains(member.status())) {
       members.put(member.uniqueAddress(), member);
@@ -112,8 +130,7 @@ final class MemberRegistry {
    */
   void rememberMembers() {
     for (Hello.AbsentNode node : inherited) {
-      knownMembers.putIfAbsent(
-          node.name(),
+      restore(
           new KnownMember(
               node.name(),
               node.address(),
@@ -121,8 +138,8 @@ final class MemberRegistry {
               node.hostName(),
               node.hostOnly(),
               node.awaySinceMillis(),
-              node.resources()));
-      unreachableSinceMillis.put(node.name(), node.awaySinceMillis());
+              node.resources(),
+              node.shutDown()));
     }
     inherited = List.of();
     byName()
@@ -139,7 +156,8 @@ final class MemberRegistry {
                         hostNameOf(name),
                         !member.hasRole(NodeSettings.HOME),
                         /* awaySinceMillis= */ 0,
-                        PekkoConfig.parseResources(member.getRoles())));
+                        PekkoConfig.parseResources(member.getRoles()),
+                        /* shutDown= */ false));
               }
             });
     knownMembers.remove(self);
@@ -158,7 +176,8 @@ final class MemberRegistry {
                     known.hostName(),
                     known.hostOnly(),
                     known.awaySinceMillis(),
-                    known.resources()))
+                    known.resources(),
+                    known.shutDown()))
         .toList();
   }
 
@@ -181,7 +200,11 @@ final class MemberRegistry {
   /** Returns the known members to store, with the times at which they became unreachable. */
   List<KnownMember> membersToStore() {
     return knownMembers.values().stream()
-        .map(known -> known.withAwaySince(unreachableSinceMillis.getOrDefault(known.name(), 0L)))
+        .map(
+            known ->
+                known.withAbsence(
+                    unreachableSinceMillis.getOrDefault(known.name(), 0L),
+                    shutDown.contains(known.name())))
         .toList();
   }
 
@@ -339,7 +362,8 @@ final class MemberRegistry {
             hello.details().hostName(),
             /* hostOnly= */ false,
             /* awaySinceMillis= */ 0,
-            Resources.NONE));
+            Resources.NONE,
+            /* shutDown= */ false));
   }
 
   MembershipView view(boolean isMember, long nowMillis, List<Reason> connectivityProblems) {
@@ -374,7 +398,8 @@ final class MemberRegistry {
               member != null && member.hasRole(NodeSettings.HOME),
               member == null
                   ? knownMembers.get(name).resources()
-                  : PekkoConfig.parseResources(member.getRoles())));
+                  : PekkoConfig.parseResources(member.getRoles()),
+              !reachable && shutDown.contains(name)));
     }
     unreachableSinceMillis.keySet().retainAll(names);
     return new MembershipView(self, isMember, nodes, connectivityProblems);

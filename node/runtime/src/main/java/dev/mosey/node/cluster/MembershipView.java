@@ -42,6 +42,7 @@ public record MembershipView(
    * @param hello its latest hello, or null if none has arrived
    * @param isHome true if it is a member with the home role
    * @param resources its labels and total resources other than cores and memory, as last published
+   * @param shutDown true if it announced its departure, and has not been seen since
    */
   public record Node(
       NodeName name,
@@ -51,7 +52,30 @@ public record MembershipView(
       long unreachableSinceMillis,
       Hello hello,
       boolean isHome,
-      Resources resources) {}
+      Resources resources,
+      boolean shutDown) {
+    /** Creates a node that has not been shut down. */
+    public Node(
+        NodeName name,
+        String address,
+        boolean member,
+        boolean reachable,
+        long unreachableSinceMillis,
+        Hello hello,
+        boolean isHome,
+        Resources resources) {
+      this(
+          name,
+          address,
+          member,
+          reachable,
+          unreachableSinceMillis,
+          hello,
+          isHome,
+          resources,
+          /* shutDown= */ false);
+    }
+  }
 
   /** Returns the names of the current members. */
   public Set<NodeName> members() {

@@ -131,7 +131,8 @@ public record NodeSettings(
         KeeperSettings.read(mosd.subsection("keeper")),
         HomeSettings.read(mosd.subsection("home")),
         LoadSettings.read(mosd.subsection("load")),
-        ScheduleSettings.read(mosd.subsection("schedule"), mosd.subsection("guests")),
+        ScheduleSettings.read(
+            mosd.subsection("schedule"), mosd.subsection("guests"), mosd.subsection("health")),
         GatewaySettings.read(mosd.subsection("gateway")),
         FilesSettings.read(mosd.subsection("files")),
         SnapshotSettings.read(mosd.subsection("system")),

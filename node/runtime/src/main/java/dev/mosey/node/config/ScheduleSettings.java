@@ -15,6 +15,7 @@ import java.time.Duration;
  * @param freeze the rules for freezing guests under overload
  * @param preemption the rules for preemption between partner clusters
  * @param admission the rules for admitting guests based on owner activity and time of day
+ * @param health the section {@code mosd.health}
  */
 public record ScheduleSettings(
     PlacementSettings placement,
@@ -26,7 +27,14 @@ public record ScheduleSettings(
     int ledgerLines,
     FreezeRules freeze,
     PreemptionPolicy.Rules preemption,
-    GuestAdmission.Rules admission) {
+    GuestAdmission.Rules admission,
+    Health health) {
+  /** The command whose failure closes the node. */
+  public record Health(String command, Duration interval, Duration timeout) {
+    public boolean isEnabled() {
+      return !command.isBlank();
+    }
+  }
 
   /** The kernel records terminal activity only once every eight seconds. */
   private static final Duration IDLE_MIN = Duration.ofSeconds(10);
@@ -36,7 +44,8 @@ public record ScheduleSettings(
    *
    * @param guestSection the section that configures guest admission
    */
-  static ScheduleSettings read(ConfigSection section, ConfigSection guestSection) {
+  static ScheduleSettings read(
+      ConfigSection section, ConfigSection guestSection, ConfigSection healthSection) {
     ScheduleSettings settings =
         new ScheduleSettings(
             new PlacementSettings(
@@ -58,7 +67,11 @@ public record ScheduleSettings(
             section.integer("ledger-lines"),
             readFreezeRules(section.subsection("freeze")),
             readPreemptionRules(section.subsection("owners")),
-            readAdmissionRules(guestSection));
+            readAdmissionRules(guestSection),
+            new Health(
+                healthSection.text("command"),
+                healthSection.duration("interval"),
+                healthSection.duration("timeout")));
     PlacementSettings placement = settings.placement;
     if (placement.invitationAgeMax().compareTo(placement.invitationInterval().multipliedBy(2))
         < 0) {

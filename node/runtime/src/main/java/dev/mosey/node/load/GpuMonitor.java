@@ -6,12 +6,16 @@ import dev.mosey.policy.host.GpuReading;
 import dev.mosey.policy.host.HostInput;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,11 +30,15 @@ public final class GpuMonitor implements GpuSamples {
   private final List<String> devices;
   private final HostSettings.Gpus settings;
 
-  /** Returns the readings by UUID. Null if there is nothing to measure. */
-  private final Callable<Map<String, GpuReading>> driver;
+  /** Null if there is nothing to measure. */
+  private final Callable<DriverReport> driver;
 
-  /** Starts at the limit, because the host waits for the first result. */
-  private int failures = FAILURES_TOLERATED;
+  /** The devices that the driver has listed, and whose absence is therefore a fault. */
+  private final Set<String> listed = new HashSet<>();
+
+  private Map<String, String> faults = Map.of();
+  private boolean hasSampled;
+  private int failures;
 
   /** The root directory is {@code /} except in tests. */
   public GpuMonitor(Path root, List<String> devices, HostSettings.Gpus settings) {
@@ -39,7 +47,7 @@ public final class GpuMonitor implements GpuSamples {
     if (devices.isEmpty() || settings.interval().isZero()) {
       this.driver = null;
     } else if (devices.getFirst().startsWith("rocr:")) {
-      this.driver = new AmdGpus(root)::read;
+      this.driver = () -> new DriverReport(new AmdGpus(root).read(), /* error= */ null);
     } else {
       NvidiaSmi tool = NvidiaSmi.find(root).orElse(null);
       this.driver = tool == null ? null : tool::read;
@@ -63,27 +71,60 @@ public final class GpuMonitor implements GpuSamples {
 
   /** Returns nothing if the previous result still stands. */
   Optional<HostInput.GpusSampled> sample() {
-    Map<String, GpuReading> readings = new HashMap<>();
     try {
-      Map<String, GpuReading> byId = driver.call();
+      DriverReport report = driver.call();
       failures = 0;
-      for (String device : devices) {
-        String name = device.substring(device.indexOf(':') + 1);
-        // CUDA also accepts the start of a UUID.
-        byId.forEach(
-            (id, gpu) -> {
-              if (name.equals(Integer.toString(gpu.index()))
-                  || (name.startsWith("GPU-") && id.startsWith(name))) {
-                readings.put(device, gpu);
-              }
-            });
-      }
+      return Optional.of(toSample(report));
     } catch (Exception e) {
-      if (failures++ != FAILURES_TOLERATED) {
+      failures++;
+      // The host waits for a first result.
+      if (hasSampled && failures != FAILURES_TOLERATED + 1) {
         return Optional.empty();
       }
       LOG.warn("event=gpu-unmeasured reason=\"{}\"", e.getMessage());
+      listed.clear();
+      return Optional.of(
+          toSample(
+              new DriverReport(
+                  Map.of(),
+                  hasSampled && e.getCause() instanceof TimeoutException ? e.getMessage() : null)));
     }
-    return Optional.of(new HostInput.GpusSampled(readings, settings.occupiedAbove()));
+  }
+
+  private HostInput.GpusSampled toSample(DriverReport report) {
+    hasSampled = true;
+    Map<String, GpuReading> readings = new HashMap<>();
+    Map<String, String> newFaults = new TreeMap<>();
+    for (String device : devices) {
+      String name = device.substring(device.indexOf(':') + 1);
+      // CUDA also accepts the start of a UUID.
+      report
+          .readings()
+          .forEach(
+              (id, gpu) -> {
+                if (name.equals(Integer.toString(gpu.index()))
+                    || (name.startsWith("GPU-") && id.startsWith(name))) {
+                  readings.put(device, gpu);
+                }
+              });
+      // Other names, such as those of MIG instances, are never listed.
+      boolean isExpected = name.matches("\\d+|GPU-.*") || report.readings().isEmpty();
+      if (readings.containsKey(device)) {
+        listed.add(device);
+      } else if (report.error() != null && isExpected) {
+        newFaults.put(device, report.error());
+      } else if (listed.contains(device)) {
+        newFaults.put(device, "the driver no longer lists it");
+      }
+    }
+    if (!newFaults.equals(faults)) {
+      faults = newFaults;
+      if (faults.isEmpty()) {
+        LOG.info("event=gpus-recovered");
+      } else {
+        LOG.warn("event=gpus-withheld faults=\"{}\"", faults);
+      }
+    }
+    return new HostInput.GpusSampled(readings, faults, settings.occupiedAbove());
   }
 }

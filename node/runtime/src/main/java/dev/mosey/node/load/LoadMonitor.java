@@ -95,7 +95,12 @@ public final class LoadMonitor {
   public record NextJobChanged(NextJob nextJob) implements Command {}
 
   /** Sets the mode that this node gossips. */
-  public record ModeChanged(Mode mode) implements Command {}
+  public record ModeChanged(Mode mode, String reason) implements Command {
+    /** Gives no reason. */
+    public ModeChanged(Mode mode) {
+      this(mode, "");
+    }
+  }
 
   /** Reports the current members and which of them are unreachable. */
   public record MembersChanged(Set<NodeName> members, Set<NodeName> unreachable)
@@ -284,7 +289,7 @@ public final class LoadMonitor {
       }
       case NextJobChanged message -> usageTable.updateLocalNextJob(message.nextJob());
       case ModeChanged message -> {
-        localLoad.setMode(message.mode());
+        localLoad.setMode(message.mode(), message.reason());
         refresh();
         gossipUrgently(); // Otherwise peers would keep using a closed node or avoiding an open one.
       }

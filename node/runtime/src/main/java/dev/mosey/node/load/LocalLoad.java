@@ -7,6 +7,7 @@ import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.load.MachineShare;
+import dev.mosey.policy.load.NodeNote;
 import dev.mosey.policy.load.SmoothedLoads;
 import dev.mosey.policy.load.SteadyValue;
 import dev.mosey.protocol.id.HostId;
@@ -60,6 +61,7 @@ final class LocalLoad {
   private SmoothedLoads guestLoads = SmoothedLoads.NONE;
   private SmoothedLoads externalLoads = SmoothedLoads.NONE;
   private Mode mode = Mode.OPEN;
+  private String reason = "";
   private Resources copies = Resources.NONE;
   private long pendingTasks;
   private int headPriority;
@@ -86,7 +88,8 @@ final class LocalLoad {
     copies = newCopies;
   }
 
-  void setMode(Mode newMode) {
+  void setMode(Mode newMode, String newReason) {
+    reason = newReason;
     mode = newMode;
   }
 
@@ -199,7 +202,7 @@ final class LocalLoad {
         cores(),
         usedSlots + guests.freeSlots(),
         usedSlots,
-        guests.reportedFree().plus(copies),
+        NodeNote.REASON.addTo(guests.reportedFree().plus(copies), reason),
         sample.memoryTotalMb(),
         memoryFreeMb,
         sample.pressureCpu(),

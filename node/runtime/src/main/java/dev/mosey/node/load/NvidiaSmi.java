@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mosey.node.load.GpuProbe.Gpu;
 import dev.mosey.policy.host.GpuReading;
+import dev.mosey.policy.load.NodeNote;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -17,10 +18,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -30,6 +34,15 @@ import java.util.stream.Stream;
 final class NvidiaSmi {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int OUTPUT_BYTES_MAX = 1 << 20;
+  private static final String GPU_QUERY =
+      "--query-gpu=uuid,index,utilization.gpu,memory.used,memory.total";
+
+  /** The exit statuses that do not blame a GPU: success, or a problem of the query or the tool. */
+  private static final Set<Integer> INCONCLUSIVE_STATUSES = Set.of(0, 2, 3, 4, 12, 13, 126, 127);
+
+  /** The tool prints these in place of a value, and still exits with 0. */
+  private static final Pattern FAULTY_VALUE =
+      Pattern.compile("GPU requires reset|GPU is lost|Unknown Error|ERR!");
 
   private final Path program;
   private final Duration timeout;
@@ -65,13 +78,31 @@ final class NvidiaSmi {
     return gpus;
   }
 
-  /** Returns the readings by UUID. */
-  Map<String, GpuReading> read() throws IOException {
-    List<List<String>> rows =
-        query("--query-gpu=uuid,index,utilization.gpu,memory.used,memory.total");
-    if (rows.isEmpty()) {
-      throw new IOException("nvidia-smi listed no GPU, and exited with " + process.exitValue());
+  /**
+   * Measures the GPUs.
+   *
+   * @throws IOException if the answer tells nothing about their health
+   */
+  DriverReport read() throws IOException {
+    String output = run(GPU_QUERY);
+    int status = process.exitValue();
+    List<List<String>> rows = new ArrayList<>(parse(output, GPU_QUERY));
+    if (rows.isEmpty() && INCONCLUSIVE_STATUSES.contains(status)) {
+      throw new IOException("nvidia-smi listed no GPU, and exited with " + status);
     }
+    rows.removeIf(row -> row.stream().anyMatch(FAULTY_VALUE.asPredicate()));
+    String error =
+        output
+            .lines()
+            .filter(line -> !line.isBlank() && !line.startsWith("GPU-"))
+            .findFirst()
+            .or(() -> FAULTY_VALUE.matcher(output).results().map(MatchResult::group).findFirst())
+            .orElse(
+                status == 0 ? "nvidia-smi does not list it" : "nvidia-smi exited with " + status);
+    return new DriverReport(rows.isEmpty() ? Map.of() : readingsOf(rows), NodeNote.clean(error));
+  }
+
+  private Map<String, GpuReading> readingsOf(List<List<String>> rows) throws IOException {
     Map<String, Long> outsideMb = new HashMap<>();
     Map<String, Long> tasksMb = new HashMap<>();
     for (List<String> row : query("--query-compute-apps=gpu_uuid,pid,used_memory")) {
@@ -108,8 +139,12 @@ final class NvidiaSmi {
    * Ignores the exit status and error lines, because one faulty GPU leaves the others' rows valid.
    */
   private List<List<String>> query(String option) throws IOException {
+    return parse(run(option), option);
+  }
+
+  private static List<List<String>> parse(String output, String option) {
     int columns = option.split(",").length;
-    return run(option)
+    return output
         .lines()
         .filter(line -> line.startsWith("GPU-"))
         .map(line -> List.of(line.strip().split(", *", columns)))
@@ -119,11 +154,11 @@ final class NvidiaSmi {
 
   private String run(String option) throws IOException {
     if (process != null && process.isAlive()) {
-      throw new IOException("an earlier nvidia-smi is still hanging");
+      throw new IOException("an earlier nvidia-smi is still hanging", new TimeoutException());
     }
     Process call =
         new ProcessBuilder(program.toString(), option, "--format=csv,noheader,nounits")
-            .redirectError(ProcessBuilder.Redirect.DISCARD)
+            .redirectErrorStream(true)
             .start();
     process = call;
     FutureTask<byte[]> output =

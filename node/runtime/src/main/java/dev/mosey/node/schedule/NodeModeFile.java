@@ -4,6 +4,9 @@ import dev.mosey.node.store.disk.AtomicFile;
 import dev.mosey.node.store.disk.BackgroundWriter;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.host.HostInput.Mode;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -17,6 +20,9 @@ public final class NodeModeFile {
 
   private static final String STAY = "stay";
   private static final String LOCAL_STAY = "lstay";
+
+  /** Precedes the URL-encoded reason, which older versions skip as one unknown word. */
+  private static final String REASON = "reason=";
 
   private final AtomicFile file;
   private final BackgroundWriter writer;
@@ -33,9 +39,11 @@ public final class NodeModeFile {
    * @param mode determines which tasks the node accepts
    * @param migrationDisabled true if no task may migrate away automatically
    * @param localMigrationDisabled true if the local home's tasks may not migrate away automatically
+   * @param reason the administrator's reason for the mode, on one line; may be empty
    */
-  record Switches(Mode mode, boolean migrationDisabled, boolean localMigrationDisabled) {
-    static final Switches DEFAULT = new Switches(Mode.OPEN, false, false);
+  record Switches(
+      Mode mode, boolean migrationDisabled, boolean localMigrationDisabled, String reason) {
+    static final Switches DEFAULT = new Switches(Mode.OPEN, false, false, "");
 
     /** True if the node offers capacity to any home. */
     boolean offersCapacity() {
@@ -48,12 +56,14 @@ public final class NodeModeFile {
 
     /** Returns a copy with the request's non-null values applied. */
     Switches with(Scheduler.SetMode request) {
+      String earlierReason = request.mode() == Mode.OPEN ? "" : reason;
       return new Switches(
           request.mode() == null ? mode : request.mode(),
           request.migrationDisabled() == null ? migrationDisabled : request.migrationDisabled(),
           request.localMigrationDisabled() == null
               ? localMigrationDisabled
-              : request.localMigrationDisabled());
+              : request.localMigrationDisabled(),
+          request.reason() == null ? earlierReason : request.reason());
     }
 
     @Override
@@ -70,13 +80,22 @@ public final class NodeModeFile {
       List<String> tokens = List.of(file.readText().orElse("").strip().split(" "));
       return Arrays.stream(Mode.values())
           .filter(mode -> mode.externalName().equals(tokens.getFirst()))
-          .map(mode -> new Switches(mode, tokens.contains(STAY), tokens.contains(LOCAL_STAY)))
+          .map(
+              mode ->
+                  new Switches(
+                      mode, tokens.contains(STAY), tokens.contains(LOCAL_STAY), reasonIn(tokens)))
           .findFirst()
           .orElse(Switches.DEFAULT);
-    } catch (StoreException e) {
+    } catch (StoreException | IllegalArgumentException e) {
       LOG.warn("event=file-unreadable file={} reason={}", file.path(), e.getMessage());
       return Switches.DEFAULT;
     }
+  }
+
+  private static String reasonIn(List<String> tokens) {
+    return tokens.getLast().startsWith(REASON)
+        ? URLDecoder.decode(tokens.getLast().substring(REASON.length()), StandardCharsets.UTF_8)
+        : "";
   }
 
   /** Completes once the switches are durable. */
@@ -86,6 +105,9 @@ public final class NodeModeFile {
         switches.mode().externalName()
             + staySuffix
             + (switches.localMigrationDisabled() ? " " + LOCAL_STAY : "")
+            + (switches.reason().isEmpty()
+                ? ""
+                : " " + REASON + URLEncoder.encode(switches.reason(), StandardCharsets.UTF_8))
             + "\n");
   }
 

@@ -110,6 +110,7 @@ public final class Scheduler {
    * Changes and persists this node's switches. Null leaves a value unchanged.
    *
    * @param mode determines which tasks the node accepts
+   * @param reason the administrator's reason, which lasts until the node is reopened
    * @param migrationDisabled true to stop the balancer from migrating any task away
    * @param localMigrationDisabled true to stop the balancer from migrating the local home's tasks
    *     away
@@ -117,6 +118,7 @@ public final class Scheduler {
    */
   public record SetMode(
       Mode mode,
+      String reason,
       Boolean migrationDisabled,
       Boolean localMigrationDisabled,
       ActorRef<ModeSet> replyTo)
@@ -195,6 +197,9 @@ public final class Scheduler {
   /** Reports whether the node can delay sleep and shutdown. */
   public record InhibitorChanged(InhibitorStatus status) implements Command {}
 
+  /** Reports a new result of the health command. The problem is empty if the command succeeded. */
+  public record HealthChanged(String problem) implements Command {}
+
   private record PowerTick() implements Command {}
 
   private record PlacementTimer(PlacementLoop.Timer timer) implements Command {}
@@ -227,6 +232,9 @@ public final class Scheduler {
   private Switches switches;
   private InhibitorStatus inhibitorStatus = InhibitorStatus.NO_LOGIND;
   private boolean isPoweringDown;
+
+  /** Empty while the node is healthy. */
+  private String healthProblem;
 
   /** The current or latest preparation for sleep or shutdown; null before the first. */
   private PowerEvacuation powerEvacuation;
@@ -268,6 +276,7 @@ public final class Scheduler {
             dependencies.wallClock().instant());
     this.outcomeAdapter = context.messageAdapter(MoveOutcome.class, MigrationFinished::new);
     this.switches = dependencies.modeFile().read();
+    this.healthProblem = settings.health().isEnabled() ? HealthMonitor.NOT_YET_CHECKED : "";
     timers.startTimerWithFixedDelay(new ResendOffers(), settings.placement().invitationInterval());
     startRounds();
     publishMode();
@@ -278,7 +287,17 @@ public final class Scheduler {
   }
 
   private Mode effectiveMode() {
-    return isPoweringDown ? Mode.DRAINING : ownerGate.effectiveMode(switches.mode());
+    if (isPoweringDown) {
+      return Mode.DRAINING;
+    }
+    return switches.offersCapacity() && !healthProblem.isEmpty()
+        ? Mode.UNHEALTHY
+        : ownerGate.effectiveMode(switches.mode());
+  }
+
+  private void announce(Mode mode) {
+    String separator = switches.reason().isEmpty() || healthProblem.isEmpty() ? "" : "; ";
+    dependencies.modeListener().accept(mode, switches.reason() + separator + healthProblem);
   }
 
   private void publishMode() {
@@ -286,7 +305,7 @@ public final class Scheduler {
     cluster.setIsolation(switches.isIsolated(), mode != Mode.OPEN && mode.admitsLocalTasks());
     dependencies.host().accept(new ProcessHost.OwnerActivityChanged(!ownerGate.isOpen()));
     dependencies.host().accept(new ProcessHost.ModeChanged(mode));
-    dependencies.modeListener().accept(mode);
+    announce(mode);
   }
 
   private Behavior<Command> running() {
@@ -326,6 +345,11 @@ public final class Scheduler {
         timers.cancel(new PowerTick());
         setPoweringDown(false);
       }
+      case HealthChanged message -> {
+        healthProblem = message.problem();
+        publishMode();
+        resendOffers();
+      }
       case InhibitorChanged message -> inhibitorStatus = message.status();
       case PlacementTimer message -> placement.onTimer(message.timer());
       case ResendOffers message -> resendOffers();
@@ -346,7 +370,7 @@ public final class Scheduler {
                 ? dependencies.settings().evacuationTimeout()
                 : message.timeout();
         evacuations.add(new EvacuationProgress(message, timeout, now().bootMillis()));
-        dependencies.modeListener().accept(Mode.DRAINING); // Stop peers from sending tasks here.
+        announce(Mode.DRAINING); // Stop peers from sending tasks here.
         placement.scheduleOffers();
         advanceEvacuations();
       }
@@ -541,7 +565,7 @@ public final class Scheduler {
   /** Advances all evacuations and replies to those that have finished. */
   private void advanceEvacuations() {
     if (evacuations.removeIf(this::advanceEvacuation) && evacuations.isEmpty()) {
-      dependencies.modeListener().accept(effectiveMode());
+      announce(effectiveMode());
       placement.scheduleOffers();
     }
   }
@@ -568,7 +592,7 @@ public final class Scheduler {
 
     @Override
     public int admissionLimit() {
-      return switches.offersCapacity() && evacuations.isEmpty() && !isPoweringDown
+      return effectiveMode().admitsLocalTasks() && evacuations.isEmpty()
           ? freezer.admissionLimit()
           : 0;
     }

@@ -13,6 +13,7 @@ import dev.mosey.protocol.wire.NextJob;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -28,7 +29,8 @@ import java.util.random.RandomGenerator;
  * @param random used to break ties
  * @param home receives placement commands
  * @param host receives migration commands and mode changes
- * @param modeListener receives this node's mode at startup and on every change
+ * @param modeListener receives this node's mode and its reason, which may be empty, at startup and
+ *     on every change
  * @param nextJobListener receives the local home's next job, or null, when it changes
  * @param outcomeLookup queries a task's home for its status; empty if the home does not know the
  *     task
@@ -45,7 +47,7 @@ public record SchedulerDependencies(
     RandomGenerator random,
     Consumer<BooksCommand> home,
     Consumer<ProcessHost.Command> host,
-    Consumer<Mode> modeListener,
+    BiConsumer<Mode, String> modeListener,
     Consumer<NextJob> nextJobListener,
     Function<ProcessId, CompletionStage<Optional<TaskOutcome>>> outcomeLookup,
     Function<NodeName, Resources> resourceLookup) {}

@@ -36,9 +36,11 @@ export const Node = ({ steer, node, name, guests = [] }) => {
       fact("Version", node.version),
       fact("Labels", (node.labels || []).join(", ")),
       fact("Last update", node.age_seconds !== undefined && duration(node.age_seconds) + " ago"),
+      fact("Reason", node.reason),
+      fact("Withheld GPUs", node.gpu_faults?.join("; ")),
       fact("Closed to guests", local(node.closed)),
       fact("Excluded", local(node.left_out)),
-      fact("Unreachable since", node.away && clock(node.away))))),
+      fact(node.shut_down ? "Shut down since" : "Unreachable since", node.away && clock(node.away))))),
     h(List, { name: "Tasks", heading: h2, noun: "task", columns: COLUMNS, items: guests }),
     administers() && h(NodeLog, { key: name, name }));
 };

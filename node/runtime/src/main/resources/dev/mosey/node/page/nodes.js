@@ -125,6 +125,9 @@ const Node = pure(({ node, processes = NONE, dense, drag, hint, under }) => {
       up && node.age_seconds !== undefined && node.age_seconds > 10
         && span({ class: "age", title: "Time since the last update from this node" }, age(node.age_seconds))),
     meters(node, processes, dense),
+    node.shut_down && div({ class: "quiet" }, "shut down"),
+    node.reason && div({ class: "bad" }, node.reason),
+    node.gpu_faults?.map((fault) => div({ class: "bad" }, fault)),
     node.left_out && div({ class: "bad" }, "excluded: " + node.left_out),
     Object.entries(node.copying || {}).map(([home, percent]) => div({ class: "quiet" }, `copying the software of ${home} (${percent}%)`)),
     hint && div({ class: "hint" }, hint),

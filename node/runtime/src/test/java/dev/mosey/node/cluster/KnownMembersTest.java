@@ -88,7 +88,8 @@ class KnownMembersTest {
     assertThat(refusal(BETA, BETA_ADDRESS, "new", NodeName.of("gamma"))).isNull();
     file.write(
         List.of(
-            new MemberFile.KnownMember(BETA, BETA_ADDRESS, "old", null, true, 0, Resources.NONE)));
+            new MemberFile.KnownMember(
+                BETA, BETA_ADDRESS, "old", null, true, 0, Resources.NONE, false)));
     assertThat(refusal(BETA, BETA_ADDRESS, "new")).isNull();
   }
 
@@ -113,7 +114,8 @@ class KnownMembersTest {
         .isEqualTo(Resources.NONE);
     Resources large = Resources.NONE.with(Resources.NODE_CORES, 64);
     file.write(
-        List.of(new MemberFile.KnownMember(BETA, BETA_ADDRESS, "old", null, true, 0, large)));
+        List.of(
+            new MemberFile.KnownMember(BETA, BETA_ADDRESS, "old", null, true, 0, large, false)));
     file.write(restart().membersToStore());
     assertThat(restart().view(true, 1, List.of()).nodes().get(BETA).resources()).isEqualTo(large);
   }

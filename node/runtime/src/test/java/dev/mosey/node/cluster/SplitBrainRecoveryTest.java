@@ -160,7 +160,6 @@ final class SplitBrainRecoveryTest {
       awaitMembers("the desktops to join", Set.of(ALPHA, desktops.get(0), desktops.get(1)), alpha);
       for (ClusterLifecycle desktop : nodes.subList(0, 2)) {
         // Stopping the cluster extension first keeps the node from announcing its departure.
-        desktop.close();
         org.apache.pekko.cluster.Cluster.get(desktop.system()).shutdown();
         desktop.leave(Duration.ZERO);
       }

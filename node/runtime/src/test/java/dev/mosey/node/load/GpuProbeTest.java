@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.policy.host.GpuReading;
+import dev.mosey.policy.host.HostInput;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,8 @@ import java.util.Map;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class GpuProbeTest {
   private static final String FIRST_UUID = "GPU-9221d5d1-b60b-a624-bf14-0a1819cfda3b";
@@ -196,12 +199,33 @@ class GpuProbeTest {
                 new GpuReading(0, null, 900L, 1000L, 300, 500),
                 "2",
                 new GpuReading(2, 7L, null, null, 0, 0)));
-    writeTool("exit 9");
+    writeTool("exit 2");
     for (int i = 0; i < 3; i++) {
       assertThat(monitor.sample()).isEmpty();
     }
-    assertThat(monitor.sample().orElseThrow().readings()).isEmpty();
+    assertThat(monitor.sample()).contains(new HostInput.GpusSampled(Map.of(), Map.of(), 0.5));
     assertThat(monitor("0").sample()).as("the host waits for a first result").isPresent();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "echo Version mismatch; exit 18 | GPU-a GPU-b MIG-c | Version mismatch",
+        "echo GPU-b, 1, 0, 0, 9; echo No handle >&2; exit 15 | GPU-a | No handle",
+        "echo GPU-b, 0, 0, 0, 9 | GPU-a | nvidia-smi does not list it",
+        "echo GPU-a, 0, 0, 0, 9; echo GPU-b, 1, [GPU is lost], 0, 9 | GPU-b | GPU is lost",
+        "exit 9 | GPU-a GPU-b MIG-c | nvidia-smi exited with 9"
+      })
+  void reportsFaultUntilGpuRecovers(String script, String devices, String error)
+      throws IOException {
+    writeTool(script);
+    GpuMonitor monitor = monitor("GPU-a", "GPU-b", "MIG-c");
+    assertThat(monitor.sample().orElseThrow().faults())
+        .containsOnlyKeys(devices.split(" "))
+        .containsValue(error);
+    writeTool("echo GPU-a, 0, 0, 0, 9; echo GPU-b, 1, 0, 0, 9");
+    assertThat(monitor.sample().orElseThrow().faults()).isEmpty();
   }
 
   @Test

@@ -98,12 +98,16 @@ class SchedulerBookkeepingTest {
 
   @Test
   void persistsNodeModeAndUsesDefaultWhenFileIsCorrupt() throws IOException {
-    assertThat(new NodeModeFile(directory).read()).isEqualTo(new Switches(Mode.OPEN, false, false));
-    new NodeModeFile(directory).write(new Switches(Mode.DRAINING, true, true)).join();
     assertThat(new NodeModeFile(directory).read())
-        .isEqualTo(new Switches(Mode.DRAINING, true, true));
+        .isEqualTo(new Switches(Mode.OPEN, false, false, ""));
+    new NodeModeFile(directory)
+        .write(new Switches(Mode.DRAINING, true, true, "fan 100% + noisy"))
+        .join();
+    assertThat(new NodeModeFile(directory).read())
+        .isEqualTo(new Switches(Mode.DRAINING, true, true, "fan 100% + noisy"));
     Files.writeString(directory.resolve("mode"), "damaged");
-    assertThat(new NodeModeFile(directory).read()).isEqualTo(new Switches(Mode.OPEN, false, false));
+    assertThat(new NodeModeFile(directory).read())
+        .isEqualTo(new Switches(Mode.OPEN, false, false, ""));
   }
 
   @Test

@@ -114,7 +114,8 @@ final class SchedulerFixture implements AutoCloseable {
         100,
         freezeRules,
         new PreemptionPolicy.Rules(500, 10_000, 60_000, 8),
-        admissionRules);
+        admissionRules,
+        new ScheduleSettings.Health("", Duration.ofSeconds(30), Duration.ofSeconds(30)));
   }
 
   /** Starts the scheduler without load probes, so that tasks are placed immediately. */
@@ -150,7 +151,7 @@ final class SchedulerFixture implements AutoCloseable {
                     new SplittableRandom(1),
                     homeCommands::add,
                     hostCommands::add,
-                    modes::add,
+                    (mode, _) -> modes.add(mode),
                     next -> {},
                     id ->
                         CompletableFuture.completedFuture(

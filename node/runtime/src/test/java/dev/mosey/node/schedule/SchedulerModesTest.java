@@ -61,7 +61,7 @@ class SchedulerModesTest {
     fixture.withMembers(0, 0, 0);
     assertThat(fixture.drainModes()).containsExactly(Mode.OPEN);
     TestProbe<Scheduler.ModeSet> replyProbe = fixture.testKit.createTestProbe();
-    fixture.scheduler.tell(new Scheduler.SetMode(Mode.BLOCKED, null, null, replyProbe.ref()));
+    fixture.scheduler.tell(new Scheduler.SetMode(Mode.BLOCKED, null, null, null, replyProbe.ref()));
     assertThat(replyProbe.receiveMessage().description()).isEqualTo("alpha is blocked");
     assertThat(fixture.drainModes()).containsExactly(Mode.BLOCKED);
     assertThat(fixture.drainHostCommands()).endsWith(new ProcessHost.ModeChanged(Mode.BLOCKED));
@@ -112,7 +112,8 @@ class SchedulerModesTest {
 
   private void setMode(Mode mode, Boolean pinLocalTasks) {
     TestProbe<Scheduler.ModeSet> replyProbe = fixture.testKit.createTestProbe();
-    fixture.scheduler.tell(new Scheduler.SetMode(mode, null, pinLocalTasks, replyProbe.ref()));
+    fixture.scheduler.tell(
+        new Scheduler.SetMode(mode, null, null, pinLocalTasks, replyProbe.ref()));
     replyProbe.receiveMessage();
   }
 

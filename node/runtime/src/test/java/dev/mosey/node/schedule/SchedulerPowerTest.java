@@ -128,7 +128,8 @@ class SchedulerPowerTest {
     fixture.drainModes();
     prepare(PowerEvent.SLEEP);
     fixture.scheduler.tell(
-        new Scheduler.SetMode(Mode.ISOLATED, null, null, fixture.testKit.system().ignoreRef()));
+        new Scheduler.SetMode(
+            Mode.ISOLATED, null, null, null, fixture.testKit.system().ignoreRef()));
     assertThat(fixture.drainModes()).containsOnly(Mode.DRAINING);
     fixture.scheduler.tell(new Scheduler.PowerResumed());
     assertThat(fixture.drainModes()).containsExactly(Mode.ISOLATED);

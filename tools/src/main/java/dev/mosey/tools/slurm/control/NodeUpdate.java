@@ -3,7 +3,9 @@ package dev.mosey.tools.slurm.control;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.slurm.option.HostList;
 import dev.mosey.tools.slurm.option.NodeNames;
 import dev.mosey.tools.slurm.option.OptionValues;
@@ -32,16 +34,25 @@ public final class NodeUpdate {
     if (names.isEmpty()) {
       throw Failure.usage("no node name given", "run 'sinfo -N' to list the nodes");
     }
-    if (settings.containsKey("Reason") && !values.has("quiet")) {
-      context.printNote("ignoring Reason: Mosey does not record it");
+    if (settings.containsKey("Reason") && !state.equals("DRAIN") && !values.has("quiet")) {
+      context.printNote("ignoring Reason: it applies only to State=DRAIN");
     }
     // Slurm's DRAIN leaves running jobs alone, whereas Mosey's drain migrates or restarts them.
     String action = state.equals("DRAIN") ? "block" : "undrain";
     for (String name : names) {
-      context
-          .client()
-          .execute(Request.post("/nodes/" + Pages.encode(name) + "/" + action))
-          .orFail();
+      String path = "/nodes/" + Pages.encode(name) + "/" + action;
+      if (state.equals("DRAIN") && settings.containsKey("Reason")) {
+        JsonValue body = new JsonValue.Members().put("reason", settings.get("Reason"));
+        Response response = context.client().execute(Request.json("POST", path, body));
+        if (response.status() != 400) {
+          response.orFail();
+          continue;
+        }
+        // A script that reacts to a fault must close the node, whatever it gives as the reason.
+        context.printNote(
+            "ignoring Reason: it must be one short line, and all nodes must be upgraded");
+      }
+      context.client().execute(Request.post(path)).orFail();
     }
   }
 }

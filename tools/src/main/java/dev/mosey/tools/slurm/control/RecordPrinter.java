@@ -192,7 +192,7 @@ public final class RecordPrinter {
       case "cpuAlloc" -> Long.toString(node.allocatedCpus());
       case "state" -> node.stateWithFlags().toUpperCase(Locale.ROOT);
       case "partitions" -> String.join(",", Partitions.ofNode(node.json()));
-      case "reason" -> node.isAvailable() ? "" : "Reason=" + node.reason();
+      case "reason" -> node.hasReason() ? "Reason=" + node.reason() : "";
       case "allocated" -> {
         long memoryMb = node.allocated(Resources.MEMORY_MB);
         yield node.allocatedCpus() == 0

@@ -4,6 +4,7 @@ import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.json.NodeKey;
+import dev.mosey.tools.output.NodeText;
 import dev.mosey.tools.slurm.format.RowOrder;
 import java.util.Comparator;
 import java.util.List;
@@ -119,10 +120,18 @@ public record SlurmNode(JsonValue json) {
         : "down+not_responding";
   }
 
-  /** Returns why the node is unavailable, or {@code none}. */
+  /** True if the node or one of its GPUs is unavailable. */
+  public boolean hasReason() {
+    return !isAvailable() || json.has(NodeKey.GPU_FAULTS);
+  }
+
+  /** Returns why the node or a GPU is unavailable, or {@code none}. */
   public String reason() {
     if (!isResponding()) {
-      return "Not responding";
+      return json.isTrue(NodeKey.SHUT_DOWN) ? "Shut down" : "Not responding";
+    }
+    if (!NodeText.problems(json).isEmpty()) {
+      return String.join("; ", NodeText.problems(json));
     }
     return isAvailable() ? "none" : json.text(NodeKey.CLOSED, json.text(NodeKey.MODE));
   }

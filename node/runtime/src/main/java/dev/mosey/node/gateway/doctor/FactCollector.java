@@ -2,6 +2,7 @@ package dev.mosey.node.gateway.doctor;
 
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.query.ActorQueries;
+import dev.mosey.node.load.LoadView;
 import dev.mosey.node.schedule.SchedulerView;
 import dev.mosey.node.user.Account;
 import dev.mosey.node.user.UnknownUserException;
@@ -9,8 +10,11 @@ import dev.mosey.node.user.Users;
 import dev.mosey.policy.doctor.NodeFacts;
 import dev.mosey.policy.doctor.NodeFacts.PathState;
 import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.load.NodeNote;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
+import dev.mosey.protocol.load.LoadReport;
 import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -106,6 +110,7 @@ public final class FactCollector {
     queries.queryScheduler(SchedulerView::unsavedAtLastSleep).join().entrySet().stream()
         .limit(UNSAVED_TASKS_MAX)
         .forEach(task -> unsavedTasks.put(task.getKey().toString(), task.getValue()));
+    LoadReport report = queries.queryLoads(LoadView::localReport).join();
     return new NodeFacts(
         ports.failures(),
         ports.connectedNodes(),
@@ -119,7 +124,11 @@ public final class FactCollector {
             queries.queryScheduler(SchedulerView::inhibitorStatus).join(),
             machine.lacksNetworkHook()),
         unsavedTasks,
-        new SystemSettings(Path.of("/")).examine(System.getProperty("user.name"), isMultiUser()));
+        new SystemSettings(Path.of("/")).examine(System.getProperty("user.name"), isMultiUser()),
+        report.mode().equals(Mode.UNHEALTHY.externalName())
+            ? String.join("", NodeNote.REASON.listIn(report.free()))
+            : null,
+        NodeNote.GPU_FAULT.listIn(report.free()));
   }
 
   private ExportRules.MountCapability mountsForNewJobs() {

@@ -17,6 +17,7 @@ import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.load.NodeNote;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import java.nio.file.InvalidPathException;
@@ -45,6 +46,10 @@ public final class NodeActionsApi {
                "description": "For drain: how long to wait for running tasks to leave the node \
           (default: 60)",
                "type": "number"},
+             "reason": {
+               "description": "For block and drain: one line that all users see until the node \
+          is reopened",
+               "type": "string"},
              "speed": {"description": "For setspeed: the new speed", "type": "number"},
              "directory": {
                "description": "For backup and adopt: an absolute path on the node",
@@ -53,8 +58,8 @@ public final class NodeActionsApi {
           """);
 
   private record ActionOptions(
-      Double deadlineSeconds, Double speed, String directory, String host) {
-    static final ActionOptions NONE = new ActionOptions(null, null, null, null);
+      Double deadlineSeconds, Double speed, String directory, String host, String reason) {
+    static final ActionOptions NONE = new ActionOptions(null, null, null, null, null);
   }
 
   private volatile NodeEvacuation evacuation;
@@ -96,12 +101,17 @@ public final class NodeActionsApi {
 
   private CompletableFuture<ApiResponse> performAction(
       ApiRequest request, NodeName node, String action) {
+    checkReason(parseOptions(request).reason(), action);
     if (!clusterQueries.isSelf(node)) {
       return forward(request, node, action);
     }
     return switch (action) {
-      case "block" -> respondAfter(setMode(Mode.BLOCKED), "is blocked and accepts no new tasks");
-      case "noblock", "undrain", "rejoin" -> respondAfter(setMode(Mode.OPEN), () -> trust(request));
+      case "block" ->
+          respondAfter(
+              setMode(Mode.BLOCKED, parseOptions(request).reason()),
+              "is blocked and accepts no new tasks");
+      case "noblock", "undrain", "rejoin" ->
+          respondAfter(setMode(Mode.OPEN, /* reason= */ null), () -> trust(request));
       case "stay" ->
           respondAfter(
               setMigrationDisabled(true),
@@ -135,6 +145,20 @@ public final class NodeActionsApi {
               "valid actions: stay nostay lstay nolstay block noblock isolate rejoin expel drain"
                   + " undrain shutdown restart forget backup setspeed adopt");
     };
+  }
+
+  private static void checkReason(String reason, String action) {
+    if (reason == null) {
+      return;
+    }
+    if (!action.equals("block") && !action.equals("drain")) {
+      throw ApiException.badRequest("only block and drain take a reason", "omit the reason");
+    }
+    if (!NodeNote.clean(reason).equals(reason.strip())) {
+      throw ApiException.badRequest(
+          "invalid reason",
+          "use one line of at most " + NodeNote.LENGTH_MAX + " printable characters");
+    }
   }
 
   private CompletableFuture<ApiResponse> forward(ApiRequest request, NodeName node, String action) {
@@ -173,7 +197,8 @@ public final class NodeActionsApi {
     ActionOptions options =
         request.body().length == 0 ? ActionOptions.NONE : request.parseBody(ActionOptions.class);
     if (options.deadlineSeconds() == null) {
-      return new ActionOptions(60.0, options.speed(), options.directory(), options.host());
+      return new ActionOptions(
+          60.0, options.speed(), options.directory(), options.host(), options.reason());
     }
     if (!(options.deadlineSeconds() >= 0 && options.deadlineSeconds() <= DEADLINE_SECONDS_MAX)) {
       throw ApiException.badRequest(
@@ -282,12 +307,16 @@ public final class NodeActionsApi {
                     response -> queries.awaitSaved(self, mode.saved()).thenApply(_ -> response)));
   }
 
-  private CompletableFuture<Scheduler.ModeSet> setMode(Mode mode) {
+  private CompletableFuture<Scheduler.ModeSet> setMode(Mode mode, String reason) {
     return queries.ask(
         queries.actors().scheduler(),
         replyTo ->
             new Scheduler.SetMode(
-                mode, /* migrationDisabled= */ null, /* localMigrationDisabled= */ null, replyTo));
+                mode,
+                reason,
+                /* migrationDisabled= */ null,
+                /* localMigrationDisabled= */ null,
+                replyTo));
   }
 
   private CompletableFuture<Scheduler.ModeSet> setMigrationDisabled(boolean disabled) {
@@ -295,7 +324,11 @@ public final class NodeActionsApi {
         queries.actors().scheduler(),
         replyTo ->
             new Scheduler.SetMode(
-                /* mode= */ null, disabled, /* localMigrationDisabled= */ null, replyTo));
+                /* mode= */ null,
+                /* reason= */ null,
+                disabled,
+                /* localMigrationDisabled= */ null,
+                replyTo));
   }
 
   private CompletableFuture<Scheduler.ModeSet> setLocalMigrationDisabled(boolean disabled) {
@@ -303,20 +336,25 @@ public final class NodeActionsApi {
         queries.actors().scheduler(),
         replyTo ->
             new Scheduler.SetMode(
-                /* mode= */ null, /* migrationDisabled= */ null, disabled, replyTo));
+                /* mode= */ null,
+                /* reason= */ null,
+                /* migrationDisabled= */ null,
+                disabled,
+                replyTo));
   }
 
   /** Keeps this home's tasks on this node from now on, and expels the tasks of other homes. */
   private CompletableFuture<ApiResponse> isolate() {
     return respondAfter(
-        setMode(Mode.ISOLATED),
+        setMode(Mode.ISOLATED, /* reason= */ ""),
         () -> evacuation.evacuate("isolate", id -> !id.home().equals(self), null));
   }
 
   private CompletableFuture<ApiResponse> drain(ActionOptions options, Duration timeout) {
     long deadline = System.nanoTime() + (long) (options.deadlineSeconds() * 1e9);
     return respondAfter(
-        setMode(Mode.DRAINING), () -> evacuation.evacuateAndWait(timeout, deadline));
+        setMode(Mode.DRAINING, options.reason()),
+        () -> evacuation.evacuateAndWait(timeout, deadline));
   }
 
   private static String describeUnnotified(List<String> unnotifiedNodes) {

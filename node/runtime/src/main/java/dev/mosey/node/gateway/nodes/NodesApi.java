@@ -15,6 +15,7 @@ import dev.mosey.node.load.LoadView;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.GpuLoads;
+import dev.mosey.policy.load.NodeNote;
 import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.api.FeaturesView;
 import dev.mosey.protocol.api.NodeView;
@@ -235,7 +236,10 @@ public final class NodesApi {
         isSelf ? localState.marginFactor() : null,
         isUp && report != null ? allocated(report, resources) : null,
         isUp && report != null ? copying(report) : null,
-        isUp && report != null ? GpuLoads.listIn(report.free()) : null);
+        isUp && report != null ? GpuLoads.listIn(report.free()) : null,
+        isUp && report != null ? NodeNote.GPU_FAULT.listIn(report.free()) : null,
+        isUp && report != null ? String.join("", NodeNote.REASON.listIn(report.free())) : null,
+        !isUp && node.shutDown() ? true : null);
   }
 
   private static Map<String, Integer> copying(LoadReport report) {

@@ -1,6 +1,5 @@
 package dev.mosey.node.cluster;
 
-import dev.mosey.node.kernel.RunQueue;
 import dev.mosey.protocol.id.NodeName;
 import java.time.Duration;
 import java.util.HashMap;
@@ -109,7 +108,7 @@ final class Discovery {
     }
     Duration electionTimeout =
         LoadAwareFailureDetector.extendForLoad(
-            dependencies.settings().joinTimeout().multipliedBy(2), RunQueue.runnablePerCore());
+            dependencies.settings().joinTimeout().multipliedBy(2));
     return JoinPolicy.decide(
         new JoinPolicy.LocalState(
             self,

@@ -88,6 +88,11 @@ public final class LoadAwareFailureDetector implements FailureDetector {
     return !unavailable;
   }
 
+  /** Extends a timeout for this machine's current load. */
+  static Duration extendForLoad(Duration timeout) {
+    return extendForLoad(timeout, RunQueue.runnablePerCore());
+  }
+
   /**
    * The factor is cubic, so that a merely busy machine detects failures as quickly as an idle one.
    */

@@ -24,6 +24,8 @@ final class MemberRemover {
   /** A longer gap between ticks means that this node was suspended, and could hear nobody. */
   private static final long TICK_GAP_MILLIS_MAX = TimeFactor.scale(5_000);
 
+  private static final long SLOWDOWN_MAX = 6;
+
   private final Cluster cluster;
   private final RemovalPolicy<UniqueAddress> policy;
   private long lastTickMillis;
@@ -35,7 +37,12 @@ final class MemberRemover {
   }
 
   void onTick(long nowMillis) {
-    awakeMillis += Math.min(nowMillis - lastTickMillis, TICK_GAP_MILLIS_MAX);
+    // A removed node rejoins with new connections, which would add to an overload.
+    long slowdown =
+        Math.min(
+            SLOWDOWN_MAX,
+            LoadAwareFailureDetector.extendForLoad(Duration.ofSeconds(1)).toSeconds());
+    awakeMillis += Math.min(nowMillis - lastTickMillis, TICK_GAP_MILLIS_MAX) / slowdown;
     lastTickMillis = nowMillis;
     Set<UniqueAddress> members = members();
     UniqueAddress self = cluster.selfUniqueAddress();

@@ -59,6 +59,8 @@ public final class Membership {
   private static final int ROUNDS_RETAINED = 64;
   private static final int LOG_INTERVAL_ROUNDS = 20;
   private static final int EAGER_HELLO_ROUNDS = 2;
+  private static final int JOIN_TIMEOUTS_MAX = 6;
+  private static final Duration JOIN_REPEAT_MIN = Duration.ofMillis(400);
   private static final Duration JOINED_TICK_INTERVAL = Duration.ofSeconds(1);
 
   private final MembershipDependencies dependencies;
@@ -83,6 +85,7 @@ public final class Membership {
   private Phase phase = Phase.WAITING;
   private boolean isPublishScheduled;
   private long currentRound;
+  private long nextContactMillis;
   private Reason keyMismatchReason;
   private MembershipView publishedView;
 
@@ -123,7 +126,7 @@ public final class Membership {
 
   private record Publish() implements Command {}
 
-  private record JoinTimeout() implements Command {}
+  private record RepeatJoin(String address, Duration waited) implements Command {}
 
   private record StartDiscovery() implements Command {}
 
@@ -204,7 +207,9 @@ public final class Membership {
         if (phase == Phase.DISCOVERING) {
           runDiscoveryRound();
         } else if (hasJoined()) {
-          contactUnresponsiveNodes();
+          if (nowMillis() >= nextContactMillis) {
+            contactUnresponsiveNodes();
+          }
           if (routes.onTick(nowMillis())) {
             schedulePublish();
           }
@@ -224,9 +229,9 @@ public final class Membership {
           schedulePublish();
         }
       }
-      case JoinTimeout timeout -> {
+      case RepeatJoin(String address, Duration waited) -> {
         if (phase == Phase.JOINING) {
-          startDiscovery();
+          requestJoin(address, waited);
         }
       }
       case ClusterChanged change -> onClusterChanged(change);
@@ -298,13 +303,31 @@ public final class Membership {
   private void join(String address) {
     phase = Phase.JOINING;
     LOG.info("event=joining through={}", address.equals(selfAddress) ? "nobody" : address);
+    requestJoin(address, Duration.ZERO);
+  }
+
+  /**
+   * A restarted node is ignored until its previous member has been removed, so early repeats are
+   * quick. Later ones are not, because a slow member answers each with the whole membership.
+   */
+  private void requestJoin(String address, Duration waited) {
+    Duration timeout = dependencies.settings().joinTimeout();
+    if (waited.compareTo(LoadAwareFailureDetector.extendForLoad(timeout)) >= 0
+        || waited.compareTo(timeout.multipliedBy(JOIN_TIMEOUTS_MAX)) >= 0) {
+      startDiscovery();
+      return;
+    }
     cluster.manager().tell(Join.create(pekkoAddress(address)));
-    timers.startSingleTimer(
-        JoinTimeout.class, new JoinTimeout(), dependencies.settings().joinTimeout());
+    Duration delay = JOIN_REPEAT_MIN.plus(waited.dividedBy(4));
+    timers.startSingleTimer(RepeatJoin.class, new RepeatJoin(address, waited.plus(delay)), delay);
   }
 
   /** Asks members for their hello, and looks for remembered nodes that formed another cluster. */
   private void contactUnresponsiveNodes() {
+    // On an overloaded machine, most replies are only late.
+    nextContactMillis =
+        nowMillis()
+            + LoadAwareFailureDetector.extendForLoad(JOINED_TICK_INTERVAL.dividedBy(6)).toMillis();
     Map<String, NodeName> unreachable = registry.unreachableNodes();
     Map<String, NodeName> unresponsive = new HashMap<>(unreachable);
     registry.membersWithoutHello().forEach((name, address) -> unresponsive.put(address, name));
@@ -521,7 +544,7 @@ public final class Membership {
     }
     if (!hasJoined() && isSelfMember()) {
       phase = Phase.JOINED;
-      timers.cancel(JoinTimeout.class);
+      timers.cancel(RepeatJoin.class);
       tickEvery(JOINED_TICK_INTERVAL);
       publish();
     } else {

@@ -1,6 +1,5 @@
 package dev.mosey.node.cluster;
 
-import dev.mosey.node.kernel.RunQueue;
 import dev.mosey.policy.address.RelayTable;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.option.TimeFactor;
@@ -56,8 +55,7 @@ final class RouteMonitor {
   boolean onTick(long nowMillis) {
     Map<NodeName, Address> peers = registry.peersWith(RouteProbe.CAPABILITY);
     // On an overloaded machine every peer seems slow, and probing them all would add to the load.
-    Duration timeout =
-        LoadAwareFailureDetector.extendForLoad(suspectAfter, RunQueue.runnablePerCore());
+    Duration timeout = LoadAwareFailureDetector.extendForLoad(suspectAfter);
     // Pekko monitors only a few members, so unanswered lease messages also count.
     transport.takeUnanswered(timeout).forEach(table::suspect);
     peers.forEach(

@@ -42,6 +42,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -235,6 +236,7 @@ public final class ProcessHost {
   private final TimerScheduler<Command> timers;
   private final HostDependencies dependencies;
   private final HostMachine machine;
+  private final Set<NodeName> reachableNodes = new HashSet<>();
   private final WorkloadFactory workloadFactory;
   private final HostResources resources;
   private final MigrationReceiver receiver;
@@ -448,10 +450,14 @@ public final class ProcessHost {
 
   private void onMemberChanged(MemberChanged changed) {
     dependencies.attachments().setReachable(changed.node(), changed.reachable());
-    handle(
-        changed.reachable()
-            ? new HostInput.ReportDue(changed.node())
-            : new HostInput.NodeUnreachable(changed.node()));
+    if (!changed.reachable()) {
+      reachableNodes.remove(changed.node());
+      handle(new HostInput.NodeUnreachable(changed.node()));
+    } else if (reachableNodes.add(changed.node())
+        || machine.knownBooksIds().stream().anyMatch(id -> id.home().equals(changed.node()))) {
+      // Reporting to all nodes after each join would take N³ messages to form a cluster.
+      handle(new HostInput.ReportDue(changed.node()));
+    }
   }
 
   private void onGuestActorStopped(GuestActorStopped stopped) {

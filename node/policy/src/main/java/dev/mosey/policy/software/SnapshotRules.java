@@ -25,9 +25,14 @@ public final class SnapshotRules {
   public static final List<String> DRIVER_FILES =
       List.of(
           "/usr/bin/nvidia-smi",
+          "/usr/bin/nvidia-cuda-mps-control",
+          "/usr/bin/nvidia-cuda-mps-server",
           "/etc/OpenCL/vendors/nvidia.icd",
           "/usr/share/glvnd/egl_vendor.d/10_nvidia.json",
-          "/usr/share/vulkan/icd.d/nvidia_icd.json");
+          "/usr/share/nvidia/nvoptix.bin",
+          "/usr/share/vulkan/icd.d/nvidia_icd.json",
+          "/usr/share/vulkan/icd.d/nvidia_icd.x86_64.json",
+          "/usr/share/vulkan/implicit_layer.d/nvidia_layers.json");
 
   /** These must match the kernel module. Libraries such as libGLX may need the host's glibc. */
   private static final Pattern DRIVER_LIBRARY =
@@ -79,6 +84,11 @@ public final class SnapshotRules {
    */
   public static int modeOfCopy(int mode) {
     return (mode & 0755) | 0444;
+  }
+
+  /** True for a file that queries of a package database rewrite, although no software changes. */
+  public static boolean changesWhenRead(String path, long size) {
+    return path.endsWith("/rpmdb.sqlite-shm") || (size == 0 && path.endsWith("/rpmdb.sqlite-wal"));
   }
 
   /** True for the file name of a library that belongs to the GPU driver. */

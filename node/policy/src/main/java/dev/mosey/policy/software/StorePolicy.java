@@ -59,7 +59,7 @@ public final class StorePolicy {
         : "it needs "
             + Sizes.format(neededBytes)
             + ", but "
-            + (quotaLeftBytes <= spareBytes ? "mosd.system.quota" : "the disk")
+            + (quotaLeftBytes <= spareBytes ? "mosd.system.quota" : "the disk or its user quota")
             + " leaves only "
             + Sizes.format(availableBytes);
   }

@@ -86,7 +86,7 @@ public final class LocalSystem implements AutoCloseable {
     close();
     Path listing = store.temporaryDirectory().resolve("listing");
     Files.deleteIfExists(listing);
-    ChangeWatch watch = new ChangeWatch();
+    ChangeWatch watch = new ChangeWatch(restrictedByDirectory::clear);
     Scan scan;
     try (Manifest.Writer writer = new Manifest.Writer(listing)) {
       List<String> excluded =

@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  *   ID/manifest    its files
  *   ID/summary     its {@link Snapshot}
  *   ID/hosts       see {@link HostParts#updateHosts}
+ *   CACHEDIR.TAG   tells backup tools to skip the store
  *   content/       see {@link ContentStore}
  *   salt           see {@link #salt}
  *   tmp/           unfinished and deleted copies
@@ -49,6 +50,8 @@ public final class SnapshotStore {
   static final String MANIFEST = "manifest";
   private static final String SUMMARY = "summary";
   private static final String SALT = "salt";
+  private static final String CACHE_TAG = "CACHEDIR.TAG";
+  private static final String CACHE_SIGNATURE = "Signature: 8a477f597d28d172789f06886806bc55\n";
   private static final long TOUCH_INTERVAL_MILLIS = 60_000;
 
   /** Covers the time between the preparation of a task and the pin of its snapshot. */
@@ -73,6 +76,7 @@ public final class SnapshotStore {
   private final Predicate<String> isPinned;
   private final ContentStore content;
   private final Map<String, Stored> copies = new ConcurrentHashMap<>();
+  private final DiskQuota diskQuota = new DiskQuota();
   private final boolean existed;
   private volatile boolean isOpen;
 
@@ -121,12 +125,20 @@ public final class SnapshotStore {
     for (Path entry : list(directory)) {
       if (!entry.endsWith("content")
           && !entry.endsWith(SALT)
+          && !entry.endsWith(CACHE_TAG)
           && !copies.containsKey(entry.getFileName().toString())) {
         Trees.delete(entry);
       }
     }
     for (String name : List.of("content", "tmp")) {
       Files.setAttribute(Files.createDirectories(directory.resolve(name)), "unix:mode", 0700);
+    }
+    try {
+      if (directory.resolve(CACHE_TAG).toFile().length() == 0) {
+        Files.writeString(directory.resolve(CACHE_TAG), CACHE_SIGNATURE);
+      }
+    } catch (IOException fullDisk) {
+      // The store must open so that it can be cleared.
     }
     content.sweep(/* deletesUnused= */ false);
     isOpen = true;
@@ -262,7 +274,8 @@ public final class SnapshotStore {
   }
 
   private long spareBytes() {
-    return directory.toFile().getUsableSpace() - reserveBytes;
+    return Math.min(directory.toFile().getUsableSpace(), diskQuota.remainingBytes(directory))
+        - reserveBytes;
   }
 
   /** Fails if the snapshot would not fit even into an empty store. */

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -85,7 +86,8 @@ final class SystemScan {
       Path start = SnapshotRules.TOP_LEVEL.contains(path) ? file : file.toRealPath();
       if (!PublicAccess.isReachable(root, start)) {
         deniedPaths.add(raw);
-      } else if (visit(start, raw, /* isRoot= */ true) == Manifest.Type.DIRECTORY) {
+      } else if (visit(start, raw, /* isRoot= */ true) instanceof Item item
+          && item.type() == Manifest.Type.DIRECTORY) {
         roots.add(path);
       }
     }
@@ -109,11 +111,38 @@ final class SystemScan {
         id);
   }
 
-  private Manifest.@Nullable Type visit(Path file, String path, boolean isRoot) throws IOException {
-    Item item =
-        excluded.contains(path) || SnapshotRules.belongsToDriver(path)
-            ? null
-            : describe(file, path);
+  private @Nullable Item describeIfIncluded(Path file, String path) throws IOException {
+    return excluded.contains(path) || SnapshotRules.belongsToDriver(path)
+        ? null
+        : describe(file, path);
+  }
+
+  /** Returns what an item contributes to the id, which is nothing for null. */
+  private static byte[] identityOf(@Nullable Item item) {
+    if (item == null) {
+      return new byte[0];
+    }
+    long version = SnapshotRules.changesWhenRead(item.path(), item.size()) ? 0 : item.version();
+    return (item.path() + '\0' + version + '\0' + item.content() + '\0')
+        .getBytes(StandardCharsets.ISO_8859_1);
+  }
+
+  /** True if a directory's own entries still have this hash. */
+  private boolean isUnchanged(Path directory, String path, byte[] hash) {
+    MessageDigest entries = Sha256.newDigest();
+    try {
+      for (Path child : list(directory)) {
+        entries.update(
+            identityOf(describeIfIncluded(child, path + "/" + RawPaths.of(child.getFileName()))));
+      }
+      return Arrays.equals(entries.digest(), hash);
+    } catch (IOException e) {
+      return false; // A full scan reports the error.
+    }
+  }
+
+  private @Nullable Item visit(Path file, String path, boolean isRoot) throws IOException {
+    Item item = describeIfIncluded(file, path);
     if (item == null) {
       if (PublicAccess.isDenied(file)) {
         deniedPaths.add(path);
@@ -121,20 +150,23 @@ final class SystemScan {
       return null;
     }
     listing.add(item);
-    digest.update(
-        (path + '\0' + item.version() + '\0' + item.content() + '\0')
-            .getBytes(StandardCharsets.ISO_8859_1));
+    digest.update(identityOf(item));
     if (item.type() == Manifest.Type.FILE) {
       files++;
       bytesByGroup.merge(StorePolicy.groupOf(path), ContentStore.onDisk(item.size()), Long::sum);
     } else if (item.type() == Manifest.Type.DIRECTORY) {
       directories++;
-      watch.add(file, path, isRoot);
+      int watchId = watch.add(file, path, isRoot);
+      MessageDigest entries = Sha256.newDigest();
       for (Path child : list(file)) {
-        visit(child, path + "/" + RawPaths.of(child.getFileName()), /* isRoot= */ false);
+        entries.update(
+            identityOf(
+                visit(child, path + "/" + RawPaths.of(child.getFileName()), /* isRoot= */ false)));
       }
+      byte[] hash = entries.digest();
+      watch.setCheck(watchId, () -> isUnchanged(file, path, hash));
     }
-    return item.type();
+    return item;
   }
 
   private static List<Path> list(Path directory) throws IOException {

@@ -323,7 +323,8 @@ class SnapshotStoreTest {
     host.clear();
     assertThat(run(directory, "find host -type f")).isEmpty();
     host = new SnapshotStore(directory.resolve("host"), 1 << 30, 1L << 60, pinned::contains);
-    assertThatThrownBy(() -> fetch(second)).hasMessageContaining("the disk leaves");
+    assertThatThrownBy(() -> fetch(second))
+        .hasMessageContaining("the disk or its user quota leaves");
   }
 
   @Test
@@ -344,5 +345,35 @@ class SnapshotStoreTest {
         FileLock _ = file.lock()) {
       assertThat(local.isInstalling()).isTrue();
     }
+  }
+
+  @Test
+  void routineActivityCausesNeitherSnapshotNorScan() throws IOException {
+    Snapshot snapshot = capture("mkdir etc/cups usr/lib/rpm; echo 1 >usr/lib/rpm/rpmdb.sqlite-shm");
+    run(
+        system,
+        "echo 22 >usr/lib/rpm/rpmdb.sqlite-shm; cd etc/cups; touch lock; rm lock; umask 077; touch"
+            + " a; mv a b");
+    assertThat(local.ifUnchanged()).isEqualTo(snapshot);
+    local.close();
+    assertThat(local.current().id()).isEqualTo(snapshot.id());
+
+    for (String change :
+        List.of(
+            "chmod 644 cups/b",
+            "mv cups .old; mkdir cups; rm -r .old",
+            "chmod 700 cups",
+            "chmod 755 cups")) {
+      String id = local.current().id();
+      run(system.resolve("etc"), change);
+      assertThat(local.current().id()).as(change).isNotEqualTo(id);
+    }
+  }
+
+  @Test
+  void backupToolsSkipStore() throws IOException {
+    capture("echo x >usr/bin/tool");
+    assertThat(run(directory, "tar -cf - --exclude-caches home | tar -tf -").lines())
+        .containsExactly("home/", "home/CACHEDIR.TAG");
   }
 }

@@ -216,4 +216,14 @@ public record KeyDirectory(Path path) {
   public Path stoppingFile(String nodeName) {
     return run().resolve(nodeName + ".stopping");
   }
+
+  /** Returns the file that holds a daemon's {@link RunNote} until its planned restart is over. */
+  public Path restartingFile(String nodeName) {
+    return run().resolve(nodeName + RunNote.RESTARTING_SUFFIX);
+  }
+
+  /** Returns the file with the path of a node's snapshots, which {@code moskey remove} deletes. */
+  public Path snapshotsFile(String nodeName) {
+    return run().resolve(nodeName + ".snapshots");
+  }
 }

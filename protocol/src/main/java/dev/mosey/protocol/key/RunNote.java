@@ -28,6 +28,9 @@ public record RunNote(
     String url,
     String here,
     long startTicks) {
+  /** Ends the name of the file, beside a run file or login socket, that announces a restart. */
+  public static final String RESTARTING_SUFFIX = ".restarting";
+
   private static final long START_TOLERANCE_MILLIS = 2_000;
 
   /**

@@ -32,6 +32,8 @@ import java.util.List;
  *     handovers; 0 if none
  * @param machine distinguishes the machines that have used this host name, because one cannot
  *     report on another's tasks. Null from older versions, which means the same machine as before
+ * @param restartMillis if positive, the daemon is about to be replaced, which may take this long.
+ *     Its tasks stay on the host meanwhile
  */
 public record Report(
     HostId host,
@@ -40,7 +42,8 @@ public record Report(
     List<Guest> guests,
     boolean partial,
     long continues,
-    String machine)
+    String machine,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) long restartMillis)
     implements WireMessage {
   /**
    * Copies the list. Drops guests whose state this version does not know, and then marks the report
@@ -64,14 +67,26 @@ public record Report(
     this(host, seq, books, guests, partial, continues, /* machine= */ null);
   }
 
+  /** Creates a report that announces no restart. */
+  public Report(
+      HostId host,
+      long seq,
+      BooksId books,
+      List<Guest> guests,
+      boolean partial,
+      long continues,
+      String machine) {
+    this(host, seq, books, guests, partial, continues, machine, /* restartMillis= */ 0);
+  }
+
   /** Returns a copy with these guests. */
   public Report with(List<Guest> newGuests) {
-    return new Report(host, seq, books, newGuests, partial, continues, machine);
+    return new Report(host, seq, books, newGuests, partial, continues, machine, restartMillis);
   }
 
   /** Returns a copy with this machine id. */
   public Report from(String machineId) {
-    return new Report(host, seq, books, guests, partial, continues, machineId);
+    return new Report(host, seq, books, guests, partial, continues, machineId, restartMillis);
   }
 
   /**

@@ -147,6 +147,13 @@ public final class CallerKeys {
     return configuredToken() == null ? Login.renew(caller) : Optional.empty();
   }
 
+  /** True while the caller should wait for a planned restart of this local node. */
+  boolean isRestarting(String node, boolean isMultiUserNode) {
+    return isMultiUserNode
+        ? Login.isRestarting(caller)
+        : PlannedRestart.isAwaited(caller, directory.restartingFile(node));
+  }
+
   /** Returns the token from the environment or the key directory, or null. */
   private String configuredToken() {
     String environmentToken = caller.variable("MOSEY_TOKEN");

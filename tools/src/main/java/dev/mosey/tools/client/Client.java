@@ -202,6 +202,7 @@ public final class Client implements AutoCloseable {
   }
 
   private Response execute(Request request, int endpointCount) {
+    awaitPlannedRestart();
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
     while (true) {
       List<String> failures = new ArrayList<>();
@@ -248,10 +249,32 @@ public final class Client implements AutoCloseable {
     boolean isRestarting =
         configuredEndpoints.stream().anyMatch(endpoint -> endpoint.node() != null)
             && (keys.runningNodes().stream().anyMatch(RunNote::alive) || tryLoginAgain());
-    if (!isRestarting || nanoTime.getAsLong() > deadline) {
+    if (!awaitPlannedRestart() && (!isRestarting || nanoTime.getAsLong() > deadline)) {
       throw unreachableFailure(failures);
     }
     pause(RETRY_DELAY_MILLIS);
+  }
+
+  /** True if this client uses local nodes, all of which have announced a restart. */
+  public boolean isRestarting() {
+    return configuredEndpoints.stream()
+        .allMatch(
+            endpoint ->
+                endpoint.node() != null
+                    && keys.isRestarting(
+                        endpoint.node(), endpointSource == EndpointSource.MULTI_USER_NODE));
+  }
+
+  /**
+   * Waits until a restarting node has also rejoined its cluster. Returns true if it had to wait.
+   */
+  private boolean awaitPlannedRestart() {
+    boolean hasWaited = false;
+    while (isRestarting()) {
+      hasWaited = true;
+      pause(RETRY_DELAY_MILLIS);
+    }
+    return hasWaited;
   }
 
   /** Logs in to the local multi-user node again and adopts its address. Returns true on success. */
@@ -325,6 +348,7 @@ public final class Client implements AutoCloseable {
   }
 
   private Response sendSubmission(Request request, String home) {
+    awaitPlannedRestart();
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
     while (true) {
       List<String> failures = new ArrayList<>();
@@ -358,7 +382,7 @@ public final class Client implements AutoCloseable {
 
   private Response retrySubmission(Request request, Endpoint originalEndpoint, String home) {
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
-    while (nanoTime.getAsLong() < deadline) {
+    while (awaitPlannedRestart() || nanoTime.getAsLong() < deadline) {
       for (Endpoint endpoint : endpoints) {
         boolean sendUnchanged = home != null || endpoint.equals(originalEndpoint);
         if (!sendUnchanged && originalEndpoint.node() == null) {

@@ -1,6 +1,7 @@
 package dev.mosey.tools.client;
 
 import dev.mosey.protocol.key.Pass;
+import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.json.JsonText;
@@ -29,7 +30,7 @@ final class Login {
 
   private static final Duration REMAINING_LIFETIME_MIN = Duration.ofMinutes(5);
 
-  /** A restarting node is expected to listen again within this time. */
+  /** How long to wait for a node that has not announced a restart. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
   private static final long RETRY_DELAY_MILLIS = 100;
@@ -58,7 +59,7 @@ final class Login {
   static Optional<Pass> renew(Caller caller) {
     Path socket = socketPath(caller);
     Object socketIdentity = socketIdentity(socket);
-    Optional<Pass> credential = requestCredential(socket, DEFAULT_LIFETIME);
+    Optional<Pass> credential = requestCredential(caller, DEFAULT_LIFETIME);
     credential.ifPresentOrElse(
         newCredential -> CACHE.put(socket, new CacheEntry(socketIdentity, newCredential)),
         () -> CACHE.remove(socket));
@@ -67,7 +68,12 @@ final class Login {
 
   /** Returns an uncached credential with the given lifetime, for use outside this process. */
   static Optional<Pass> withLifetime(Caller caller, Duration lifetime) {
-    return requestCredential(socketPath(caller), lifetime);
+    return requestCredential(caller, lifetime);
+  }
+
+  static boolean isRestarting(Caller caller) {
+    return PlannedRestart.isAwaited(
+        caller, Path.of(socketPath(caller) + RunNote.RESTARTING_SUFFIX));
   }
 
   private static Path socketPath(Caller caller) {
@@ -84,9 +90,10 @@ final class Login {
     }
   }
 
-  private static Optional<Pass> requestCredential(Path socket, Duration lifetime) {
+  private static Optional<Pass> requestCredential(Caller caller, Duration lifetime) {
+    Path socket = socketPath(caller);
     long deadline = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
-    while (Files.exists(socket)) {
+    while (Files.exists(socket) || isRestarting(caller)) {
       try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
         checkRoot(socket, channel);
         channel.write(
@@ -95,7 +102,7 @@ final class Login {
             new String(Channels.newInputStream(channel).readAllBytes(), StandardCharsets.UTF_8);
         return Optional.of(parseCredential(response));
       } catch (IOException e) {
-        if (System.nanoTime() > deadline || !pause()) {
+        if ((System.nanoTime() > deadline && !isRestarting(caller)) || !pause()) {
           return Optional.empty();
         }
       }

@@ -275,7 +275,7 @@ final class AttachedSession {
   /** A started program outlives a network outage, so the session waits while any node answers. */
   private void checkReconnectTimeout(String reason) {
     long now = nanoTime.getAsLong();
-    if (hasStarted && isNodeAnswering) {
+    if ((hasStarted && isNodeAnswering) || client.isRestarting()) {
       lastAnswerNanos = now;
       if (!isWaitReported && now - lastFrameNanos > RECONNECT_TIMEOUT_NANOS) {
         isWaitReported = true;

@@ -28,6 +28,7 @@ public final class HostLink {
   private long outageStartMillis = Long.MIN_VALUE / 2;
   private long outageEndMillis;
   private boolean isPartial;
+  private long restartMillis;
   private Map<ProcessId, List<Report.Guest>> guests = Map.of();
 
   HostLink(HostId host) {
@@ -45,6 +46,7 @@ public final class HostLink {
     copy.outageStartMillis = outageStartMillis;
     copy.outageEndMillis = outageEndMillis;
     copy.isPartial = isPartial;
+    copy.restartMillis = restartMillis;
     copy.guests = guests;
     return copy;
   }
@@ -95,6 +97,11 @@ public final class HostLink {
     return receivedMillis;
   }
 
+  /** Returns until when the host has announced that it may be restarting. */
+  long restartDeadlineMillis() {
+    return restartMillis > 0 ? receivedMillis + restartMillis : Long.MIN_VALUE;
+  }
+
   /** True if a report from this session has been processed. */
   public boolean hasReported() {
     return reportSeq > 0;
@@ -141,6 +148,7 @@ public final class HostLink {
     oldestGuestSession = report.continues() == 0 ? host.session() : report.continues();
     recordHeartbeat(bootMillis);
     isPartial = report.partial();
+    restartMillis = report.restartMillis();
     Map<ProcessId, List<Report.Guest>> byProcess = new LinkedHashMap<>();
     for (Report.Guest guest : report.guests()) {
       byProcess.merge(

@@ -93,6 +93,12 @@ final class LeaseExpiry {
     long reportedMillis =
         link != null && link.hasReported() ? link.receivedMillis() : Long.MIN_VALUE;
     long millis = Math.max(expiryMillis(task), links.connectivity().wakeGraceEnd(reportedMillis));
+    if (link != null
+        && books.job(task.job()).spec().survivesLeaseExpiry()
+        && !links.isUnconfirmed(books, task)) {
+      // The keeper has only suspended the task, and the next daemon resumes it.
+      millis = Math.max(millis, link.restartDeadlineMillis());
+    }
     return needsContact(books, links, task)
         ? Math.max(millis, links.connectivity().reconnectGraceEnd(reportedMillis))
         : millis;

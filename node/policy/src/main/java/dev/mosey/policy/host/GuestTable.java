@@ -62,6 +62,9 @@ final class GuestTable {
   /** True while this daemon is handing over to its successor. */
   boolean isHandingOver;
 
+  /** How long the homes should wait for the next daemon; 0 unless a handover is under way. */
+  long restartMillis;
+
   /** Empty unless this host can receive direct migrations. */
   OptionalLong freeMemoryBytes = OptionalLong.empty();
 
@@ -125,6 +128,7 @@ final class GuestTable {
     copy.reservation = reservation;
     copy.oldestGuestSession = oldestGuestSession;
     copy.isHandingOver = isHandingOver;
+    copy.restartMillis = restartMillis;
     copy.freeMemoryBytes = freeMemoryBytes;
     copy.lastResendMillis = lastResendMillis;
     copy.lastInputMillis = lastInputMillis;

@@ -283,7 +283,12 @@ public sealed interface HostInput {
    *
    * @param reason the reason reported for evicted guests
    */
-  record HandOver(Reason reason) implements HostInput {}
+  record HandOver(Reason reason, long restartMillis) implements HostInput {
+    /** Does not ask the homes to wait for the successor beyond the leases. */
+    public HandOver(Reason reason) {
+      this(reason, /* restartMillis= */ 0);
+    }
+  }
 
   /**
    * The periodic timer. Sent about once per second, and at least four times within the shortest

@@ -145,7 +145,7 @@ public final class HostMachine {
           new GuestFreezing(transition).setOwnerActive(isActive);
       case HostInput.ReservationChanged(var reservation) -> table.reservation = reservation;
       case HostInput.EvictAll(var reason) -> new ShutdownDrain(transition).evictAll(reason);
-      case HostInput.HandOver(var reason) -> new ShutdownDrain(transition).handOver(reason);
+      case HostInput.HandOver request -> new ShutdownDrain(transition).handOver(request);
       case HostInput.ReportDue(var home) -> transition.sendReport(home);
       case HostInput.Tick() -> new HostTimeouts(transition).tick();
     }

@@ -308,7 +308,9 @@ final class HostTransition {
             connection.booksId(),
             guests.stream().map(guest -> toReportEntry(table, guest)).toList(),
             isPartial,
-            table.oldestGuestSession));
+            table.oldestGuestSession,
+            /* machine= */ null,
+            table.restartMillis));
   }
 
   static Report.Guest toReportEntry(GuestTable table, Guest guest) {

@@ -13,6 +13,7 @@ final class ShutdownDrain {
   }
 
   void evictAll(Reason reason) {
+    transition.table.restartMillis = 0;
     transition.table.mode = HostInput.Mode.BLOCKED;
     for (Guest guest : transition.table.allGuests()) {
       evict(guest, reason);
@@ -23,7 +24,9 @@ final class ShutdownDrain {
    * Prepares a handover. Evicts the guests that the successor cannot adopt, and returns the others
    * to a stable phase. A migration whose commit has been requested is left for the home to decide.
    */
-  void handOver(Reason reason) {
+  void handOver(HostInput.HandOver request) {
+    Reason reason = request.reason();
+    transition.table.restartMillis = request.restartMillis();
     transition.table.mode = HostInput.Mode.BLOCKED;
     transition.table.isHandingOver = true;
     for (Guest guest : transition.table.allGuests()) {
@@ -32,6 +35,12 @@ final class ShutdownDrain {
       } else {
         prepareForHandover(guest, reason);
       }
+    }
+    if (request.restartMillis() > 0) {
+      transition.table.allGuests().stream()
+          .map(guest -> guest.id().home())
+          .distinct()
+          .forEach(transition::sendReport);
     }
   }
 

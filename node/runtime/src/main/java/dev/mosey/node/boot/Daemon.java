@@ -154,7 +154,13 @@ final class Daemon {
     this.deputyBy = Optional.ofNullable(deputyBy).map(NodeName::of);
     this.restartValidator = restartValidator;
     this.keyDirectory = new KeyDirectory(settings.keyDirectory());
-    this.runFile = new RunFile(settings.name(), keyDirectory);
+    this.runFile =
+        new RunFile(
+            settings.name(),
+            keyDirectory,
+            settings.users().shared() && deputyBy.isEmpty()
+                ? settings.users().loginSocket()
+                : null);
     this.announcer = new ReadyAnnouncer(settings.name(), out, err);
   }
 
@@ -416,6 +422,7 @@ final class Daemon {
         case Event.FatalError error -> throw fatalException(error.reason());
         case Event.Restart restart -> {
           LOG.info("event=restarting");
+          runFile.onRestarting();
           plannedSuccessor = Successor.at(restart.host());
           HostHandoverState handoverState =
               node.handOver(

@@ -7,6 +7,9 @@ import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.key.RunNote;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,12 +18,18 @@ final class RunFile {
   private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
   private final NodeName name;
   private final KeyDirectory keyDirectory;
+  private final List<Path> restartFiles = new ArrayList<>();
   private boolean hasJoined;
 
   /** Null until the file has been written. */
   private RunNote note;
 
-  RunFile(NodeName name, KeyDirectory keyDirectory) {
+  /** The login socket is null unless this daemon serves the users of a multi-user cluster. */
+  RunFile(NodeName name, KeyDirectory keyDirectory, Path loginSocket) {
+    restartFiles.add(keyDirectory.restartingFile(name.value()));
+    if (loginSocket != null) {
+      restartFiles.add(Path.of(loginSocket + RunNote.RESTARTING_SUFFIX));
+    }
     this.name = name;
     this.keyDirectory = keyDirectory;
   }
@@ -46,6 +55,7 @@ final class RunFile {
     if (note != null && note.url().equals(url)) {
       return;
     }
+    restartFiles.forEach(file -> file.toFile().delete());
     note = RunNote.ofThisProcess(name.value(), url, localUrl);
     try {
       note.leave(keyDirectory);
@@ -62,6 +72,20 @@ final class RunFile {
           Json.bytes(RunNote.ofThisProcess(name.value(), /* url= */ "", /* localUrl= */ null)));
     } catch (IOException e) {
       LOG.debug("event=no-stopping-file", e);
+    }
+  }
+
+  /** Makes local commands wait for the successor, which keeps this process's ID. */
+  void onRestarting() {
+    try {
+      for (Path file : restartFiles) {
+        Files.write(
+            file,
+            Json.bytes(RunNote.ofThisProcess(name.value(), /* url= */ "", /* localUrl= */ null)));
+        Files.setAttribute(file, "unix:mode", 0644);
+      }
+    } catch (IOException e) {
+      LOG.debug("event=no-restarting-file", e);
     }
   }
 

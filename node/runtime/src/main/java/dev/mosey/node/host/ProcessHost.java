@@ -434,7 +434,9 @@ public final class ProcessHost {
                 replyTo.tell(forgetSupersededBooks(books));
             case ShutDown shutDown -> shutDown(capacity, shutDown.replyTo());
             case HandOver request -> {
-              handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+              handle(
+                  new HostInput.HandOver(
+                      InterruptionReasons.DAEMON_RESTART, request.takeoverTimeout().toMillis()));
               handover.begin(request, workloadFactory::close);
             }
             case HostHandover.Step step -> {

@@ -187,6 +187,18 @@ class AbsentHomeTest {
     assertThat(cluster.executing()).containsExactly("a/1");
   }
 
+  @ParameterizedTest
+  @CsvSource({"SUSPEND, 290, true", "SUSPEND, 310, false", "KILL, 15, false"})
+  void homeWaitsForAnnouncedRestartOfHost(ExpiryAction onExpiry, long seconds, boolean waits) {
+    start("a b", MoveMode.RESTART, onExpiry);
+    cluster
+        .host("a")
+        .handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART, 300_000), cluster);
+    cluster.runSeconds(1);
+    disconnect("a", seconds);
+    assertThat(task().isPlaced()).isEqualTo(waits);
+  }
+
   @Test
   void homeOfTwoMachinesWaitsUntilHostIsForgotten() {
     start("a", MoveMode.NEVER, ExpiryAction.EXTEND);

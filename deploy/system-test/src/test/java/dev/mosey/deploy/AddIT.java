@@ -157,6 +157,8 @@ class AddIT {
             .formatted(number, path(name + ".host"), path("key.pub")));
     runOn(name, "mount", "-t", "tmpfs", "none", "/run").ok();
     runOn(name, "mkdir", "-p", "/run/sshd").ok();
+    // The node must not get into this machine's crontabs.
+    runOn(name, "mount", "-t", "tmpfs", "none", "/var/spool").ok();
     runOn(name, "mount", "--bind", path(name + ".passwd"), "/etc/passwd").ok();
     String hostKey = Files.readString(mosey.folder().resolve(name + ".host.pub"));
     append("known", name + " " + hostKey);

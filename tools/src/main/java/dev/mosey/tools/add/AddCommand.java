@@ -58,6 +58,8 @@ public final class AddCommand {
           "DIR",
           "Keep each new node's data in this local directory, e.g. if home directories are on"
               + " NFS.");
+  private static final Option NO_AUTOSTART =
+      Option.flag("--no-autostart", "Do not start personal nodes when their machines boot.");
   private static final Option DRY_RUN =
       Option.flag("-n, --dry-run", "Log in and check each machine, but change nothing.");
   private static final Option TIMEOUT =
@@ -76,7 +78,8 @@ public final class AddCommand {
   private final KeyMaterial key;
   private final double timeoutSeconds;
 
-  private String invitation;
+  private final Set<String> earlierNodes;
+  private volatile String invitation;
 
   private AddCommand(CommandContext context, double timeoutSeconds) {
     this.context = context;
@@ -92,6 +95,8 @@ public final class AddCommand {
     if (upNodes.isEmpty()) {
       throw JoinCommands.noNodeUpFailure();
     }
+    this.earlierNodes =
+        nodes.stream().map(node -> node.text(NodeKey.NAME)).collect(Collectors.toSet());
     this.key = context.keys().material();
     Installation installation = Installation.current();
     this.localMachine =
@@ -103,6 +108,9 @@ public final class AddCommand {
             context.keys().isService() && SystemService.isRoot()
                 || context.keys().isMultiUserKey(key));
     this.connector = new Connector(context, installation, localMachine.isShared());
+    if (localMachine.isShared()) {
+      context.reportIgnored("run 'systemctl disable mosd' on the machine instead", NO_AUTOSTART);
+    }
   }
 
   public static Command<CommandContext> command() {
@@ -114,17 +122,17 @@ public final class AddCommand {
             "This command logs in with your own ssh settings, keys and known hosts. If Mosey is"
                 + " missing or older on a machine, this installation is copied to"
                 + " ~/.local/share/mosey there. The machine then joins the cluster and starts"
-                + " running tasks. Root access is not needed.",
+                + " running tasks, also after a reboot. Root access is not needed.",
             "For a multi-user cluster, run the command with sudo on one of its nodes, with --shared"
                 + " the first time. The remote account must be root or have sudo. Mosey is then"
                 + " installed in /opt, with the same commands, manual pages and systemd service as"
                 + " the Debian package.",
             "One result line is printed per machine, and a failure does not affect the other"
                 + " machines. Fix the problem and run the same command again; machines that have"
-                + " already joined are left unchanged.",
+                + " already joined keep running.",
             "Up to 8 machines are added in parallel. On a terminal, ssh may prompt for passwords,"
                 + " one machine at a time. Port 17355 must be open between the machines.")
-        .options(FILE, DRY_RUN, SHARED, DATA, HOST, REPLACE, TIMEOUT)
+        .options(FILE, DRY_RUN, SHARED, DATA, HOST, REPLACE, NO_AUTOSTART, TIMEOUT)
         .exits(
             "0:all machines are in the cluster",
             "1:at least one machine could not be added",
@@ -229,6 +237,9 @@ public final class AddCommand {
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause());
     }
+    if (invitation != null) {
+      AbandonedNodes.forget(context, earlierNodes, results);
+    }
     if (context.format() == OutputFormat.JSON) {
       context.printJson(
           new JsonValue.Members().put("items", results.stream().map(AddResult::json).toList()));
@@ -280,18 +291,26 @@ public final class AddCommand {
         throw Failure.refused("cannot change the data directory of a running node", "omit --data");
       }
       if (step.action() == AddStep.Action.STOP || context.arguments().has(DRY_RUN)) {
-        login.stop();
+        if (!context.arguments().has(DRY_RUN) && wantsAutostart()) {
+          execute(
+              login,
+              destination,
+              SshLogin.Instructions.of("keep autostart", /* installation= */ null));
+        } else {
+          login.stop();
+        }
         return AddResult.unchanged(destination, remoteMachine, step);
       }
       return AddResult.joined(
-          destination, remoteMachine, step, executeStep(login, remoteMachine, step));
+          destination, remoteMachine, step, executeStep(login, destination, remoteMachine, step));
     } catch (Failure e) {
       return AddResult.failed(destination, remoteMachine, e);
     }
   }
 
   /** Runs the step on the remote machine and returns the name of its node. */
-  private String executeStep(SshLogin login, RemoteMachine remoteMachine, AddStep step) {
+  private String executeStep(
+      SshLogin login, SshDestination destination, RemoteMachine remoteMachine, AddStep step) {
     // The remote installation may be too old to know --timeout.
     List<String> arguments = new ArrayList<>(List.of("--patience", timeoutSeconds + "s"));
     if (step.action() == AddStep.Action.JOIN) {
@@ -310,22 +329,41 @@ public final class AddCommand {
               String.join(",", InvitationLine.parse(line).seeds()),
               key.fingerprint());
     }
-    String action = step.action().name().toLowerCase(Locale.ROOT);
+    String action =
+        step.action().name().toLowerCase(Locale.ROOT) + (wantsAutostart() ? " autostart" : "");
     String answer =
-        login.execute(
+        execute(
+            login,
+            destination,
             new SshLogin.Instructions(
                 action,
                 step.needsCopy() ? localMachine.installation() : null,
                 arguments,
                 line,
-                Objects.requireNonNullElse(context.arguments().text(DATA), "")),
-            timeoutSeconds);
+                Objects.requireNonNullElse(context.arguments().text(DATA), "")));
     for (String part : answer.split("\t")) {
       if (part.startsWith("{")) {
         return parseNodeName(JsonText.parse(part), RemoteMachine.firstLine(answer));
       }
     }
     throw Failure.refused("remote error: " + RemoteMachine.firstLine(answer), /* hint= */ null);
+  }
+
+  private boolean wantsAutostart() {
+    return !localMachine.isShared() && !context.arguments().has(NO_AUTOSTART);
+  }
+
+  private String execute(
+      SshLogin login, SshDestination destination, SshLogin.Instructions instructions) {
+    RemoteMachine response = login.executeForFacts(instructions, timeoutSeconds);
+    if (!response.text("boot_problem").isEmpty()) {
+      context.printNote(
+          Table.printable(
+              destination.host()
+                  + " will not rejoin after a reboot: "
+                  + response.text("boot_problem")));
+    }
+    return response.text("answer");
   }
 
   private static String parseNodeName(JsonValue response, String firstLine) {

@@ -53,7 +53,11 @@ record AddStep(Action action, boolean needsCopy, String node) {
     }
     if (upNode.isPresent() && !localMachine.isShared()) {
       throw Failure.refused(
-          "your node " + name + " on that machine belongs to another cluster",
+          "your node "
+              + name
+              + (hasClusterKey
+                  ? " runs on that machine, but has not found this one"
+                  : " on that machine belongs to another cluster"),
           "stop the node with '"
               + destination.command()
               + " mosixd stop', then add the machine again");

@@ -133,7 +133,10 @@ final class Connector {
   private static byte[] buildScript(Installation installation, boolean isService) {
     try {
       String launcher = installation == null ? "" : installation.launcher();
-      String script = shellAssignment("launcher", launcher) + readResource("there.sh");
+      String script =
+          shellAssignment("launcher", launcher)
+              + readResource("autostart.sh")
+              + readResource("there.sh");
       script =
           isService
               ? shellAssignment("script", script + readResource("service.sh") + "main")

@@ -156,6 +156,11 @@ final class SshLogin implements AutoCloseable {
 
   /** Runs the instructions and returns the script's answer. */
   String execute(Instructions instructions, double timeoutSeconds) {
+    return executeForFacts(instructions, timeoutSeconds).text("answer");
+  }
+
+  /** Like {@link #execute}, but returns everything that the script reports. */
+  RemoteMachine executeForFacts(Instructions instructions, double timeoutSeconds) {
     Installation installation = instructions.installation();
     send(
         String.join(
@@ -179,7 +184,7 @@ final class SshLogin implements AutoCloseable {
     if (response.text("answer").isEmpty()) {
       throw connectionLost();
     }
-    return response.text("answer");
+    return response;
   }
 
   private Failure connectionLost() {

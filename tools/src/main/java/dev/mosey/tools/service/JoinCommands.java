@@ -178,7 +178,8 @@ public final class JoinCommands {
       }
       nodes.restore(name, previousOptions);
       nodes.write();
-      if (!hadLog && hasExplanation) {
+      boolean hasTimedOut = waitingDaemon != null && joinError == null;
+      if (!hadLog && hasExplanation && !hasTimedOut) {
         log.toFile().delete();
       }
       if (waitingDaemon != null) {
@@ -215,7 +216,8 @@ public final class JoinCommands {
             + probeSeeds(seeds).orElse("no response to the join request from " + seeds.getFirst()),
         "check that the other nodes can connect to "
             + address
-            + " and that this machine's firewall allows the port");
+            + " and that this machine's firewall allows the port; a busy machine needs a longer"
+            + " --timeout");
   }
 
   /** Returns a connection error if no seed accepts a connection, and otherwise empty. */

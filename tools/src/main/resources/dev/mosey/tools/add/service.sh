@@ -45,6 +45,7 @@ activate() {
 uninstall() {
   [ -n "$package" ] || [ -x "$link/libexec/setup" ] || fail "this version of Mosey cannot uninstall itself; run 'sudo moskey upgrade' first"
   must "cannot stop the service" systemctl stop mosd
+  delete_snapshots /var/lib/mosey
   if [ -n "$package" ]; then
     must "cannot remove the package" dpkg -r mosey
   else

@@ -79,6 +79,7 @@ tell() {
   say free_kb "$(df -Pk "$disk" 2>/dev/null | sed -n '$s/.* \([0-9][0-9]*\)  *[0-9]*% .*/\1/p')"
   say disk "$disk_name"
   say user "$(id -u)"
+  say host "$(uname -n)"
   [ ! -d /run/systemd/system ] || say systemd yes
   say reached "$(reached)"
   say java "$(sh -c "$launcher" find-jdk 2>&1 </dev/null)"
@@ -161,8 +162,20 @@ upgrade() {
 
 delete_key() { rm -rf "$keys/cluster.pem" "$keys/token" "$keys/changing"; }
 
+# Deletes the snapshot stores that the nodes have recorded, and those of older versions below $1.
+delete_snapshots() {
+  for name in $(printf %s "$nodes" | grep -o '"name":"[^"]*' | cut -d '"' -f 4); do
+    for store in "$(cat "$keys/run/$name.snapshots" 2>/dev/null)" "$1/$name/guests.d/snapshots-1" "$1.guests/$name/snapshots-1"; do
+      case $store in /*snapshots-1) [ ! -d "$store/content" ] || must "cannot delete the snapshots" rm -rf "$store" ;; esac
+    done
+    rm -f "$keys/run/$name.snapshots"
+  done
+}
+
 uninstall() {
   must "cannot stop the node" "$bin/mosixd" stop
+  disable_autostart </dev/null
+  delete_snapshots "$state"
   if [ "$(find "$state" -maxdepth 1 -name 'nodes*.json' 2>/dev/null | wc -l)" -gt 1 ]; then
     answer="Mosey and the key remain, because other machines share the home directory"
     return
@@ -186,7 +199,7 @@ LINE
 
 main() {
   tell
-  read -r action || exit 1
+  read -r action autostart || exit 1
   [ "$action" != stop ] || exit 0
   read -r folder
   read -r words
@@ -201,12 +214,14 @@ main() {
   case $action in
     start) answer=$("$bin/mosixd" start -o json $words 2>&1 </dev/null) ;;
     join) answer=$(join -o json $words ${data:+--data "$data"}) ;;
+    keep) answer=$nodes ;;
     serve) serve $words ;;
     upgrade) upgrade $words ;;
     remove) uninstall ;;
   esac
   # A node that 'moskey remove' took out is still drained.
   case $key:$answer in :*'"state":"up"'*) MOSEY_NO_SERVER=1 "$bin/mosctl" undrain >/dev/null 2>&1 </dev/null ;; esac
+  case $autostart:$answer in autostart:*'"state":"up"'*) say boot_problem "$(enable_autostart "$bin" "$keys" "$state" </dev/null)" ;; esac
   finish
   say answer "$answer"
   # Caches belong to the Java that is there.

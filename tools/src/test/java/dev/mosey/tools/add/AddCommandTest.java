@@ -87,6 +87,14 @@ class AddCommandTest extends ToolTestBase {
   }
 
   private void createMachine(String host) throws IOException {
+    // These stand-ins also keep the tests away from this machine's services.
+    writeScript(host + "/bin/loginctl", "#!/bin/sh\n[ ! -e no-linger ]\n");
+    writeScript(
+        host + "/bin/systemctl", "#!/bin/sh\necho \"$@\" >>systemctl; [ \"$3\" != is-enabled ]\n");
+    writeScript(host + "/bin/pidof", "#!/bin/sh\n[ -e crontab ]\n");
+    writeScript(
+        host + "/bin/crontab",
+        "#!/bin/sh\nif [ $1 = -l ]; then cat crontab; else cat >crontab; fi\n");
     writeScript(
         host + "/bin/getconf",
         "#!/bin/sh\n[ $1 = _NPROCESSORS_ONLN ] && echo 8 || echo glibc 2.36\n");
@@ -292,6 +300,59 @@ class AddCommandTest extends ToolTestBase {
   }
 
   @Test
+  void startsNodeAtBootUnlessToldNotTo() throws IOException {
+    createMachine("pc1");
+    Path units = directory.resolve("pc1/.config/systemd/user");
+    assertThat(cli.run("moskey add --no-autostart pc1").status()).isZero();
+    assertThat(units).doesNotExist();
+    assertThat(cli.run("moskey add pc1").err()).doesNotContain("reboot");
+    assertThat(units).isDirectoryContaining("glob:**/mosixd-*.service");
+    assertThat(readFile("pc1/systemctl")).contains("--user enable mosixd-");
+  }
+
+  @Test
+  void namesObstacleToStartAtBootOrUsesCronUntilRemoval() throws IOException {
+    createMember("pc7");
+    writeScript("pc7/no-linger", "");
+    assertThat(cli.run("moskey add pc7").err())
+        .contains("pc7 will not rejoin after a reboot: ", "sudo loginctl enable-linger ");
+
+    writeScript("pc7/crontab", "* * * * * backup\n");
+    cli.run("moskey add pc7");
+    assertThat(cli.run("moskey add pc7").err()).isEmpty();
+    assertThat(readFile("pc7/crontab")).startsWith("* * * * * backup\n@reboot ").hasLineCount(2);
+
+    writeScript("scratch/pc7-snapshots-1/content/file", "");
+    writeScript("pc7/.config/mosey/run/old.snapshots", directory + "/scratch/pc7-snapshots-1");
+    node.on("GET /status", "{\"node\":\"alpha\"}");
+    writeScript("pc7/nodes", "{\"items\":[{\"name\":\"old\",\"state\":\"down\"}]}");
+    assertThat(cli.run("moskey remove --force pc7").status()).isZero();
+    assertThat(readFile("pc7/crontab")).isEqualTo("* * * * * backup");
+    assertThat(directory.resolve("scratch")).isEmptyDirectory();
+    assertThat(directory.resolve("pc7/.config/systemd/user")).isEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void forgetsNodeOfFailedAdditionUnlessItRuns(boolean isRunning) throws IOException {
+    createMachine("pc1");
+    writeScript("pc1/answer", "{\"error\":{\"message\":\"no response\"}}");
+    writeScript("pc1/nodes", isRunning ? "{\"items\":[{\"name\":\"pc1\",\"pid\":1}]}" : "");
+    node.on(
+        "GET /nodes?limit=500",
+        """
+        {"items":[{"name":"alpha","state":"up","address":"10.0.0.5:17355"},
+        {"name":"other","state":"away","address":"10.0.0.9:17355"},
+        {"name":"pc1","state":"away","address":"192.0.2.2:17355"}]}
+        """);
+    node.on("POST /nodes/pc1/forget", "{}");
+    assertThat(cli.run("moskey add pc1").status()).isEqualTo(1);
+    assertThat(node.requestLines())
+        .filteredOn(line -> line.endsWith("/forget"))
+        .isEqualTo(isRunning ? List.of() : List.of("POST /nodes/pc1/forget"));
+  }
+
+  @Test
   void reportsRemoteError() throws IOException {
     createMachine("pc1");
     Files.writeString(
@@ -361,7 +422,7 @@ class AddCommandTest extends ToolTestBase {
     esac
     cd %1$s/$host || exit 1
     printf 'Welcome! Today is a good day.'
-    unset XDG_DATA_HOME
+    unset XDG_DATA_HOME XDG_CONFIG_HOME XDG_STATE_HOME
     export HOME=$PWD PATH=$PWD/bin:/usr/bin:/bin SSH_CONNECTION='192.0.2.1 5 192.0.2.2 22'
     exec ${SHELL:-sh} -c "$3"
     """

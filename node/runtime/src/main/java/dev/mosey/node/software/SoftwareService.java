@@ -15,10 +15,12 @@ import dev.mosey.node.software.store.SnapshotTransfer;
 import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.key.KeyDirectory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -92,6 +94,7 @@ public final class SoftwareService implements AutoCloseable {
         Stream.of(node.data(), node.keyDirectory(), directory)
             .map(path -> path.toAbsolutePath().normalize().toString())
             .toList();
+    recordPath(storePath);
     pins = new SnapshotPins(self);
     // A store that stopped only at the reserve would leave no room for jobs.
     store =
@@ -113,6 +116,16 @@ public final class SoftwareService implements AutoCloseable {
     capture = new SnapshotCapture(system, store, hostParts);
     transfer = new SnapshotTransfer(store, ROOT, hostParts);
     queue = new CopyQueue(store);
+  }
+
+  private void recordPath(Path storePath) {
+    Path file = new KeyDirectory(keyDirectory).snapshotsFile(self.value());
+    try {
+      Files.createDirectories(file.getParent());
+      Files.writeString(file, storePath.toString());
+    } catch (IOException e) {
+      LOG.debug("event=snapshot-path-not-recorded", e);
+    }
   }
 
   /** Tasks need this node's version of {@code mosd-live}, CRIU and {@code srun}. */

@@ -12,6 +12,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +37,7 @@ final class NodePort implements AutoCloseable {
 
   private static final long SELECT_MILLIS = 1_000;
   private static final long ACCEPT_PAUSE_NANOS = 10_000_000;
-  private static final long FIRST_BYTE_TIMEOUT_NANOS = TimeFactor.scale(10_000_000_000L);
+  private static final Duration FIRST_BYTE_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(10));
 
   private final ServerSocketChannel serverChannel;
   private final Selector selector;
@@ -144,7 +145,8 @@ final class NodePort implements AutoCloseable {
   private void closeTimedOutConnections(long nowNanos) {
     for (SelectionKey key : selector.keys()) {
       if (key.attachment() instanceof Connection.Unclassified connection
-          && nowNanos - connection.sinceNanos() > FIRST_BYTE_TIMEOUT_NANOS) {
+          && nowNanos - connection.sinceNanos()
+              > LoadAwareFailureDetector.extendForLoad(FIRST_BYTE_TIMEOUT).toNanos()) {
         close(key.channel());
       }
     }

@@ -40,6 +40,7 @@ public final class PekkoConfig {
 
   private static final String REMOTE_DISPATCHER = "pekko.remote.default-remote-dispatcher";
 
+  private static final String CONNECTION_SETUP_TIMEOUT = "2m";
   private static final String SERIALIZERS = "pekko.actor.serializers";
   private static final String BINDINGS = "pekko.actor.serialization-bindings";
 
@@ -121,6 +122,10 @@ public final class PekkoConfig {
         cluster.heartbeatPause().toMillis() + "ms");
 
     overrides.put("pekko.cluster.roles", roles(settings, storeId));
+    // After the default 5 s, an overloaded node would abandon a new connection and start again.
+    overrides.put("pekko.io.tcp.register-timeout", CONNECTION_SETUP_TIMEOUT);
+    overrides.put(
+        "pekko.stream.materializer.subscription-timeout.timeout", CONNECTION_SETUP_TIMEOUT);
     // Process incoming data on the thread that read it.
     overrides.put("pekko.io.tcp.worker-dispatcher", REMOTE_DISPATCHER);
     overrides.put("pekko.io.tcp.management-dispatcher", REMOTE_DISPATCHER);

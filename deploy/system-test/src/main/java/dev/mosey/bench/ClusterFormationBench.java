@@ -21,7 +21,6 @@ final class ClusterFormationBench implements AutoCloseable {
   private static final int NODES = 30;
   private static final int QUICK_NODES = 4;
   private static final int SERVERS = 3;
-  private static final int START_INTERVAL_MILLIS = 2_500;
   private static final int TIMEOUT_SECONDS = 600;
   private static final int OBSERVATION_SECONDS = 60;
 
@@ -55,17 +54,20 @@ final class ClusterFormationBench implements AutoCloseable {
     List<String> desktops = names.subList(servers.size(), nodeCount);
     List<BenchResult> results = new ArrayList<>();
 
-    start(names);
-    results.add(
-        awaitCluster(names, "one cluster of " + nodeCount + ", after the last start", report));
+    long startNanos = System.nanoTime();
+    start(names, report);
+    results.add(since(startNanos, nodeCount + " daemons start and join"));
     runArrayOn(names);
 
     desktops.forEach(name -> daemons.remove(name).destroyForcibly().onExit().join());
-    results.add(awaitCluster(servers, desktops.size() + " killed nodes are removed", report));
+    startNanos = System.nanoTime();
+    awaitCluster(servers, report);
+    results.add(since(startNanos, desktops.size() + " killed nodes are removed"));
     runArrayOn(servers);
 
-    start(desktops);
-    results.add(awaitCluster(names, "they are back, after the last start", report));
+    startNanos = System.nanoTime();
+    start(desktops, report);
+    results.add(since(startNanos, "they start and join again"));
     runArrayOn(names);
     for (int second = 1; !quick && second <= OBSERVATION_SECONDS; second++) {
       report.step("watching for removals, second", second, OBSERVATION_SECONDS);
@@ -78,9 +80,13 @@ final class ClusterFormationBench implements AutoCloseable {
     return results;
   }
 
-  private void start(List<String> nodes) throws IOException {
+  private static BenchResult since(long startNanos, String title) {
+    return new BenchResult("crowd", title, (System.nanoTime() - startNanos) / 1e9, "s", "< 120", 1);
+  }
+
+  /** Starts each daemon once the previous one has joined, which adapts to the CPUs. */
+  private void start(List<String> nodes, BenchReport report) throws IOException {
     for (String name : nodes) {
-      BenchCluster.pause(START_INTERVAL_MILLIS);
       ProcessBuilder daemon =
           testbed.shell(name).builder("mosd", "--slots", "1", "--seed", testbed.address("n00"));
       daemon.command().addAll(testbed.daemonOptions(name));
@@ -89,10 +95,11 @@ final class ClusterFormationBench implements AutoCloseable {
           .redirectOutput(
               ProcessBuilder.Redirect.appendTo(testbed.directory().resolve(name).toFile()));
       daemons.put(name, daemon.start());
+      awaitCluster(daemons.keySet().stream().sorted().toList(), report);
     }
   }
 
-  private BenchResult awaitCluster(List<String> nodes, String title, BenchReport report) {
+  private void awaitCluster(List<String> nodes, BenchReport report) {
     long startNanos = System.nanoTime();
     for (int converged = 0; converged < nodes.size(); converged = countConverged(nodes)) {
       report.step("nodes that see all others:", converged, nodes.size());
@@ -100,9 +107,8 @@ final class ClusterFormationBench implements AutoCloseable {
         throw new TestbedException(
             "the nodes did not form one cluster within " + TIMEOUT_SECONDS + " s");
       }
-      BenchCluster.pause(1_000);
+      BenchCluster.pause(500);
     }
-    return new BenchResult("crowd", title, (System.nanoTime() - startNanos) / 1e9, "s", "< 120", 1);
   }
 
   /** Runs an array whose tasks finish only once every node has one. */

@@ -72,11 +72,11 @@ class BenchIT {
   @Test
   @Tag("long")
   @ResourceLock(GLOBAL)
-  @Timeout(value = 21, unit = TimeUnit.MINUTES)
+  @Timeout(value = 41, unit = TimeUnit.MINUTES)
   void thirtyDaemonsStayTogetherThroughNight() throws IOException {
     try (Installation mosey = new Installation()) {
       mosey
-          .run(Duration.ofMinutes(20), mosey.root().resolve("deploy/bench").toString(), "crowd")
+          .run(Duration.ofMinutes(40), mosey.root().resolve("deploy/bench").toString(), "crowd")
           .ok();
       JsonNode report =
           Json.MAPPER.readTree(mosey.root().resolve("deploy/target/bench/bench.json").toFile());

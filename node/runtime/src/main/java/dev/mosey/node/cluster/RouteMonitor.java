@@ -21,8 +21,8 @@ import scala.jdk.javaapi.OptionConverters;
 
 /**
  * Distinguishes a broken route from a failed member by probing through other members. A reply
- * counts as a heartbeat, because Pekko would otherwise remove both ends of the route. Confined to
- * the {@link Membership} actor.
+ * counts as a heartbeat, because the ends of the route would otherwise remove each other. Confined
+ * to the {@link Membership} actor.
  */
 final class RouteMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(RouteMonitor.class);

@@ -312,24 +312,25 @@ class AddCommandTest extends ToolTestBase {
 
   @Test
   void namesObstacleToStartAtBootOrUsesCronUntilRemoval() throws IOException {
-    createMember("pc7");
-    writeScript("pc7/no-linger", "");
-    assertThat(cli.run("moskey add pc7").err())
-        .contains("pc7 will not rejoin after a reboot: ", "sudo loginctl enable-linger ");
+    createMember("pc1");
+    writeScript("pc1/nodes", "{\"items\":[{\"name\":\"pc7\",\"state\":\"up\"}]}");
+    writeScript("pc1/no-linger", "");
+    assertThat(cli.run("moskey add pc1").err())
+        .contains("pc1 will not rejoin after a reboot: ", "sudo loginctl enable-linger ");
 
-    writeScript("pc7/crontab", "* * * * * backup\n");
-    cli.run("moskey add pc7");
-    assertThat(cli.run("moskey add pc7").err()).isEmpty();
-    assertThat(readFile("pc7/crontab")).startsWith("* * * * * backup\n@reboot ").hasLineCount(2);
+    writeScript("pc1/crontab", "* * * * * backup\n");
+    cli.run("moskey add pc1");
+    assertThat(cli.run("moskey add pc1").err()).isEmpty();
+    assertThat(readFile("pc1/crontab")).startsWith("* * * * * backup\n@reboot ").hasLineCount(2);
 
-    writeScript("scratch/pc7-snapshots-1/content/file", "");
-    writeScript("pc7/.config/mosey/run/old.snapshots", directory + "/scratch/pc7-snapshots-1");
+    writeScript("scratch/pc1-snapshots-1/content/file", "");
+    writeScript("pc1/.config/mosey/run/old.snapshots", directory + "/scratch/pc1-snapshots-1");
     node.on("GET /status", "{\"node\":\"alpha\"}");
-    writeScript("pc7/nodes", "{\"items\":[{\"name\":\"old\",\"state\":\"down\"}]}");
-    assertThat(cli.run("moskey remove --force pc7").status()).isZero();
-    assertThat(readFile("pc7/crontab")).isEqualTo("* * * * * backup");
+    writeScript("pc1/nodes", "{\"items\":[{\"name\":\"old\",\"state\":\"down\"}]}");
+    assertThat(cli.run("moskey remove --force pc1").status()).isZero();
+    assertThat(readFile("pc1/crontab")).isEqualTo("* * * * * backup");
     assertThat(directory.resolve("scratch")).isEmptyDirectory();
-    assertThat(directory.resolve("pc7/.config/systemd/user")).isEmptyDirectory();
+    assertThat(directory.resolve("pc1/.config/systemd/user")).isEmptyDirectory();
   }
 
   @ParameterizedTest

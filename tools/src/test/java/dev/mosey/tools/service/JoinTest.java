@@ -80,7 +80,7 @@ class JoinTest {
 
   /** A daemon left running could be rejected later without the user noticing. */
   @Test
-  void timeoutStopsDaemonAndLeavesNoState() throws IOException {
+  void timeoutStopsDaemonAndLeavesOnlyItsLog() throws IOException {
     writeFakeMosd("exec sleep 100\n");
     List<ProcessHandle> existingChildren = ProcessHandle.current().children().toList();
     CliResult result = join("--name", "beta", "--patience", "200ms");
@@ -88,6 +88,7 @@ class JoinTest {
     assertThat(result.err())
         .startsWith("moskey: beta could not join the cluster: ")
         .contains("hint: check that the other nodes can connect to 127.0.0.1:");
+    assertThat(Files.deleteIfExists(directory.resolve("state/mosey/beta.log"))).isTrue();
     assertNoStateRemains();
     assertThat(
             ProcessHandle.current().children().filter(child -> !existingChildren.contains(child)))

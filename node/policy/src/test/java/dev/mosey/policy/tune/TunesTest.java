@@ -61,10 +61,19 @@ class TunesTest {
   @Test
   void changeIncrementsVersionAndOmitsDefaults() {
     Tunes tunes = Tunes.DEFAULTS.with(Map.of("differential", "0.50", "residency", "5"), ALPHA);
-    assertThat(tunes.tuneSet()).isEqualTo(new TuneSet(1, ALPHA, Map.of("differential", "0.5")));
+    assertThat(tunes.tuneSet())
+        .isEqualTo(
+            new TuneSet(
+                1,
+                ALPHA,
+                null,
+                Map.of("differential", "0.5"),
+                Map.of("differential", 1L, "residency", 1L)));
     assertThat(tunes.tuneSet().beats(Tunes.DEFAULTS.tuneSet())).isTrue();
     Tunes reverted = tunes.with(Map.of("differential", ""), ALPHA);
-    assertThat(reverted.tuneSet()).isEqualTo(new TuneSet(2, ALPHA, Map.of()));
+    assertThat(reverted.tuneSet())
+        .isEqualTo(
+            new TuneSet(2, ALPHA, null, Map.of(), Map.of("differential", 2L, "residency", 1L)));
   }
 
   @Test

@@ -53,6 +53,7 @@ public final class SoftwareService implements AutoCloseable {
   private final SnapshotSettings settings;
   private final FileService files;
   private final Path keyDirectory;
+  private final Path storePath;
   private final Users users;
   private final GroupNamespaces groups;
   private final HostMounts.Streams streams;
@@ -85,7 +86,7 @@ public final class SoftwareService implements AutoCloseable {
     this.users = users;
     groups = new GroupNamespaces(users);
     this.streams = streams;
-    Path storePath =
+    storePath =
         (settings.directory().isEmpty()
                 ? directory.resolve(SnapshotStore.DIRECTORY)
                 : Path.of(settings.directory(), self + "-" + SnapshotStore.DIRECTORY))
@@ -94,7 +95,6 @@ public final class SoftwareService implements AutoCloseable {
         Stream.of(node.data(), node.keyDirectory(), directory)
             .map(path -> path.toAbsolutePath().normalize().toString())
             .toList();
-    recordPath(storePath);
     pins = new SnapshotPins(self);
     // A store that stopped only at the reserve would leave no room for jobs.
     store =
@@ -116,9 +116,13 @@ public final class SoftwareService implements AutoCloseable {
     capture = new SnapshotCapture(system, store, hostParts);
     transfer = new SnapshotTransfer(store, ROOT, hostParts);
     queue = new CopyQueue(store);
+    if (store.exists()) {
+      recordPath();
+    }
   }
 
-  private void recordPath(Path storePath) {
+  /** Tells {@code moskey remove} where the copies are. */
+  private void recordPath() {
     Path file = new KeyDirectory(keyDirectory).snapshotsFile(self.value());
     try {
       Files.createDirectories(file.getParent());
@@ -187,7 +191,13 @@ public final class SoftwareService implements AutoCloseable {
   /** Stores one of this machine's snapshots. Completes with the reason of a failure. */
   public CompletableFuture<Optional<String>> capture(String id) {
     return queue.request(
-        id, self.value(), captureThread, onPercent -> capture.capture(id, onPercent));
+        id,
+        self.value(),
+        captureThread,
+        onPercent -> {
+          recordPath();
+          capture.capture(id, onPercent);
+        });
   }
 
   /** Starts to copy a snapshot from another node, unless this node has it. */
@@ -208,6 +218,7 @@ public final class SoftwareService implements AutoCloseable {
           if (obstacle != null) {
             throw new IOException(obstacle);
           }
+          recordPath();
           transfer.fetch(snapshot, line -> streams.open(source, line), onPercent);
         });
   }

@@ -391,7 +391,9 @@ class LoadMonitorTest {
     tunes.receiveMessage();
     TestProbe<SetTunesResult> replyProbe = kit.createTestProbe();
     monitor.tell(new LoadMonitor.SetTunes(Map.of("differential", "0.5"), "ann", replyProbe.ref()));
-    TuneSet tuneSet = new TuneSet(1, ALPHA, "ann", Map.of("differential", "0.5"));
+    TuneSet tuneSet =
+        new TuneSet(
+            1, ALPHA, "ann", Map.of("differential", "0.5"), Map.of("differential", 5_000_000L));
     SetTunesResult result = replyProbe.receiveMessage();
     assertThat(result.tunes()).isEqualTo(tuneSet);
     assertThat(result.errors()).isEmpty();

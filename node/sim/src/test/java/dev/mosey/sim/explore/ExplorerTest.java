@@ -129,7 +129,8 @@ class ExplorerTest {
       case HOME_NEEDS_CONTACT, HOST_KEEPS_SUSPENDED_GUESTS ->
           assertNeeds(Profiles.ABSENT_HOME, rule, "work was lost");
       case HOST_CONFIRMS_SHORT_LEASE -> assertNeeds(Profiles.SHORT_LEASE, rule, runsTwice);
-      case START_GRANTS_SHORT_LEASE -> assertNeeds(Profiles.UNCONFIRMED, rule, runsTwice);
+      case START_GRANTS_SHORT_LEASE ->
+          assertNeeds(Profiles.UNCONFIRMED, rule, "runs on b#1, but the job records say WAITING");
       case TARGET_RESTORES_FIRST -> assertNeeds(Profiles.FAILED_RESTORE, rule, "lost its host");
       case SOURCE_AWAITS_TARGET -> assertNeeds(Profiles.DIRECT, rule, "work was lost");
       case PAUSED_GUESTS_DEFER_SIGNALS, SIGNALS_FOLLOW_TASK ->

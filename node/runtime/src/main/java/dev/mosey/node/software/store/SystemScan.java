@@ -62,9 +62,7 @@ final class SystemScan {
   Snapshot run(String home, List<String> paths, List<String> exclusions, String salt)
       throws IOException {
     // Tasks see the host's file, with the names that only this one has.
-    if (Files.isRegularFile(RawPaths.below(root, HostsFile.PATH), NOFOLLOW_LINKS)) {
-      excluded.remove(HostsFile.PATH);
-    }
+    excluded.remove(HostsFile.PATH);
     exclusions.forEach(path -> excluded.add(FileNames.of(path)));
     List<String> roots = new ArrayList<>();
     for (String path :
@@ -86,8 +84,10 @@ final class SystemScan {
       Path start = SnapshotRules.TOP_LEVEL.contains(path) ? file : file.toRealPath();
       if (!PublicAccess.isReachable(root, start)) {
         deniedPaths.add(raw);
-      } else if (visit(start, raw, /* isRoot= */ true) instanceof Item item
-          && item.type() == Manifest.Type.DIRECTORY) {
+        continue;
+      }
+      Item item = visit(start, raw, /* isRoot= */ true);
+      if (item != null && item.type() == Manifest.Type.DIRECTORY) {
         roots.add(path);
       }
     }
@@ -112,7 +112,9 @@ final class SystemScan {
   }
 
   private @Nullable Item describeIfIncluded(Path file, String path) throws IOException {
-    return excluded.contains(path) || SnapshotRules.belongsToDriver(path)
+    return excluded.contains(path)
+            || SnapshotRules.belongsToDriver(path)
+            || (path.equals(HostsFile.PATH) && !Files.isRegularFile(file, NOFOLLOW_LINKS))
         ? null
         : describe(file, path);
   }

@@ -321,7 +321,7 @@ class SnapshotStoreTest {
     fetch(second);
     assertThat(host.snapshots()).containsExactly(second);
     host.clear();
-    assertThat(run(directory, "find host -type f")).isEmpty();
+    assertThat(run(directory, "find host -type f")).isEqualTo("host/CACHEDIR.TAG\n");
     host = new SnapshotStore(directory.resolve("host"), 1 << 30, 1L << 60, pinned::contains);
     assertThatThrownBy(() -> fetch(second))
         .hasMessageContaining("the disk or its user quota leaves");

@@ -100,7 +100,7 @@ class SickMachineIT {
             + " await 'mosq logs old' ^up");
     on("beta", "printf 'scratch is full\\nsecond line\\n' >/tmp/problem");
     on("alpha", "await 'mosctl status' 'beta.*unhealthy.*scratch is full'");
-    on("beta", "touch /tmp/go");
+    on("beta", "touch /tmp/go; mosq submit -J own --on beta true; await 'mosq why own' scratch");
     assertThat(
             on(
                 "alpha",
@@ -110,9 +110,13 @@ class SickMachineIT {
                 await 'mosq why new' 'scratch is full'
                 sinfo -h -R -o '%N=%E'; mosctl doctor || true; squeue -h -n new -o %T
                 """))
-        .contains("beta=scratch is full\n", "PENDING", "unhealthy: scratch is full");
+        .contains(
+            "beta=scratch is full\n",
+            "PENDING",
+            "until its health command succeeds",
+            "unhealthy: scratch is full");
     on("beta", "rm /tmp/problem");
-    on("alpha", "mosq wait new");
+    on("alpha", "mosq wait new own");
   }
 
   @Test
@@ -131,7 +135,8 @@ class SickMachineIT {
   @Test
   void reasonSurvivesShutdownWhichIsToldFromPowerCut() {
     on("alpha", "mosctl drain beta --deadline 30s --reason 'new fan'; await 'sinfo -R' 'new fan'");
-    on("beta", "mosixd stop");
+    // This is how systemd stops a daemon that was started over ssh.
+    on("beta", "p=%d; kill -TERM $p; kill -HUP $p".formatted(lab.daemon("beta").pid()));
     on("alpha", "await 'mosctl status' 'beta.*shut down since'; mosixd restart");
     assertThat(on("alpha", "sinfo -h -R -o %E")).isEqualTo("Shut down\n");
     on("beta", startBeta);

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The scheduler's view of the cluster: members, their loads, and in-flight tasks. */
@@ -137,14 +138,16 @@ public final class ClusterView {
   public @Nullable String closedReason(NodeName node) {
     return loads == null
         ? null
-        : loads.get().peers().stream()
-            .filter(peer -> peer.report().host().node().equals(node))
+        : Stream.concat(
+                Stream.of(loads.get().exportedReport()),
+                loads.get().peers().stream().map(peer -> peer.report()))
+            .filter(report -> report.host().node().equals(node))
             .findFirst()
             .map(
-                peer ->
-                    NodeNote.REASON.listIn(peer.report().free()).stream()
+                report ->
+                    NodeNote.REASON.listIn(report.free()).stream()
                         .findFirst()
-                        .orElse(Mode.explain(peer.report().mode())))
+                        .orElse(Mode.explain(report.mode())))
             .orElse(null);
   }
 

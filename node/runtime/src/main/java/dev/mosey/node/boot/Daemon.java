@@ -458,6 +458,17 @@ final class Daemon {
   }
 
   private void onSignal(String signal) {
+    if (signal.equals("HUP")) {
+      // systemd stops a login session with SIGTERM and SIGHUP, which must count as one request.
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
+          .execute(
+              () -> {
+                if (!stopRequested.isDone()) {
+                  onSignal("INT");
+                }
+              });
+      return;
+    }
     Duration drainTimeout =
         signal.equals("INT")
             ? settings.shutdown().interruptTimeout()

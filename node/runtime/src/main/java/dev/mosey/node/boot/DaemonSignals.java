@@ -13,9 +13,9 @@ final class DaemonSignals {
   private DaemonSignals() {}
 
   /**
-   * Replaces the JVM's default handling of SIGTERM and SIGINT with the listener.
+   * Replaces the JVM's default handling of SIGTERM, SIGINT and SIGHUP with the listener.
    *
-   * @param listener called with {@code TERM} or {@code INT} on a JVM thread
+   * @param listener called with {@code TERM}, {@code INT} or {@code HUP} on a JVM thread
    */
   static void listen(Consumer<String> listener) {
     try {
@@ -31,7 +31,7 @@ final class DaemonSignals {
                 }
                 return null;
               });
-      for (String name : new String[] {"TERM", "INT"}) {
+      for (String name : new String[] {"TERM", "INT", "HUP"}) {
         signalClass
             .getMethod("handle", signalClass, handlerClass)
             .invoke(null, signalClass.getConstructor(String.class).newInstance(name), handlerProxy);

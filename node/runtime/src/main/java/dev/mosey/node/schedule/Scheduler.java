@@ -128,9 +128,10 @@ public final class Scheduler {
    * The reply to {@link SetMode}.
    *
    * @param description the new state in one line
+   * @param isHealthy false while the health command keeps the node closed
    * @param saved completes once the new state is durable
    */
-  public record ModeSet(String description, CompletableFuture<Void> saved) {}
+  public record ModeSet(String description, boolean isHealthy, CompletableFuture<Void> saved) {}
 
   /**
    * Migrates all selected tasks that can migrate to other nodes, for {@code expel} and {@code
@@ -559,7 +560,7 @@ public final class Scheduler {
     CompletableFuture<Void> saved = dependencies.modeFile().write(switches);
     publishMode();
     resendOffers();
-    request.replyTo().tell(new ModeSet(self + " is " + switches, saved));
+    request.replyTo().tell(new ModeSet(self + " is " + switches, healthProblem.isEmpty(), saved));
   }
 
   /** Advances all evacuations and replies to those that have finished. */

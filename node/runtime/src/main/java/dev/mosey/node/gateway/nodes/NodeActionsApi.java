@@ -110,8 +110,10 @@ public final class NodeActionsApi {
           respondAfter(
               setMode(Mode.BLOCKED, parseOptions(request).reason()),
               "is blocked and accepts no new tasks");
-      case "noblock", "undrain", "rejoin" ->
-          respondAfter(setMode(Mode.OPEN, /* reason= */ null), () -> trust(request));
+      case "noblock", "undrain", "rejoin" -> {
+        CompletableFuture<Scheduler.ModeSet> change = setMode(Mode.OPEN, /* reason= */ null);
+        yield respondAfter(change, () -> change.thenCompose(mode -> trust(request, mode)));
+      }
       case "stay" ->
           respondAfter(
               setMigrationDisabled(true),
@@ -175,12 +177,16 @@ public final class NodeActionsApi {
         .thenCompose(_ -> clusterQueries.forward(node, request, timeout));
   }
 
-  private CompletableFuture<ApiResponse> trust(ApiRequest request) {
+  private CompletableFuture<ApiResponse> trust(ApiRequest request, Scheduler.ModeSet mode) {
+    String state =
+        mode.isHealthy()
+            ? "accepts new tasks"
+            : "is unblocked, but takes no tasks until its health command succeeds";
     return forgetNodeApi
         .trust(request)
         .thenApply(
             unnotifiedNodes ->
-                ActionResponse.of(self, "accepts new tasks" + describeUnnotified(unnotifiedNodes)));
+                ActionResponse.of(self, state + describeUnnotified(unnotifiedNodes)));
   }
 
   /** Returns how long tasks may take to leave this node, or null if the request does not say. */

@@ -424,7 +424,7 @@ public final class TaskExplainer {
     String recovery =
         describeRecovery(job, loss, loss.resumes() ? "resumes from its checkpoint" : "restarts");
     boolean isUnprotected = !loss.resumes() && loss.restarts() && "live".equals(job.move());
-    return isUnprotected ? "it has no usable checkpoint, so " + recovery : recovery;
+    return isUnprotected ? "it has no usable checkpoint; " + recovery : recovery;
   }
 
   private static String describeRecovery(

@@ -106,7 +106,7 @@ class AddressChangeIT {
   void laptopIgnoresForeignNetworkUntilItsVpnAppears() {
     lab.renumber("pc2", "192.168.9.2/24");
     lab.await("pc2", "mosctl status", "pc2 is not connected to its cluster's network");
-    lab.await("pc2", LOGS + " | grep event=membership | tail -1", "members=\\[]");
+    lab.await("pc2", LOGS + " | grep event=membership | tail -1", "members=\\[pc2] ");
     assertThat(lab.on("pc2", "ss -ltn")).doesNotContain("192.168.9.2");
     for (String name : List.of("pc1", "pc3")) {
       lab.on(name, "ip route add 10.8.0.2 dev eth0");

@@ -158,9 +158,7 @@ final class Daemon {
         new RunFile(
             settings.name(),
             keyDirectory,
-            settings.users().shared() && deputyBy.isEmpty()
-                ? settings.users().loginSocket()
-                : null);
+            settings.users().shared() && deputyBy == null ? settings.users().loginSocket() : null);
     this.announcer = new ReadyAnnouncer(settings.name(), out, err);
   }
 

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
@@ -55,7 +57,11 @@ public final class SystemCommands {
     List<ProcessHandle> remaining;
     do {
       remaining = ProcessHandle.allProcesses().filter(filter).toList();
-      remaining.forEach(ProcessHandle::destroyForcibly);
+      // Oldest first, because a daemon that outlives its task reports the task as failed.
+      remaining.stream()
+          .map(process -> Map.entry(process.info().startInstant().orElse(Instant.MAX), process))
+          .sorted(Map.Entry.comparingByKey())
+          .forEach(entry -> entry.getValue().destroyForcibly());
       if (System.nanoTime() > deadline) {
         throw new TestbedException("cannot kill the processes " + remaining);
       }

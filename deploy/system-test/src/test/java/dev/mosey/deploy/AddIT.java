@@ -220,7 +220,8 @@ class AddIT {
             pc3Line -> assertThat(pc3Line).startsWith("pc3  failed: cannot resolve the host name"));
     assertThat(result.err())
         .contains("listens on loopback only; restarting to listen on 198.18.5.10")
-        .contains("tune --set move=live");
+        .contains("tune --set move=live")
+        .doesNotContain("mosctl forget");
     assertThat(nodeNames()).containsExactlyInAnyOrder("pc0", "pc1");
     runOn("pc0", "mosq submit --wait --on pc1 -- id -u").ok();
     assertThat(runOn("pc0", "mosq logs last").line()).isEqualTo(Integer.toString(UID));

@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -253,6 +254,18 @@ public final class Client implements AutoCloseable {
       throw unreachableFailure(failures);
     }
     pause(RETRY_DELAY_MILLIS);
+    followLocalNodes();
+  }
+
+  /** A node can return with another URL, for example after it has left the loopback interface. */
+  private synchronized void followLocalNodes() {
+    Map<String, Endpoint> byNode = new HashMap<>();
+    if (endpointSource == EndpointSource.CONFIGURED) {
+      keys.reachableNodes()
+          .forEach(note -> byNode.put(note.name(), Endpoint.parse(note.nearest(), note.name())));
+    }
+    endpoints =
+        endpoints.stream().map(endpoint -> byNode.getOrDefault(endpoint.node(), endpoint)).toList();
   }
 
   /** True if this client uses local nodes, all of which have announced a restart. */

@@ -29,7 +29,18 @@ public record ShareView(
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Limits(
-      Integer running, Integer waiting, Double cores, Long memoryMb, Double timeSeconds) {
+      Integer running,
+      Integer waiting,
+      Double cores,
+      Long memoryMb,
+      Double timeSeconds,
+      Double gpus) {
+    /** Creates limits that allow any number of GPUs. */
+    public Limits(
+        Integer running, Integer waiting, Double cores, Long memoryMb, Double timeSeconds) {
+      this(running, waiting, cores, memoryMb, timeSeconds, /* gpus= */ null);
+    }
+
     /** Creates limits that allow any run time. */
     public Limits(Integer running, Integer waiting, Double cores, Long memoryMb) {
       this(running, waiting, cores, memoryMb, /* timeSeconds= */ null);

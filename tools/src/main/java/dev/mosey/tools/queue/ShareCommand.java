@@ -68,6 +68,9 @@ final class ShareCommand {
     if (limits.has("cores")) {
       parts.add(formatAmount(limits.number("cores")) + " cores");
     }
+    if (limits.has("gpus")) {
+      parts.add(formatAmount(limits.number("gpus")) + " GPUs");
+    }
     if (limits.has("memory_mb")) {
       parts.add(formatAmount(limits.number("memory_mb") / MB_PER_GB) + " GB");
     }

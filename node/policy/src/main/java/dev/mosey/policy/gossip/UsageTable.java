@@ -27,7 +27,7 @@ public final class UsageTable {
   private static final int BYTES_MAX = 8 * 1024;
 
   private static final int ENTRY_BYTES = 24;
-  private static final int USER_LOAD_BYTES = 96;
+  private static final int USER_LOAD_BYTES = 112;
 
   private final HostId self;
   private final Map<NodeName, HomeUse> usageByHome = new HashMap<>();

@@ -232,7 +232,14 @@ public final class BooksView {
           double seconds = usage.coreSeconds(user, now.epochMillis());
           if (seconds >= USAGE_SECONDS_MIN || usage.cores(user) > 0 || tasks > 0) {
             ShareView.Limits limits = books.limits().users().limitFor(user).view();
-            shares.add(new ShareView(user, seconds, 0, usage.cores(user), tasks, limits));
+            shares.add(
+                new ShareView(
+                    user,
+                    seconds,
+                    0,
+                    books.index().userLoads().loadOf(user).cores(),
+                    tasks,
+                    limits));
           }
         });
     return shares;

@@ -17,6 +17,7 @@ import dev.mosey.protocol.wire.UserLoad;
 final class UserQuota {
   private static final double MB_PER_GB = 1024;
   private static final String CORE_UNIT = "core";
+  private static final String GPU_UNIT = "GPU";
   private static final String MEMORY_UNIT = "GB of memory";
 
   private final Books books;
@@ -64,6 +65,9 @@ final class UserQuota {
       return limitReachedMessage(user, (double) load.running(), limit.running(), "running task");
     }
     Resources request = job.spec().resources();
+    if (new Limit(0, 0, limit.cores(), limit.memoryMb()).allowedTasks(request, load) > 0) {
+      return limitReachedMessage(user, load.gpus(), limit.gpus(), GPU_UNIT);
+    }
     boolean isCoreLimit = new Limit(0, 0, limit.cores(), 0).allowedTasks(request, load) == 0;
     return isCoreLimit
         ? limitReachedMessage(user, load.cores(), limit.cores(), CORE_UNIT)
@@ -88,6 +92,9 @@ final class UserQuota {
     Resources request = spec.resources();
     if (limit.allowedTasks(request, UserLoad.NONE) > 0) {
       return null;
+    }
+    if (limit.gpus() > 0 && request.get(Resources.GPU) > limit.gpus()) {
+      return tooLargeMessage(spec.user(), request.get(Resources.GPU), limit.gpus(), GPU_UNIT);
     }
     boolean isCoreLimit = limit.cores() > 0 && Loads.demand(request) > limit.cores();
     return isCoreLimit

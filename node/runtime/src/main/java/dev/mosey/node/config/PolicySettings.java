@@ -66,7 +66,10 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, HostPolicySett
     section
         .namedSubsections("users", "each-user")
         .forEach((user, limits) -> users.put(user, readUserLimit(limits)));
-    return new UserLimits(readUserLimit(section.subsection("each-user")), users);
+    return new UserLimits(
+        readUserLimit(section.subsection("each-user")),
+        users,
+        section.number("share-cores-per-gpu"));
   }
 
   private static UserLimits.Limit readUserLimit(ConfigSection section) {
@@ -82,7 +85,8 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, HostPolicySett
         section.integer("waiting"),
         section.number("cores"),
         memory / MEGABYTE,
-        section.millis("time"));
+        section.millis("time"),
+        section.number("gpus"));
   }
 
   private static BooksLimits.StartNow readStartNow(ConfigSection section) {

@@ -49,7 +49,7 @@ class HomeUserLimitsTest {
         defaults.circuitBreaker(),
         defaults.startNow(),
         defaults.shareHalfLifeMillis(),
-        new UserLimits(new UserLimits.Limit(1, 0, 0, 0), Map.of()));
+        new UserLimits(new UserLimits.Limit(1, 0, 0, 0), Map.of(), 0));
   }
 
   private Home.Queue awaitQueue(Predicate<Home.Queue> condition) throws InterruptedException {

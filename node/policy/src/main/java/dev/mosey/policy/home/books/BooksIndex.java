@@ -1,6 +1,5 @@
 package dev.mosey.policy.home.books;
 
-import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;
@@ -43,6 +42,7 @@ public final class BooksIndex {
   private final ImmediateStarts immediateStarts;
   private final FairShareUsage usage;
   private final UserLoads userLoads;
+  private final UserLimits userLimits;
   private TreeSet<ListSortKey> sortedJobs; // Built lazily, because only readers list jobs.
   private long eventTimeMillis;
   private long waitingTasks;
@@ -55,6 +55,7 @@ public final class BooksIndex {
     this.immediateStarts = new ImmediateStarts(limits.startNow());
     this.usage = new FairShareUsage(limits.shareHalfLifeMillis());
     this.userLoads = new UserLoads();
+    this.userLimits = limits.users();
   }
 
   /** Sets the usage accounting clock to the timestamp of the event being applied. */
@@ -85,7 +86,7 @@ public final class BooksIndex {
   private void updateUsage(Job job, TaskState task, int sign) {
     usage.adjustCores(
         job.spec().user(),
-        sign * Loads.demand(job.specOf(task.position()).resources()),
+        sign * userLimits.chargedCores(job.specOf(task.position()).resources()),
         eventTimeMillis);
   }
 

@@ -69,7 +69,7 @@ public final class FairShareUsage {
     return account == null ? 0 : coreSeconds(account, nowMillis);
   }
 
-  /** Returns the number of cores currently allocated to a user. */
+  /** Returns the number of cores for which a user is currently charged. */
   public double cores(String user) {
     Account account = accounts.get(user);
     return account == null ? 0 : account.milliCores / MILLIS_PER_UNIT;

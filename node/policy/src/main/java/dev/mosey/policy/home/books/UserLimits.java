@@ -11,10 +11,11 @@ import java.util.Map;
  *
  * @param defaultLimit the limit for users who have no entry in {@code users}
  * @param users individual limits, by user name
+ * @param coresPerGpu the cores that a GPU counts as in fair share
  */
-public record UserLimits(Limit defaultLimit, Map<String, Limit> users) {
+public record UserLimits(Limit defaultLimit, Map<String, Limit> users, double coresPerGpu) {
   /** No limits for any user. */
-  public static final UserLimits NONE = new UserLimits(Limit.NONE, Map.of());
+  public static final UserLimits NONE = new UserLimits(Limit.NONE, Map.of(), 0);
 
   /** The tolerance for rounding errors in sums of fractional cores. */
   private static final double EPSILON = 1e-6;
@@ -32,14 +33,16 @@ public record UserLimits(Limit defaultLimit, Map<String, Limit> users) {
    * @param cores the maximum total cores of running tasks
    * @param memoryMb the maximum total memory requested by running tasks
    * @param timeMillis the longest time limit, which is also the default
+   * @param gpus the maximum total GPUs of running tasks
    */
-  public record Limit(int running, int waiting, double cores, long memoryMb, long timeMillis) {
+  public record Limit(
+      int running, int waiting, double cores, long memoryMb, long timeMillis, double gpus) {
     /** No limits. */
     public static final Limit NONE = new Limit(0, 0, 0, 0);
 
-    /** Creates limits that allow any run time. */
+    /** Creates limits that allow any run time and any number of GPUs. */
     public Limit(int running, int waiting, double cores, long memoryMb) {
-      this(running, waiting, cores, memoryMb, 0);
+      this(running, waiting, cores, memoryMb, /* timeMillis= */ 0, /* gpus= */ 0);
     }
 
     /** Returns how many more tasks of this size may start, given the user's current load. */
@@ -50,6 +53,9 @@ public record UserLimits(Limit defaultLimit, Map<String, Limit> users) {
       }
       if (memoryMb > 0 && request.memoryMb() > 0) {
         allowed = Math.min(allowed, tasksThatFit(memoryMb - load.memoryMb(), request.memoryMb()));
+      }
+      if (gpus > 0 && request.get(Resources.GPU) > 0) {
+        allowed = Math.min(allowed, tasksThatFit(gpus - load.gpus(), request.get(Resources.GPU)));
       }
       return (int) Math.max(0, allowed);
     }
@@ -63,7 +69,8 @@ public record UserLimits(Limit defaultLimit, Map<String, Limit> users) {
               waiting == 0 ? null : waiting,
               cores == 0 ? null : cores,
               memoryMb == 0 ? null : memoryMb,
-              timeMillis == 0 ? null : timeMillis / 1000.0);
+              timeMillis == 0 ? null : timeMillis / 1000.0,
+              gpus == 0 ? null : gpus);
     }
 
     private static double tasksThatFit(double free, double perTask) {
@@ -79,5 +86,10 @@ public record UserLimits(Limit defaultLimit, Map<String, Limit> users) {
   /** Returns the limit that applies to a user. */
   public Limit limitFor(String user) {
     return users.getOrDefault(user, defaultLimit);
+  }
+
+  /** Returns the cores that a running task counts as in fair share. */
+  public double chargedCores(Resources request) {
+    return Loads.demand(request) + coresPerGpu * request.get(Resources.GPU);
   }
 }

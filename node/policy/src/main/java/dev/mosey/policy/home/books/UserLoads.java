@@ -2,6 +2,7 @@ package dev.mosey.policy.home.books;
 
 import dev.mosey.policy.load.Loads;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.UserLoad;
 import java.util.Collection;
 import java.util.Comparator;
@@ -43,7 +44,12 @@ public final class UserLoads {
   /** Returns the load of this many running tasks of a job. */
   public static UserLoad runningLoad(JobSpec spec, int tasks) {
     double cores = Loads.demand(spec.resources());
-    return new UserLoad(tasks, 0, tasks * cores, tasks * spec.resources().memoryMb());
+    return new UserLoad(
+        tasks,
+        0,
+        tasks * cores,
+        tasks * spec.resources().memoryMb(),
+        tasks * spec.resources().get(Resources.GPU));
   }
 
   /** Returns a user's load, which is zero for an unknown user. */

@@ -13,6 +13,7 @@ import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.home.queue.PendingReason;
+import dev.mosey.protocol.api.ShareView;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
@@ -37,7 +38,7 @@ class UserLimitsTest {
                 "startNow",
                 new BooksLimits.StartNow(urgentStartLimit, 0),
                 "users",
-                new UserLimits(defaultLimit, overrides))));
+                new UserLimits(defaultLimit, overrides, /* coresPerGpu= */ 15))));
   }
 
   private static HomeMachineFixture createHome(Limit defaultLimit) {
@@ -218,7 +219,7 @@ class UserLimitsTest {
 
   @Test
   void timeIsDefaultAndBoundOfSubmissionsAndExtensions() {
-    HomeMachineFixture home = createHome(new Limit(0, 0, 0, 0, 60_000));
+    HomeMachineFixture home = createHome(new Limit(0, 0, 0, 0, 60_000, 0));
     long job = submit(home, "ann", 1, 0);
     JobSpec spec = home.machine().books().job(job).spec();
     assertThat(spec.timeLimitMillis()).isEqualTo(60_000);
@@ -232,5 +233,37 @@ class UserLimitsTest {
                 new BooksCommand.Update(job, spec, unlimited, null, false)))
         .map(command -> ((BooksReply.Refused) home.run(command)).code())
         .containsOnly("user-limit");
+  }
+
+  private static JobFixtures gpuJob(double gpus) {
+    return JobFixtures.job()
+        .user("ann")
+        .resources(Resources.of(Map.of(Resources.CORES, 1.0, Resources.GPU, gpus)));
+  }
+
+  @Test
+  void gpuLimitCountsAllHomesAndBlocksOnlyGpuJobs() {
+    HomeMachineFixture home = createHome(new Limit(0, 0, 0, 0, 0, /* gpus= */ 2));
+    assertThat(submitExpectingRefusal(home, gpuJob(3)).toString()).contains("3 GPUs");
+    home.place(home.submit(gpuJob(1).spec()), BETA, 0);
+    long pending = home.submit(gpuJob(1).spec());
+    submit(home, "ann", 1, 0);
+    assertThat(startableTasks(home)).hasSize(2);
+    home.machine().links().setRemoteUserLoads(Map.of("ann", new UserLoad(1, 0, 1, 0, 0.5)));
+    assertThat(startableTasks(home)).hasSize(1);
+    assertThat(pendingReason(home, pending).toString()).contains("1.5 GPUs");
+  }
+
+  @Test
+  void fairShareChargesForGpusButListsCores() {
+    HomeMachineFixture home = createHome(Limit.NONE);
+    home.place(home.submit(gpuJob(1).spec()), BETA, 0);
+    home.place(submit(home, "bob", 4, 0), BETA, 0);
+    submit(home, "ann", 1, 0);
+    submit(home, "bob", 1, 0);
+    assertThat(startableTasks(home)).containsExactly("bob 1", "ann 1");
+    assertThat(home.machine().view().shares(home.now()))
+        .extracting(ShareView::running)
+        .containsExactly(1.0, 4.0);
   }
 }

@@ -32,13 +32,21 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Lets the programs of a multi-node task find its nodes at the addresses that the cluster uses. */
-public record JobNetwork(NodeName self, SequencedMap<String, InetAddress> addresses) {
+public record JobNetwork(
+    NodeName self, SequencedMap<String, InetAddress> addresses, String ownInterface) {
   /** Open MPI rejects a list of interfaces to include together with one to exclude. */
   private static final Pattern INTERFACE_CHOICE = Pattern.compile("if_(in|ex)clude");
 
   private static final List<String> INTERFACE_VARIABLES =
       List.of(
           "OMPI_MCA_btl_tcp_if_include", "OMPI_MCA_oob_tcp_if_include", "PRTE_MCA_prte_if_include");
+
+  /** The name prefixes of the interfaces of containers, virtual machines and VPNs. */
+  private static final List<String> VIRTUAL_INTERFACES =
+      List.of(
+          "lo docker br- virbr veth podman cni flannel lxc lxd incus vmnet vbox tun tap wg tailscale zt"
+              .split(" "));
+
   private static final Duration MEMBERSHIP_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
   private static final int PREFIX_LENGTH_MIN = 8;
@@ -70,7 +78,8 @@ public record JobNetwork(NodeName self, SequencedMap<String, InetAddress> addres
         addresses.put(self.value(), route.getLocalAddress());
       }
     }
-    return new JobNetwork(self, addresses);
+    NetworkInterface own = NetworkInterface.getByInetAddress(addresses.get(self.value()));
+    return new JobNetwork(self, addresses, own == null ? "" : own.getName());
   }
 
   /** Writes the files that {@code mosd-view} mounts over the machine's. */
@@ -81,14 +90,13 @@ public record JobNetwork(NodeName self, SequencedMap<String, InetAddress> addres
         ISO_8859_1);
     // Older versions of UCX use every interface that sysfs lists. A variable cannot name the right
     // one, because MPICH's mpirun copies the first node's variables to all nodes.
-    NetworkInterface own = NetworkInterface.getByInetAddress(addresses.get(self.value()));
     File[] all = Objects.requireNonNullElse(new File("/sys/class/net").listFiles(), new File[0]);
     List<File> kept =
         Stream.of(all)
             .filter(
                 entry ->
-                    own == null
-                        || entry.getName().equals(own.getName())
+                    ownInterface.isEmpty()
+                        || entry.getName().equals(ownInterface)
                         || !new File(entry, "bridge").exists())
             .toList();
     if (kept.size() < all.length) {
@@ -122,13 +130,14 @@ public record JobNetwork(NodeName self, SequencedMap<String, InetAddress> addres
   }
 
   /**
-   * Tells srun the first node's address. Also keeps Open MPI from interfaces such as docker0, which
-   * have the same address on all machines.
+   * Tells srun the first node's address. Also keeps Open MPI and NCCL from interfaces such as
+   * docker0, which have the same address on all machines.
    */
   public void addTo(Map<String, String> environment, boolean commandChoosesInterfaces) {
     InetAddress first = addresses.firstEntry().getValue();
     environment.put("MOSEY_STEP_ADDRESS", first.getHostAddress());
     environment.replace("HOSTNAME", self.value());
+    environment.putIfAbsent("NCCL_SOCKET_IFNAME", ncclInterfaces());
     if (Set.copyOf(addresses.values()).size() < addresses.size()) {
       // UCX would use shared memory between the nodes of one machine, which their user namespaces
       // forbid.
@@ -152,5 +161,13 @@ public record JobNetwork(NodeName self, SequencedMap<String, InetAddress> addres
                     .allMatch(subnet::contains))
         .findFirst()
         .ifPresent(subnet -> variables.forEach(name -> environment.put(name, subnet.toString())));
+  }
+
+  /** Launchers copy the value to all nodes, so it cannot name this node's Ethernet interface. */
+  private String ncclInterfaces() {
+    return VIRTUAL_INTERFACES.stream()
+        .filter(ownInterface::startsWith)
+        .findFirst()
+        .orElse("^" + String.join(",", VIRTUAL_INTERFACES));
   }
 }

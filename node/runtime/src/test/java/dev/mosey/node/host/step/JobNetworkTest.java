@@ -41,4 +41,14 @@ class JobNetworkTest {
     network(address).addTo(environment, /* commandChoosesInterfaces= */ false);
     assertThat(environment.get("OMPI_MCA_btl_tcp_if_include")).isEqualTo(expected);
   }
+
+  @ParameterizedTest
+  @CsvSource({"eno1, '^lo,docker,br-,'", "br0, '^lo,docker,br-,'", "tailscale0, tailscale"})
+  void keepsNcclOffVirtualInterfacesUnlessTheClusterUsesOne(String own, String expected)
+      throws IOException {
+    Map<String, String> environment = new HashMap<>();
+    new JobNetwork(NodeName.of("a"), network("10.0.0.2").addresses(), own)
+        .addTo(environment, /* commandChoosesInterfaces= */ false);
+    assertThat(environment.get("NCCL_SOCKET_IFNAME")).startsWith(expected);
+  }
 }

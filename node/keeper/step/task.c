@@ -16,7 +16,9 @@
 /* Shell scripts that wrap an MPI program use the descriptors below this for their own redirections. */
 enum { PMI_FD_MIN = 20, STATUS_NOT_EXECUTABLE = 126, STATUS_NOT_FOUND = 127 };
 
-static const char *const DEVICE_VARIABLES[] = {"MOSEY_GPU", "CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", NULL};
+/* These name the job's GPUs in the same order (GpuNumbering.java). */
+static const char *const GPU_LISTS[] = {"MOSEY_GPU", "MOSEY_GPU_INDICES", "MOSEY_GPU_VISIBLE", NULL};
+static const char *const DEVICE_VARIABLES[] = {"CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", NULL};
 /* Variables with these prefixes describe the job, so --export does not remove them. */
 static const char *const JOB_PREFIXES[] = {"SLURM", "MOSEY_", "CUDA_VISIBLE_DEVICES=", "CUDA_DEVICE_ORDER=", "ROCR_VISIBLE_DEVICES=", NULL};
 /* Variables with these prefixes would join a task to the MPI world of an enclosing step. */
@@ -53,19 +55,25 @@ static void set_all(char **assignments) {
   for (; assignments && *assignments; assignments++) putenv(*assignments);
 }
 
-static void select_gpus(const struct plan *plan, const struct step *step, long local_rank) {
-  char *remaining = format("%s", variable_or("MOSEY_GPU", ""));
-  const char *visible = "", *all = "";
-  long index = 0;
-  for (uint64_t mask = step->local->gpu_mask; mask && remaining; mask >>= 1) {
-    const char *device = strsep(&remaining, ",");
-    if (!(mask & 1)) continue;
-    all = format("%s%s%s", all, *all ? "," : "", device);
-    if (!plan->gpus_per_task || index++ / plan->gpus_per_task == local_rank) visible = format("%s%s%s", visible, *visible ? "," : "", device);
+/* Returns the items of a comma-separated list whose bits are set. */
+static const char *select_items(const char *list, uint64_t mask) {
+  const char *selected = "";
+  for (char *remaining = format("%s", list); remaining; mask >>= 1) {
+    const char *item = strsep(&remaining, ",");
+    if (mask & 1) selected = format("%s%s%s", selected, *selected ? "," : "", item);
   }
-  setenv("SLURM_STEP_GPUS", all, 1);
+  return selected;
+}
+
+static void select_gpus(const struct plan *plan, const struct step *step, long local_rank) {
+  uint64_t own = 0, rest = step->local->gpu_mask;
+  for (long index = 0; rest; index++, rest &= rest - 1)
+    if (!plan->gpus_per_task || index / plan->gpus_per_task == local_rank) own |= rest & -rest;
+  setenv("SLURM_STEP_GPUS", select_items(variable_or("MOSEY_GPU_INDICES", variable_or("MOSEY_GPU", "")), step->local->gpu_mask), 1);
+  for (const char *const *name = GPU_LISTS; *name; name++)
+    if (getenv(*name)) setenv(*name, select_items(getenv(*name), own), 1);
   for (const char *const *name = DEVICE_VARIABLES; *name; name++)
-    if (getenv(*name)) setenv(*name, visible, 1);
+    if (getenv(*name)) setenv(*name, variable_or("MOSEY_GPU_VISIBLE", variable_or("MOSEY_GPU", "")), 1);
 }
 
 static void set_environment(const struct plan *plan, const struct step *step, const struct task *task, long rank) {

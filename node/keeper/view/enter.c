@@ -101,6 +101,7 @@ _Noreturn void enter(char **options, int option_count, char **arguments) {
   if (has_snapshot) enter_snapshot(options + !!names, option_count - !!names);
   if (names && !(has_namespace && set_names(names, !*entry && !has_snapshot)))
     dprintf(STDERR_FILENO, "mosd: this node does not allow user namespaces, so the names of the job's nodes must be in DNS or /etc/hosts\n");
+  hide_other_gpus(has_namespace);
   if (chdir(directory) < 0) refuse("directory", strerror(errno));
   replace_runtime_directory();
   if (*input && dup2(open(input, O_RDONLY | O_CLOEXEC), STDIN_FILENO) < 0) refuse("files", "cannot reopen stdin");

@@ -30,6 +30,10 @@ _Noreturn void try_mounting(void);
 
 _Noreturn void enter(char **options, int option_count, char **arguments);
 
+/* gpus.c: without a namespace, the task gets the names that are valid on the whole machine */
+
+void hide_other_gpus(bool has_namespace);
+
 /* names.c */
 
 bool can_unshare(void);

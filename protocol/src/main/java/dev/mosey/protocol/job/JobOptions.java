@@ -60,6 +60,7 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   private static final String KEPT_HOME = "kept_home";
   private static final String NOT_LIVE = "not_live";
   private static final String THREADS = "threads";
+  private static final String GPU_NAMES = "gpu_names";
   private static final String LAYOUT = "layout";
   private static final String SECONDARY = "secondary";
 
@@ -181,6 +182,16 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** Returns a copy with these {@link #GPUS}. */
   public JobOptions withGpus(String indices) {
     return with(GPUS, indices);
+  }
+
+  /** True if {@code CUDA_VISIBLE_DEVICES} holds indices, as it does for all Slurm jobs. */
+  public boolean usesGpuIndices() {
+    return values.containsKey(GPU_NAMES);
+  }
+
+  /** Returns a copy with {@link #usesGpuIndices}, which only nodes set. */
+  public JobOptions withGpuIndices() {
+    return with(GPU_NAMES, "index");
   }
 
   /** Returns a copy with the other's values added. */
@@ -316,7 +327,8 @@ public record JobOptions(@JsonValue Map<String, String> values) {
    */
   JobOptions withFindingsOf(JobOptions other) {
     JobOptions result = this;
-    for (String name : List.of(TIME_ZONE, PROGRAMS, SNAPSHOT, KEPT_HOME, UNEXPORTED, THREADS)) {
+    for (String name :
+        List.of(TIME_ZONE, PROGRAMS, SNAPSHOT, KEPT_HOME, UNEXPORTED, THREADS, GPU_NAMES)) {
       result = result.with(name, other.values.get(name));
     }
     return result;

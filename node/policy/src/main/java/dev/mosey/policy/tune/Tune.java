@@ -138,6 +138,11 @@ public enum Tune {
       "name",
       List.of("host", "home"),
       "whose installed software new commands see without --system"),
+  GPU_NAMES(
+      "gpu-names",
+      "name",
+      List.of("uuid", "index"),
+      "how CUDA_VISIBLE_DEVICES names the GPUs of new jobs; Slurm's commands use indices"),
   POLICY(
       "policy",
       "name",

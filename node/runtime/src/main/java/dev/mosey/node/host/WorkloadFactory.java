@@ -91,7 +91,8 @@ public final class WorkloadFactory {
             files,
             dependencies.rollback(),
             dependencies.nodeAddresses(),
-            dependencies.memoryTransfers());
+            dependencies.memoryTransfers(),
+            dependencies.gpuSamples()::inventory);
     this.stepSocket =
         new StepSocket(files.stepSocket(), dependencies.directory(), dependencies.stepRelay());
     this.pool = new WorkerPool(dependencies.keeper(), dependencies.settings(), files);

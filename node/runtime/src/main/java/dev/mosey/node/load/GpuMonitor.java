@@ -1,6 +1,7 @@
 package dev.mosey.node.load;
 
 import dev.mosey.node.host.GpuSamples;
+import dev.mosey.node.host.workload.GpuInventory;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.policy.host.GpuReading;
 import dev.mosey.policy.host.HostInput;
@@ -27,6 +28,7 @@ public final class GpuMonitor implements GpuSamples {
   /** A driver that is slow now and then must not release an occupied GPU. */
   private static final int FAILURES_TOLERATED = 3;
 
+  private final Path root;
   private final List<String> devices;
   private final HostSettings.Gpus settings;
 
@@ -36,12 +38,13 @@ public final class GpuMonitor implements GpuSamples {
   /** The devices that the driver has listed, and whose absence is therefore a fault. */
   private final Set<String> listed = new HashSet<>();
 
-  private Map<String, String> faults = Map.of();
+  private volatile Map<String, String> faults = Map.of();
   private boolean hasSampled;
   private int failures;
 
   /** The root directory is {@code /} except in tests. */
   public GpuMonitor(Path root, List<String> devices, HostSettings.Gpus settings) {
+    this.root = root;
     this.devices = devices;
     this.settings = settings;
     if (devices.isEmpty() || settings.interval().isZero()) {
@@ -67,6 +70,20 @@ public final class GpuMonitor implements GpuSamples {
             settings.interval().toMillis(),
             TimeUnit.MILLISECONDS);
     return true;
+  }
+
+  @Override
+  public GpuInventory inventory() {
+    NvidiaGpus nvidia = new NvidiaGpus(root);
+    List<GpuProbe.Gpu> gpus =
+        devices.stream().anyMatch(name -> name.startsWith("rocr:"))
+            ? new AmdGpus(root).find()
+            : nvidia.find();
+    return new GpuInventory(
+        gpus.stream()
+            .map(gpu -> new GpuInventory.Device(gpu.index(), gpu.id(), gpu.file()))
+            .toList(),
+        faults.isEmpty() && !nvidia.hasMigInstances());
   }
 
   /** Returns nothing if the previous result still stands. */

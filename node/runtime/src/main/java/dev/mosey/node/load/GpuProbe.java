@@ -32,8 +32,13 @@ public record GpuProbe(List<String> names, Set<String> labels, Map<String, Set<S
    * @param index the position in the vendor's device list
    * @param id the UUID, or null if unknown
    * @param models the names of the product and its chip; unknown ones are empty
+   * @param file NVIDIA's device file, or null
    */
-  record Gpu(int index, String id, List<String> models, long gigabytes) {}
+  record Gpu(int index, String id, List<String> models, long gigabytes, String file) {
+    Gpu(int index, String id, List<String> models, long gigabytes) {
+      this(index, id, models, gigabytes, /* file= */ null);
+    }
+  }
 
   /** A reason why jobs cannot use a GPU of this machine, and how to fix it. */
   public record Problem(String text, String fix) {}
@@ -46,7 +51,9 @@ public record GpuProbe(List<String> names, Set<String> labels, Map<String, Set<S
     NvidiaGpus nvidia = new NvidiaGpus(root);
     nvidia.initializeDriver();
     List<Gpu> nvidiaGpus = nvidia.find();
-    return nvidiaGpus.isEmpty() ? of("rocr:", new AmdGpus(root).find()) : of("cuda:", nvidiaGpus);
+    return nvidiaGpus.isEmpty()
+        ? of("rocr:", new AmdGpus(root).find())
+        : of("cuda:", nvidia.withMigInstances(nvidiaGpus));
   }
 
   private static GpuProbe of(String vendorPrefix, List<Gpu> gpus) {

@@ -27,6 +27,7 @@ final class NvidiaGpus {
   /** The driver reports memory only in the model name, as in {@code NVIDIA H100 80GB HBM3}. */
   private static final Pattern MEMORY = Pattern.compile("(?<![0-9])([0-9]+) ?GB");
 
+  private static final String CAPABILITIES = "proc/driver/nvidia/capabilities";
   private static final String PCI_VENDOR = "0x10de";
   private static final String PCI_DISPLAY_CLASS = "0x03";
   private static final int TOOL_TIMEOUT_SECONDS = 10;
@@ -62,10 +63,40 @@ final class NvidiaGpus {
         // The UUID may contain question marks until the GPU is first used.
         String uuid = UUID.matcher(id).matches() ? id : null;
         long gigabytes = memory.find() ? Long.parseLong(memory.group(1)) : 0;
-        gpus.add(new Gpu(gpus.size(), uuid, List.of(model), gigabytes));
+        gpus.add(
+            new Gpu(
+                gpus.size(),
+                uuid,
+                List.of(model),
+                gigabytes,
+                "/dev/nvidia" + properties.get("Device Minor")));
       }
     }
     return gpus;
+  }
+
+  /** Replaces each partitioned card by its instances. Without any, the card can run nothing. */
+  List<Gpu> withMigInstances(List<Gpu> cards) {
+    Optional<NvidiaSmi> tool = NvidiaSmi.find(root);
+    if (tool.isEmpty()
+        || !Files.exists(root.resolve(CAPABILITIES))
+        || cards.stream().anyMatch(card -> card.id() == null)) {
+      return cards;
+    }
+    try {
+      Map<String, List<Gpu>> instancesByCard = tool.get().listMigInstances();
+      return cards.stream()
+          .flatMap(card -> instancesByCard.getOrDefault(card.id(), List.of(card)).stream())
+          .toList();
+    } catch (IOException e) {
+      LOG.warn("event=gpu-tool-failed tool=nvidia-smi reason=\"{}\"", e.getMessage());
+      return cards;
+    }
+  }
+
+  boolean hasMigInstances() {
+    return listSorted(root.resolve(CAPABILITIES)).stream()
+        .anyMatch(gpu -> !listSorted(gpu.resolve("mig")).isEmpty());
   }
 
   /** WSL2 has no driver files, because the driver runs in Windows. */

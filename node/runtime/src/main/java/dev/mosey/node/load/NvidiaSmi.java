@@ -24,6 +24,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -34,6 +35,7 @@ import java.util.stream.Stream;
 final class NvidiaSmi {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final int OUTPUT_BYTES_MAX = 1 << 20;
+  private static final String CSV = "--format=csv,noheader,nounits";
   private static final String GPU_QUERY =
       "--query-gpu=uuid,index,utilization.gpu,memory.used,memory.total";
 
@@ -43,6 +45,12 @@ final class NvidiaSmi {
   /** The tool prints these in place of a value, and still exits with 0. */
   private static final Pattern FAULTY_VALUE =
       Pattern.compile("GPU requires reset|GPU is lost|Unknown Error|ERR!");
+
+  /**
+   * Matches a line of {@code nvidia-smi -L}. The groups are a MIG profile, its memory and a UUID.
+   */
+  private static final Pattern LISTED_DEVICE =
+      Pattern.compile("(?:GPU| +MIG (\\S*\\.(\\d{1,6})gb\\S*)) .*\\(UUID: (\\S+)\\)");
 
   private final Path program;
   private final Duration timeout;
@@ -78,13 +86,38 @@ final class NvidiaSmi {
     return gpus;
   }
 
+  /** Returns the instances of each card that is in MIG mode, by the card's UUID. */
+  Map<String, List<Gpu>> listMigInstances() throws IOException {
+    Map<String, List<Gpu>> instancesByCard = new HashMap<>();
+    for (List<String> row : query("--query-gpu=uuid,mig.mode.current")) {
+      if (row.get(1).equals("Enabled")) {
+        instancesByCard.put(row.get(0), new ArrayList<>());
+      }
+    }
+    List<Gpu> instances = null;
+    Matcher device = LISTED_DEVICE.matcher(instancesByCard.isEmpty() ? "" : run("-L"));
+    while (device.find()) {
+      if (device.group(1) == null) {
+        instances = instancesByCard.get(device.group(3));
+      } else if (instances != null) {
+        instances.add(
+            new Gpu(
+                instances.size(),
+                device.group(3),
+                List.of(device.group(1)),
+                Long.parseLong(device.group(2))));
+      }
+    }
+    return instancesByCard;
+  }
+
   /**
    * Measures the GPUs.
    *
    * @throws IOException if the answer tells nothing about their health
    */
   DriverReport read() throws IOException {
-    String output = run(GPU_QUERY);
+    String output = run(GPU_QUERY, CSV);
     int status = process.exitValue();
     List<List<String>> rows = new ArrayList<>(parse(output, GPU_QUERY));
     if (rows.isEmpty() && INCONCLUSIVE_STATUSES.contains(status)) {
@@ -139,7 +172,7 @@ final class NvidiaSmi {
    * Ignores the exit status and error lines, because one faulty GPU leaves the others' rows valid.
    */
   private List<List<String>> query(String option) throws IOException {
-    return parse(run(option), option);
+    return parse(run(option, CSV), option);
   }
 
   private static List<List<String>> parse(String output, String option) {
@@ -152,12 +185,13 @@ final class NvidiaSmi {
         .toList();
   }
 
-  private String run(String option) throws IOException {
+  private String run(String... options) throws IOException {
     if (process != null && process.isAlive()) {
       throw new IOException("an earlier nvidia-smi is still hanging", new TimeoutException());
     }
     Process call =
-        new ProcessBuilder(program.toString(), option, "--format=csv,noheader,nounits")
+        new ProcessBuilder(
+                Stream.concat(Stream.of(program.toString()), Stream.of(options)).toList())
             .redirectErrorStream(true)
             .start();
     process = call;

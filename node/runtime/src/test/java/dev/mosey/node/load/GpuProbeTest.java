@@ -243,4 +243,25 @@ class GpuProbeTest {
     assertThat(monitor("rocr:0").sample().orElseThrow().readings())
         .containsEntry("rocr:0", new GpuReading(0, 12L, 3L, null, 0, 0));
   }
+
+  @Test
+  void offersMigInstancesInPlaceOfTheirCard() throws IOException {
+    addNvidiaGpu("0000:01:00.0", 0, FIRST_UUID);
+    addNvidiaGpu("0000:02:00.0", 1, SECOND_UUID);
+    addNvidiaGpu("0000:03:00.0", 2, SECOND_UUID + "0");
+    write("proc/driver/nvidia/capabilities/gpu0/mig/gi1/access");
+    writeTool(
+        """
+        [ "$1" = -L ] || { echo %1$s, Enabled; echo %2$s, [N/A]; echo %2$s0, Enabled; exit; }
+        echo 'GPU 0: NVIDIA H100 (UUID: %1$s)'
+        echo '  MIG 3g.40gb     Device  0: (UUID: MIG-a)'
+        echo '  MIG 1g.10gb+me  Device  1: (UUID: MIG-b)'
+        echo 'GPU 1: NVIDIA H100 (UUID: %2$s)'
+        """
+            .formatted(FIRST_UUID, SECOND_UUID));
+    GpuProbe probe = GpuProbe.of(root);
+    assertThat(probe.names()).containsExactly("cuda:MIG-a", "cuda:MIG-b", "cuda:" + SECOND_UUID);
+    assertThat(probe.types().get("cuda:MIG-a")).contains("3g.40gb");
+    assertThat(monitor("cuda:MIG-a").inventory().hasReliableIndices()).isFalse();
+  }
 }

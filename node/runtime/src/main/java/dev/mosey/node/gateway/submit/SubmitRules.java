@@ -130,7 +130,15 @@ public record SubmitRules(
             expiryAction(request, leaseMode),
             /* submittedAtMillis= */ null,
             validateOptions(request.options(), request.array() != null || entries != null));
-    return withCheckpointLease(request, withLiveDefault(request, spec));
+    return withCheckpointLease(request, withLiveDefault(request, withGpuNames(spec)));
+  }
+
+  /** An exclusive job gets its node's GPUs without requesting any. */
+  JobSpec withGpuNames(JobSpec spec) {
+    boolean mayHaveGpus = spec.resources().get(Resources.GPU) > 0 || spec.resources().exclusive();
+    return mayHaveGpus && tunes.text(Tune.GPU_NAMES).equals("index")
+        ? spec.toBuilder().options(spec.options().withGpuIndices()).build()
+        : spec;
   }
 
   /** A node's own {@code commands-move} takes precedence over the tune for batch jobs. */

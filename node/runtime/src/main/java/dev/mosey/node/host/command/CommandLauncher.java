@@ -9,6 +9,8 @@ import dev.mosey.node.host.step.JobNetwork;
 import dev.mosey.node.host.step.StepEnvironment;
 import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.host.workload.DeviceVariables;
+import dev.mosey.node.host.workload.GpuInventory;
+import dev.mosey.node.host.workload.GpuNumbering;
 import dev.mosey.node.host.workload.MountedFiles;
 import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadRequest;
@@ -49,6 +51,9 @@ final class CommandLauncher {
 
   private volatile boolean choosesInterfaces;
 
+  /** Empty unless {@link GpuNumbering} applies. */
+  private volatile GpuInventory gpus = GpuInventory.NONE;
+
   /**
    * The results of the disk access that precedes a spawn.
    *
@@ -80,7 +85,8 @@ final class CommandLauncher {
     return checkpointer != null
         || workDirectory != null
         || request.spec().script() != null
-        || request.spec().slurm() != null;
+        || request.spec().slurm() != null
+        || GpuNumbering.appliesTo(request);
   }
 
   /** Whether the program is started by a helper, which reports on the control channel. */
@@ -99,6 +105,9 @@ final class CommandLauncher {
       services.files().createGuestDirectory(request);
       if (request.spec().options().layout() != null) {
         prepareNetwork();
+      }
+      if (GpuNumbering.appliesTo(request)) {
+        gpus = services.gpus().get();
       }
       boolean imageHasFiles =
           checkpointer != null && checkpointer.includesWorkDirectory() && image != null;
@@ -165,6 +174,7 @@ final class CommandLauncher {
         environment.putIfAbsent("ROMIO_FSTYPE_FORCE", "nfs:");
       }
     }
+    GpuNumbering.apply(environment, gpus, hasNamespace());
     if (services.settings().gpus().hidesUnrequested()) {
       DeviceVariables.hideUnrequestedGpus(environment, spec);
     }
@@ -225,10 +235,13 @@ final class CommandLauncher {
   }
 
   private boolean usesView() {
+    return hasNamespace() || mayLackTemporaryDirectory();
+  }
+
+  private boolean hasNamespace() {
     return mountedFiles != null
         || request.snapshot() != null
-        || StepEnvironment.networkDirectory(request) != null
-        || mayLackTemporaryDirectory();
+        || StepEnvironment.networkDirectory(request) != null;
   }
 
   /** {@code mosd-view} creates a missing {@code $TMPDIR}, as {@code mosd-live} does. */

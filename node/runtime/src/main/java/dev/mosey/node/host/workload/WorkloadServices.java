@@ -31,6 +31,7 @@ import java.util.function.Supplier;
  * @param files manages the guests' directories
  * @param rollback asks a task's home to roll its files back
  * @param memoryTransfers connects the hosts of direct migrations
+ * @param gpus lists the machine's GPUs; blocks
  */
 public record WorkloadServices(
     NodeName node,
@@ -46,4 +47,5 @@ public record WorkloadServices(
     GuestFiles files,
     Function<Resumption, CompletableFuture<Resumption.Answer>> rollback,
     Function<NodeName, String> nodeAddresses,
-    MemoryTransfers memoryTransfers) {}
+    MemoryTransfers memoryTransfers,
+    Supplier<GpuInventory> gpus) {}

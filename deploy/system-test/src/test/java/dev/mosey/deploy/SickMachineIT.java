@@ -85,9 +85,9 @@ class SickMachineIT {
                 mosq submit -J train --on beta --need gpu true
                 await 'mosq why train' 'GPU 0: Driver'
                 mosq submit --wait --on beta true
-                sinfo -h -R -o '%N=%E'; squeue -h -n train -o %T; mosctl doctor || true
+                sinfo -h -R -o '%N=%E'; squeue -h -n train -o %T; mosctl doctor || echo exit $?
                 """))
-        .contains("beta=GPU 0: Driver", "PENDING", "withholding GPU 0: Driver");
+        .contains("beta=GPU 0: Driver", "PENDING", "withholding GPU 0: Driver", "exit 1");
     on("beta", "rm /tmp/upgraded");
     on("alpha", "mosq wait train; await 'sinfo -h -n beta -o %E' none");
   }
@@ -130,6 +130,21 @@ class SickMachineIT {
     int failed = lab.shell("alpha").runJson("mosq", "show", "array").at("/tasks/failed").asInt();
     on("alpha", "mosq cancel array; mosctl noblock beta");
     assertThat(failed).isEqualTo(5);
+  }
+
+  @Test
+  void commandsOnOtherMachinesWaitForARestartingHome() {
+    String id = on("beta", "sbatch --parsable -H -J parked --wrap true").strip();
+    assertThat(
+            on(
+                "alpha",
+                """
+                mosctl restart beta >/dev/null; await 'mosctl status' 'beta.*since'
+                squeue -h -n parked -o %%j & squeue -h -j %s -o %%j &
+                mosq show parked | grep -om1 parked; wait; scancel %1$s
+                """
+                    .formatted(id)))
+        .isEqualTo("parked\n".repeat(3));
   }
 
   @Test

@@ -154,6 +154,16 @@ public final class CallerKeys {
         : PlannedRestart.isAwaited(caller, directory.restartingFile(node));
   }
 
+  /** True if the caller waits for another machine's node. A person is told so once. */
+  boolean awaitsRestartOf(String node, boolean isFirstWait) {
+    boolean waits = caller.variable("MOSEY_TIMEOUT") == null;
+    if (waits && isFirstWait && caller.terminal().err()) {
+      caller.err().println("waiting for " + node + " to restart");
+      caller.err().flush();
+    }
+    return waits;
+  }
+
   /** Returns the token from the environment or the key directory, or null. */
   private String configuredToken() {
     String environmentToken = caller.variable("MOSEY_TOKEN");

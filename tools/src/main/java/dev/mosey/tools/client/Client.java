@@ -309,6 +309,7 @@ public final class Client implements AutoCloseable {
   private Response exchangeWithRetry(Request request) throws IOException {
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
     boolean hasRenewedToken = false;
+    boolean hasWaited = false;
     while (true) {
       Response response = exchange(current(), request);
       if (endpointSource == EndpointSource.MULTI_USER_NODE
@@ -331,6 +332,14 @@ public final class Client implements AutoCloseable {
                     + " your own node with 'mosixd start'"
                 : "run 'mosixd start' to start your own node, or ask that node's owner to run"
                     + " 'moskey invite'");
+      }
+      String restartingNode = response.header("mosey-restarting");
+      if (restartingNode != null
+          && keys.awaitsRestartOf(restartingNode, /* isFirstWait= */ !hasWaited)) {
+        hasWaited = true;
+        pause(RETRY_DELAY_MILLIS);
+        deadline = nanoTime.getAsLong() + timeout.toNanos();
+        continue;
       }
       boolean isBusy =
           (response.status() == 503 || response.status() == 429)

@@ -495,6 +495,7 @@ final class Node {
               .toCompletableFuture()
               .join();
       if (result.failure() == null) {
+        gateway.announceRestart(successorTimeout);
         return result.state();
       }
       LOG.warn("event=not-handed-over reason=\"{}\"", result.failure());

@@ -45,6 +45,7 @@ import dev.mosey.node.gateway.query.JobNumbers;
 import dev.mosey.node.gateway.query.NodeActors;
 import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.query.PeerGateways;
+import dev.mosey.node.gateway.query.RestartNotices;
 import dev.mosey.node.gateway.query.TaskUsageHistories;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
@@ -235,6 +236,11 @@ public final class Gateway {
 
     this.server =
         HttpRoutes.createServer(queries, dependencies, clusterQueries, jobs, api, blockingExecutor);
+  }
+
+  /** See {@link RestartNotices#announce}. */
+  public void announceRestart(Duration duration) {
+    RestartNotices.announce(clusterQueries, duration);
   }
 
   private UpdateApi createUpdateApi(Dependencies dependencies, JobsApi jobs, JobNumbers numbers) {

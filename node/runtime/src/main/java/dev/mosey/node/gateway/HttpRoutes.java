@@ -23,6 +23,7 @@ import dev.mosey.node.gateway.metrics.RequestTimer;
 import dev.mosey.node.gateway.nodes.NodeLogApi;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.RestartNotices;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.OpenApi;
@@ -60,6 +61,8 @@ final class HttpRoutes {
     registerOpenApi(api, blockingExecutor);
     IdentityApi.register(api);
     new NodeLogApi(clusterQueries).register(api);
+    RestartNotices restarts = new RestartNotices(clusterQueries, dependencies.clock());
+    restarts.register(api);
     Health health = createHealth(queries, dependencies);
     EventStream stream = createEventStream(system, dependencies, clusterQueries, api);
     RequestTimer timer = new RequestTimer(api);
@@ -93,8 +96,8 @@ final class HttpRoutes {
                 stream.open(lastId, event -> PublicViews.eventFor(principal, event)),
             new ManagementRoutes(system, dependencies.cluster()::system),
             (request, response) ->
-                jobs.hostFallback()
-                    .isRetryFutile(request, response, dependencies.clock().millis())));
+                jobs.hostFallback().isRetryFutile(request, response, dependencies.clock().millis()),
+            restarts));
   }
 
   /** Returns a function that maps a token to its principal. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.node.gateway.auth.AccessCheck;
 import dev.mosey.node.gateway.auth.Authenticator;
 import dev.mosey.node.gateway.metrics.RequestTimer;
+import dev.mosey.node.gateway.query.RestartNotices;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
@@ -17,6 +18,7 @@ import dev.mosey.node.gateway.submit.StreamingSubmit;
 import dev.mosey.node.gateway.submit.SubmitApi;
 import dev.mosey.policy.right.Principal;
 import dev.mosey.protocol.api.Problem;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.option.TimeFactor;
 import java.io.ByteArrayOutputStream;
@@ -103,6 +105,7 @@ public final class HttpServer {
    * @param events opens an event stream after the client's last event ID, which may be null
    * @param management the Pekko Management routes
    * @param isRetryFutile tests whether a 503 response must not invite the client to retry
+   * @param restarts knows the other nodes that are about to return
    */
   public record Routes(
       Api api,
@@ -114,7 +117,8 @@ public final class HttpServer {
       WebPage webPage,
       BiFunction<Principal, String, CompletionStage<HttpResponse>> events,
       Function<HttpRequest, CompletionStage<HttpResponse>> management,
-      BiPredicate<ApiRequest, ApiResponse> isRetryFutile) {}
+      BiPredicate<ApiRequest, ApiResponse> isRetryFutile,
+      RestartNotices restarts) {}
 
   private final ActorSystem<?> system;
   private final Settings settings;
@@ -403,9 +407,16 @@ public final class HttpServer {
     }
     boolean isRawOutput = transferOf(request.method(), request.path()) == Transfer.RAW_OUTPUT;
     routes.api().checkQuery(request);
+    List<NodeName> restarting = routes.restarts().restarting();
     return handle(requester, request)
         .thenApply(
             response -> {
+              Optional<NodeName> awaited =
+                  routes.restarts().awaitedBy(request, response, restarting);
+              if (awaited.isPresent()) {
+                return jsonResponse(response)
+                    .addHeader(RawHeader.create("Mosey-Restarting", awaited.get().value()));
+              }
               if (routes.isRetryFutile().test(request, response)) {
                 return jsonResponse(response).removeHeader("Retry-After");
               }

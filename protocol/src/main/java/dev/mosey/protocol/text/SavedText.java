@@ -1,10 +1,14 @@
 package dev.mosey.protocol.text;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 
@@ -14,6 +18,7 @@ import java.util.List;
  * bytes. Rejects a file whose encoding is ambiguous.
  */
 public final class SavedText {
+  private static final int SETTINGS_BYTES_MAX = 16 << 20;
   private static final char BOM = '\ufeff';
   private static final char CTRL_Z = 0x1a;
   private static final Charset UTF_32BE = Charset.forName("UTF-32BE");
@@ -221,5 +226,25 @@ public final class SavedText {
       line += text[i] == '\n' || text[i] == '\r' && text[i + 1] != '\n' ? 1 : 0;
     }
     return line;
+  }
+
+  /** Reads and decodes a file of settings, which may have at most 16 MiB. */
+  public static String read(Path file) throws IOException, NotText {
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] content = in.readNBytes(SETTINGS_BYTES_MAX + 1);
+      if (content.length > SETTINGS_BYTES_MAX) {
+        throw new TooLargeException();
+      }
+      return text(content);
+    }
+  }
+
+  /** Signals that a file exceeds the limit of {@link #read}. */
+  public static final class TooLargeException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    private TooLargeException() {
+      super("it is larger than 16 MiB");
+    }
   }
 }

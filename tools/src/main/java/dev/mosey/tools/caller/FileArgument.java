@@ -22,6 +22,14 @@ import java.util.function.Consumer;
  */
 public record FileArgument(Caller caller, String name) {
   private static final int CHUNK_BYTES = 1 << 20;
+  private static final int FILE_BYTES_MAX = 2000 << 20;
+
+  /** The limit for text that must be in memory at once. */
+  public static final int TEXT_BYTES_MAX = 128 << 20;
+
+  private interface Reading {
+    void accept(InputStream in) throws IOException;
+  }
 
   /** Returns the name to use in messages. */
   public String displayName() {
@@ -29,15 +37,30 @@ public record FileArgument(Caller caller, String name) {
   }
 
   public byte[] readBytes() {
-    try {
-      return name.equals("-")
-          ? caller.in().readAllBytes()
-          : Files.readAllBytes(caller.resolveOwnFile(name));
-    } catch (NoSuchFileException e) {
-      throw Failure.refused("no such file: '" + name + "'", /* hint= */ null);
-    } catch (IOException e) {
-      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(e), /* hint= */ null);
+    return readBytes(FILE_BYTES_MAX);
+  }
+
+  /** Reads the content, and fails as soon as it exceeds the limit. */
+  public byte[] readBytes(int bytesMax) {
+    List<byte[]> content = new ArrayList<>();
+    read(in -> content.add(readRest(in, bytesMax)));
+    return content.getFirst();
+  }
+
+  private byte[] readRest(InputStream in, int bytesMax) throws IOException {
+    byte[] content = in.readNBytes(bytesMax);
+    if (content.length == bytesMax && in.read() >= 0) {
+      throw tooLarge(bytesMax);
     }
+    return content;
+  }
+
+  private Failure tooLarge(int bytesMax) {
+    return Failure.refused(
+        displayName()
+            + " is too large: the limit is "
+            + (bytesMax < 1 << 20 ? bytesMax + " bytes" : (bytesMax >> 20) + " MiB"),
+        "check that this is the intended file");
   }
 
   /** Reads all lines, detecting the encoding and line endings. */
@@ -51,9 +74,7 @@ public record FileArgument(Caller caller, String name) {
    * @param nulHint the hint to show if the file contains NUL bytes
    */
   public List<String> readLines(String nulHint) {
-    List<String> lines = new ArrayList<>();
-    readLines(nulHint, lines::addAll);
-    return lines;
+    return decodeLines(nulHint, readBytes(TEXT_BYTES_MAX), 0);
   }
 
   /** Reads the lines in batches, because the whole file may not fit in memory. */
@@ -84,13 +105,17 @@ public record FileArgument(Caller caller, String name) {
    * such as UTF-16, can only be decoded as a whole and is passed as one chunk.
    */
   public void readChunks(char delimiter, Consumer<byte[]> consumer) {
+    read(in -> splitIntoChunks(in, delimiter, consumer));
+  }
+
+  private void read(Reading reading) {
     try {
       if (name.equals("-")) {
-        splitIntoChunks(caller.in(), delimiter, consumer);
+        reading.accept(caller.in());
         return;
       }
       try (InputStream in = Files.newInputStream(caller.resolveOwnFile(name))) {
-        splitIntoChunks(in, delimiter, consumer);
+        reading.accept(in);
       }
     } catch (NoSuchFileException e) {
       throw Failure.refused("no such file: '" + name + "'", /* hint= */ null);
@@ -99,12 +124,17 @@ public record FileArgument(Caller caller, String name) {
     }
   }
 
-  private static void splitIntoChunks(InputStream in, char delimiter, Consumer<byte[]> consumer)
+  private void splitIntoChunks(InputStream in, char delimiter, Consumer<byte[]> consumer)
       throws IOException {
     byte[] chunk = in.readNBytes(CHUNK_BYTES);
+    if (Arrays.equals(chunk, new byte[CHUNK_BYTES])) {
+      throw Failure.refused(
+          displayName() + " begins with a megabyte of NUL bytes",
+          "check that this is the intended file");
+    }
     boolean isSplittable = delimiter == 0 || indexAfterLast(chunk, '\0') == 0;
     if (chunk.length < CHUNK_BYTES || !isSplittable || indexAfterLast(chunk, delimiter) == 0) {
-      consumer.accept(concat(chunk, in.readAllBytes()));
+      consumer.accept(concat(chunk, readRest(in, TEXT_BYTES_MAX)));
       return;
     }
     while (chunk.length > 0) {
@@ -113,6 +143,9 @@ public record FileArgument(Caller caller, String name) {
         consumer.accept(Arrays.copyOf(chunk, completeLength));
       }
       byte[] remainder = Arrays.copyOfRange(chunk, completeLength, chunk.length);
+      if (remainder.length > TEXT_BYTES_MAX) {
+        throw tooLarge(TEXT_BYTES_MAX);
+      }
       byte[] nextBytes = in.readNBytes(CHUNK_BYTES);
       if (nextBytes.length == 0 && remainder.length > 0) {
         consumer.accept(remainder);

@@ -100,7 +100,7 @@ final class Script {
    */
   static Script read(String fileName, CommandContext context) {
     FileArgument file = new FileArgument(context.caller(), fileName);
-    byte[] rawContent = file.readBytes();
+    byte[] rawContent = file.readBytes(FileArgument.TEXT_BYTES_MAX);
     try {
       Script script = new Script(fileName, context, SavedText.plain(rawContent));
       String text = new String(script.content, StandardCharsets.UTF_8);

@@ -40,7 +40,7 @@ final class ArgumentFiles {
 
   private static List<String> read(Path file) {
     try {
-      String text = SavedText.text(Files.readAllBytes(file));
+      String text = SavedText.read(file);
       StreamTokenizer tokens = new StreamTokenizer(new StringReader(text));
       tokens.resetSyntax();
       tokens.wordChars(' ', 255);

@@ -85,7 +85,7 @@ public final class ConfigureMain {
     if (!updates.isEmpty()) {
       ConfigProblems updateProblems = new ConfigProblems();
       try {
-        String oldText = Files.exists(file) ? SavedText.text(Files.readAllBytes(file)) : "";
+        String oldText = Files.exists(file) ? SavedText.read(file) : "";
         String newText = ConfigText.withValues(oldText, updates);
         Path tempFile = writeTempFile(file, newText);
         try {

@@ -41,7 +41,7 @@ final class ConfigFile {
     }
     String text;
     try {
-      text = SavedText.text(Files.readAllBytes(file));
+      text = SavedText.read(file);
     } catch (NotText e) {
       throw new ConfigException.Generic(file.toString(), e);
     }

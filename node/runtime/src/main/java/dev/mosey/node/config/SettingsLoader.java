@@ -13,6 +13,7 @@ import com.typesafe.config.ConfigValueType;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.text.Nearest;
 import dev.mosey.protocol.text.NotText;
+import dev.mosey.protocol.text.SavedText;
 import dev.mosey.protocol.text.Typeset;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -202,6 +203,11 @@ public final class SettingsLoader {
         config = config.withoutPath(path);
       }
       return config;
+    } catch (SavedText.TooLargeException e) {
+      problems.addError(
+          "cannot read configuration file '" + file + "': " + e.getMessage(),
+          "check that this is the intended file");
+      return ConfigFactory.empty();
     } catch (ConfigException.IO | IOException | UncheckedIOException e) {
       problems.addError(
           "cannot read configuration file '" + file + "'",

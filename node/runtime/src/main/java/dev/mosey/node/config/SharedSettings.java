@@ -3,7 +3,6 @@ package dev.mosey.node.config;
 import dev.mosey.protocol.text.NotText;
 import dev.mosey.protocol.text.SavedText;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -123,7 +122,7 @@ public record SharedSettings(
       return "";
     }
     try {
-      return SavedText.text(Files.readAllBytes(Path.of(file))).strip();
+      return SavedText.read(Path.of(file)).strip();
     } catch (IOException | NotText e) {
       section.addError(
           "password-file",

@@ -38,7 +38,7 @@ final class JoinPolicy {
    */
   record PeerState(boolean inCluster, boolean votedForUs, boolean seed) {}
 
-  /** What is known about the nodes that have not replied. */
+  /** The state of the nodes that have not replied. */
   enum Absence {
     /** They have not had time to reply. */
     UNKNOWN,

@@ -4,6 +4,7 @@
  *   -sROOT  the copy's root directory; this option comes first
  *   -cPATH  cover this directory with the copy's
  *   -kPATH  keep this path below a covered directory as it is; for /etc/hosts, ROOT/../hosts is used if it exists
+ *   -fPATH  take the next option's directory from this path instead
  */
 #define _GNU_SOURCE
 #include "view.h"
@@ -63,8 +64,10 @@ void enter_snapshot(char **options, int count) {
   if (root < 0) fail(store, NULL);
   for (int i = 1; i < count; i++) {
     bool is_copy = options[i][1] == 'c';
+    const char *source = options[options[i - 1][1] == 'f' ? i - 1 : i] + 2;
     trees[i] = strcmp(options[i], "-k/etc/hosts") == 0 ? clone_tree(root, "../hosts") : -1;
-    if (trees[i] < 0) trees[i] = is_copy ? clone_tree(root, options[i] + 3) : clone_tree(AT_FDCWD, options[i] + 2);
+    if (options[i][1] == 'f') continue;
+    if (trees[i] < 0) trees[i] = is_copy ? clone_tree(root, options[i] + 3) : clone_tree(AT_FDCWD, source);
     if (trees[i] < 0 && (is_copy || (errno != ENOENT && errno != EACCES && errno != ENOTDIR))) fail(options[i] + 2, NULL);
   }
   /* ROOT is STORE/ID/root. In a single-user cluster, the task could otherwise write there. */

@@ -34,6 +34,8 @@ class HomeSystemIT {
       printf '#!/bin/sh\\necho glibc 2.17\\n' >usr/bin/getconf
       """;
 
+  private static final String OPTIX = "install -D -m 644 etc/hosts usr/share/nvidia/nvoptix.bin";
+
   @TempDir static Path systems;
   private static Testbed lab;
 
@@ -50,8 +52,14 @@ class HomeSystemIT {
                 echo 192.0.2.7 licenses >>etc/hosts
                 mkdir -m 777 opt/data; echo mine >opt/own
                 install -m 4755 usr/bin/id usr/bin/admin
+                # As on Fedora: a relative include, and libraries where Debian does not look.
+                mkdir -p usr/lib64 etc/ld.so.conf.d
+                echo 'include ld.so.conf.d/*.conf' >etc/ld.so.conf
+                gcc -shared -x c /dev/null -Wl,-soname,libfedora.so.1 -o usr/lib64/libfedora.so.1
+                ldconfig -r . /usr/lib64
                 """);
-    Path beta = SmallSystem.create(systems.resolve("beta"), "v=beta;" + DRIVER + OLDER_GLIBC);
+    Path beta =
+        SmallSystem.create(systems.resolve("beta"), "v=beta;" + DRIVER + OLDER_GLIBC + OPTIX);
     lab =
         new Testbed(
             Installation.DISTRIBUTION,
@@ -101,6 +109,12 @@ class HomeSystemIT {
       assertThat(run("cd " + directory + "; mosrun -r beta " + script))
           .isEqualTo("tool-alpha\nmine\n09\npc-beta\ndriver-beta\n");
     }
+  }
+
+  @Test
+  void hostsDriverJoinsTheLibrariesOfAnotherDistribution() {
+    assertThat(run("mosrun -r beta sh -c '/sbin/ldconfig -p; ls /usr/share/nvidia'"))
+        .contains("/usr/lib64/libfedora.so.1", "-linux-gnu/libcuda.so.1", "nvoptix.bin");
   }
 
   @Test

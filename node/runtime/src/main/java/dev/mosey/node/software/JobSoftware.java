@@ -27,8 +27,9 @@ public interface JobSoftware {
    *
    * @param covered the directories that are replaced with those below {@code root}
    * @param kept the paths inside them that stay as they are
+   * @param substitutes further paths, with the directories of this host that they show
    */
-  record View(Path root, List<String> covered, List<String> kept) {
+  record View(Path root, List<String> covered, List<String> kept, Map<String, String> substitutes) {
     /** Returns the file that tasks see as {@code /etc/hosts}; blocks. */
     public static Path hostsFileOf(@Nullable View view) {
       Path merged = view == null ? null : view.root().resolveSibling("hosts");

@@ -23,6 +23,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -109,6 +110,7 @@ public final class SoftwareService implements AutoCloseable {
             self.value(),
             settings.paths(),
             Stream.concat(settings.exclude().stream(), ownPaths.stream()).toList(),
+            ownDirectory(),
             store);
     hostParts =
         new HostParts(
@@ -134,10 +136,13 @@ public final class SoftwareService implements AutoCloseable {
 
   /** Tasks need this node's version of {@code mosd-live}, CRIU and {@code srun}. */
   private static String installation() {
+    return Objects.requireNonNullElse(ownDirectory(), Keepers.nativeDirectory().toString());
+  }
+
+  /** Returns Mosey's directory, or null if it shares a prefix with other software. */
+  static @Nullable String ownDirectory() {
     String home = Path.of(System.getProperty("mosey.home", "/")).normalize().toString();
-    return List.of("/", "/usr", "/usr/local", "/opt").contains(home)
-        ? Keepers.nativeDirectory().toString()
-        : home;
+    return List.of("/", "/usr", "/usr/local", "/opt").contains(home) ? null : home;
   }
 
   public SnapshotSettings settings() {

@@ -123,7 +123,13 @@ public final class TaskSoftware implements JobSoftware {
                     && !ExportRules.isSystemDirectory(path))
         .distinct()
         .forEach(kept::add);
-    return new View(service.store().rootOf(id), snapshot.roots(), kept);
+    String homes = snapshot.installation();
+    String own = SoftwareService.ownDirectory();
+    return new View(
+        service.store().rootOf(id),
+        snapshot.roots(),
+        kept,
+        homes == null || own == null || homes.equals(own) ? Map.of() : Map.of(homes, own));
   }
 
   private static Stream<String> userDirectories(JobSpec spec) {

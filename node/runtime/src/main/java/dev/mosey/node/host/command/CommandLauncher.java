@@ -6,6 +6,7 @@ import dev.mosey.node.files.daemon.HostMount;
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.step.JobNetwork;
+import dev.mosey.node.host.step.MpiBinding;
 import dev.mosey.node.host.step.StepEnvironment;
 import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.host.workload.DeviceVariables;
@@ -23,6 +24,7 @@ import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -36,6 +38,8 @@ import java.util.concurrent.CompletableFuture;
  * by the lock of {@link CommandWorkload} unless noted otherwise.
  */
 final class CommandLauncher {
+  private static final int SCANNED_BYTES_MAX = 1 << 20;
+
   private final WorkloadRequest request;
   private final WorkloadServices services;
   private final CommandStreams streams;
@@ -50,6 +54,7 @@ final class CommandLauncher {
   private volatile JobNetwork network;
 
   private volatile boolean choosesInterfaces;
+  private volatile boolean scriptChoosesBinding;
 
   /** Empty unless {@link GpuNumbering} applies. */
   private volatile GpuInventory gpus = GpuInventory.NONE;
@@ -103,6 +108,7 @@ final class CommandLauncher {
   WorkloadEvent.Refused prepareDirectories(Blob image, boolean isFirstSpawn) {
     try {
       services.files().createGuestDirectory(request);
+      findMpiChoices();
       if (request.spec().options().layout() != null) {
         prepareNetwork();
       }
@@ -128,6 +134,18 @@ final class CommandLauncher {
     }
   }
 
+  private void findMpiChoices() throws IOException {
+    JobSpec spec = request.spec();
+    String script = "";
+    if (spec.script() != null) {
+      try (InputStream in = Files.newInputStream(services.blobs().path(spec.script().sha256()))) {
+        script = new String(in.readNBytes(SCANNED_BYTES_MAX), ISO_8859_1);
+      }
+    }
+    choosesInterfaces = JobNetwork.choosesInterfaces(spec.command() + script);
+    scriptChoosesBinding = MpiBinding.isChosenIn(script);
+  }
+
   private void prepareNetwork() throws IOException {
     JobSpec spec = request.spec();
     network =
@@ -137,11 +155,6 @@ final class CommandLauncher {
         .files()
         .users()
         .runAs(spec.user(), () -> network.writeFiles(request.directory(), hosts));
-    String script =
-        spec.script() == null
-            ? ""
-            : Files.readString(services.blobs().path(spec.script().sha256()), ISO_8859_1);
-    choosesInterfaces = JobNetwork.choosesInterfaces(spec.command() + script);
   }
 
   boolean hasInputFile() {
@@ -174,6 +187,11 @@ final class CommandLauncher {
         environment.putIfAbsent("ROMIO_FSTYPE_FORCE", "nfs:");
       }
     }
+    MpiBinding.addTo(
+        environment,
+        spec.resources().exclusive()
+            || scriptChoosesBinding
+            || MpiBinding.isChosenIn(spec.command() + " " + request.entry()));
     GpuNumbering.apply(environment, gpus, hasNamespace());
     if (services.settings().gpus().hidesUnrequested()) {
       DeviceVariables.hideUnrequestedGpus(environment, spec);
@@ -259,6 +277,11 @@ final class CommandLauncher {
     List<String> options = new ArrayList<>(List.of("-s" + request.visiblePath(snapshot.root())));
     snapshot.covered().forEach(path -> options.add("-c" + path));
     snapshot.kept().forEach(path -> options.add("-k" + path));
+    snapshot
+        .substitutes()
+        .forEach(
+            (path, source) ->
+                options.addAll(List.of("-f" + request.visiblePath(Path.of(source)), "-k" + path)));
     return options;
   }
 

@@ -4,7 +4,6 @@ import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.ThreadVariables;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,21 +12,6 @@ import java.util.Map;
 public final class TaskEnvironment {
   private static final List<String> LOGIN_VARIABLES =
       List.of("HOME", "LOGNAME", "PATH", "SHELL", "USER");
-
-  /**
-   * Each mpirun would bind its ranks to the first cores, which other jobs also choose. The
-   * variables are those of Open MPI 4, Open MPI 5, Intel MPI and MVAPICH2.
-   */
-  private static final Map<String, String> NO_BINDING =
-      Map.of(
-          "OMPI_MCA_hwloc_base_binding_policy",
-          "none",
-          "PRTE_MCA_hwloc_default_binding_policy",
-          "none",
-          "I_MPI_PIN",
-          "0",
-          "MV2_ENABLE_AFFINITY",
-          "0");
 
   private TaskEnvironment() {}
 
@@ -55,10 +39,6 @@ public final class TaskEnvironment {
     variables.putAll(spec.taskVariables());
     if (spec.options().setsThreads()) {
       variables.putAll(ThreadVariables.defaults(variables, threadCount(spec)));
-    }
-    if (!spec.resources().exclusive()
-        && Collections.disjoint(variables.keySet(), NO_BINDING.keySet())) {
-      variables.putAll(NO_BINDING);
     }
     // The tools always send the umask, and their users choose the variables with --export.
     if (!submitted.containsKey("PATH") && !submitted.containsKey(WorkloadSpec.UMASK)) {

@@ -17,6 +17,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
@@ -37,6 +38,9 @@ public final class HostParts {
 
   private static final Pattern CACHE_LINE =
       Pattern.compile("\t(\\S+) \\(libc6,(?:x86-64|AArch64).*\\) => (/.*)");
+
+  private static final Pattern CACHE_DIRECTORY =
+      Pattern.compile("(?m) => (/.*?)(?:/glibc-hwcaps/[^/]+)?/[^/\\n]+$");
 
   private final SnapshotStore store;
   private final Path system;
@@ -62,9 +66,10 @@ public final class HostParts {
 
   void addTo(Snapshot snapshot, Path root) throws IOException {
     TreeWriter tree = new TreeWriter(store, snapshot, root, _ -> {});
+    String installation = FileNames.of(Objects.requireNonNullElse(snapshot.installation(), ""));
     for (String path : keptPaths(snapshot).stream().map(FileNames::of).toList()) {
       try {
-        if (Files.isDirectory(RawPaths.below(system, path))) {
+        if (path.equals(installation) || Files.isDirectory(RawPaths.below(system, path))) {
           tree.addDirectory(path);
         } else if (Files.exists(RawPaths.below(system, path))) {
           Files.createFile(tree.place(path));
@@ -153,22 +158,37 @@ public final class HostParts {
     if (hasChanged && Files.isRegularFile(tree.place(CACHE), NOFOLLOW_LINKS)) {
       // Other nodes still fetch the original. Triton and ctypes find the driver only in the cache.
       ContentStore.tryLink(originalCache, tree.place(CACHE));
-      ldconfig("-X", "-i", "-r", root.toString());
+      rebuildCache(tree, root, originalCache);
     }
+  }
+
+  /**
+   * Lists the directories of the original cache. The copy's own configuration would not do: without
+   * root, ldconfig rejects Fedora's relative includes, and its built-in directories are this
+   * machine's.
+   */
+  private static void rebuildCache(TreeWriter tree, Path root, Path originalCache)
+      throws IOException {
+    List<String> directories =
+        Stream.concat(
+                CACHE_DIRECTORY
+                    .matcher(ldconfig("-p", "-C", originalCache.toString()))
+                    .results()
+                    .map(line -> line.group(1)),
+                Stream.of(libraryDirectory(root)))
+            .distinct()
+            .toList();
+    Path configuration =
+        Files.write(tree.place("/ld.so.conf"), directories, StandardCharsets.ISO_8859_1);
+    ldconfig("-X", "-i", "-r", root.toString(), "-f", "/ld.so.conf");
+    Files.delete(configuration);
   }
 
   /** Maps paths in the copy to this machine's files, which need not exist. */
   private Map<String, Path> driverFiles(Path root) {
     Map<String, Path> files = new TreeMap<>();
     SnapshotRules.DRIVER_FILES.forEach(path -> files.put(path, RawPaths.below(system, path)));
-    String libraries =
-        LIBRARY_DIRECTORIES.stream()
-            .filter(
-                path ->
-                    Files.isDirectory(RawPaths.below(root, path), NOFOLLOW_LINKS)
-                        && Files.exists(RawPaths.below(root, path + "/libc.so.6")))
-            .findFirst()
-            .orElse("/usr/lib");
+    String libraries = libraryDirectory(root);
     CACHE_LINE
         .matcher(ldconfig("-p", "-C", RawPaths.below(system, CACHE).toString()))
         .results()
@@ -182,12 +202,28 @@ public final class HostParts {
     return files;
   }
 
+  private static String libraryDirectory(Path root) {
+    return LIBRARY_DIRECTORIES.stream()
+        .filter(
+            path ->
+                Files.isDirectory(RawPaths.below(root, path), NOFOLLOW_LINKS)
+                    && Files.exists(RawPaths.below(root, path + "/libc.so.6")))
+        .findFirst()
+        .orElse("/usr/lib");
+  }
+
   private static String ldconfig(String... arguments) {
     ProcessBuilder command =
         new ProcessBuilder(
             Stream.concat(Stream.of("/sbin/ldconfig"), Stream.of(arguments)).toList());
-    try (InputStream output = command.redirectErrorStream(true).start().getInputStream()) {
-      return new String(output.readAllBytes(), StandardCharsets.ISO_8859_1);
+    try {
+      Process process = command.redirectErrorStream(true).start();
+      String output =
+          new String(process.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
+      if (process.onExit().join().exitValue() != 0) {
+        throw new IOException(output.lines().reduce((_, last) -> last).orElse("no output"));
+      }
+      return output;
     } catch (IOException e) {
       LOG.warn("event=ldconfig-failed reason=\"{}\"", e.getMessage());
       return "";

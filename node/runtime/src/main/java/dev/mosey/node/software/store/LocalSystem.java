@@ -33,6 +33,7 @@ public final class LocalSystem implements AutoCloseable {
   private final String name;
   private final List<String> paths;
   private final List<String> exclusions;
+  private final @Nullable String installation;
   private final SnapshotStore store;
   private @Nullable Scan last;
 
@@ -43,11 +44,17 @@ public final class LocalSystem implements AutoCloseable {
       Snapshot snapshot, Path listing, ChangeWatch watch, List<String> deniedPaths) {}
 
   public LocalSystem(
-      Path root, String name, List<String> paths, List<String> exclusions, SnapshotStore store) {
+      Path root,
+      String name,
+      List<String> paths,
+      List<String> exclusions,
+      @Nullable String installation,
+      SnapshotStore store) {
     this.root = root;
     this.name = name;
     this.paths = paths;
-    this.exclusions = exclusions;
+    this.exclusions = Stream.concat(exclusions.stream(), Stream.ofNullable(installation)).toList();
+    this.installation = installation;
     this.store = store;
   }
 
@@ -94,7 +101,7 @@ public final class LocalSystem implements AutoCloseable {
               .flatMap(List::stream)
               .toList();
       SystemScan scanner = new SystemScan(root, watch, writer);
-      Snapshot snapshot = scanner.run(name, paths, excluded, store.salt());
+      Snapshot snapshot = scanner.run(name, paths, excluded, store.salt(), installation);
       scan = new Scan(snapshot, listing, watch, scanner.deniedPaths());
     } catch (IOException | RuntimeException e) {
       watch.close();

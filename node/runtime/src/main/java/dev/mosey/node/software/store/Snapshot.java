@@ -4,6 +4,7 @@ import dev.mosey.policy.software.SnapshotRules;
 import dev.mosey.protocol.id.NodeName;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Summarizes one version of a machine's installed software. Nodes store and exchange it as JSON.
@@ -14,6 +15,7 @@ import java.util.stream.Stream;
  * @param largest names the largest directories
  * @param capturedId the same hash when the home copied the files, or a mark of the files that
  *     remain after a withdrawal
+ * @param installation the excluded directory of Mosey itself, at which a host shows its own
  */
 public record Snapshot(
     String id,
@@ -25,7 +27,8 @@ public record Snapshot(
     long directories,
     long bytes,
     String largest,
-    String capturedId) {
+    String capturedId,
+    @Nullable String installation) {
   private static final String WITHDRAWN = "withdrawn-";
 
   public Snapshot {
@@ -33,6 +36,7 @@ public record Snapshot(
     excluded = List.copyOf(excluded);
     home = NodeName.of(home).value();
     if (!SnapshotRules.isId(id)
+        || (installation != null && !excluded.contains(installation))
         || !Stream.concat(roots.stream(), excluded.stream()).allMatch(SnapshotRules::isValidRoot)) {
       throw new IllegalArgumentException("invalid snapshot of " + home);
     }
@@ -49,7 +53,8 @@ public record Snapshot(
         directories,
         bytes,
         largest,
-        capturedId);
+        capturedId,
+        installation);
   }
 
   /** The new {@code capturedId} makes a host that has missed the withdrawal replace its copy. */
@@ -64,7 +69,8 @@ public record Snapshot(
         directories,
         bytes - byteCount,
         largest,
-        WITHDRAWN + manifestHash);
+        WITHDRAWN + manifestHash,
+        installation);
   }
 
   /** True if files have been deleted from the copy because they are private on the home. */

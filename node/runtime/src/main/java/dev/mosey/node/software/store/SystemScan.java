@@ -59,7 +59,12 @@ final class SystemScan {
   }
 
   /** Lists the software. The salt becomes a part of the id. */
-  Snapshot run(String home, List<String> paths, List<String> exclusions, String salt)
+  Snapshot run(
+      String home,
+      List<String> paths,
+      List<String> exclusions,
+      String salt,
+      @Nullable String installation)
       throws IOException {
     // Tasks see the host's file, with the names that only this one has.
     excluded.remove(HostsFile.PATH);
@@ -108,7 +113,8 @@ final class SystemScan {
         directories,
         bytesByGroup.values().stream().mapToLong(Long::longValue).sum(),
         FileNames.displayName(StorePolicy.nameLargest(bytesByGroup)),
-        id);
+        id,
+        holes.stream().filter(path -> path.equals(installation)).findFirst().orElse(null));
   }
 
   private @Nullable Item describeIfIncluded(Path file, String path) throws IOException {

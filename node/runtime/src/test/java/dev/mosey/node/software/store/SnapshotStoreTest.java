@@ -58,6 +58,7 @@ class SnapshotStoreTest {
             "alpha",
             List.of("/usr", "/etc", "/opt"),
             List.of("/usr/licensed", "/bin/paid"),
+            "/opt/mosey",
             home);
   }
 
@@ -375,5 +376,13 @@ class SnapshotStoreTest {
     capture("echo x >usr/bin/tool");
     assertThat(run(directory, "tar -cf - --exclude-caches home | tar -tf -").lines())
         .containsExactly("home/", "home/CACHEDIR.TAG");
+  }
+
+  @Test
+  void leavesOnlyMountPointOfMoseyItself() throws IOException {
+    Snapshot snapshot = capture("mkdir -p opt/mosey/lib; touch opt/mosey/lib/a.jar opt/other");
+    assertThat(filesIn(home, snapshot)).isEqualTo("opt/other 644\n");
+    assertThat(home.rootOf(snapshot.id()).resolve("opt/mosey")).isEmptyDirectory();
+    assertThat(snapshot.installation()).isEqualTo("/opt/mosey");
   }
 }

@@ -130,11 +130,11 @@ public record SubmitRules(
             expiryAction(request, leaseMode),
             /* submittedAtMillis= */ null,
             validateOptions(request.options(), request.array() != null || entries != null));
-    return withCheckpointLease(request, withLiveDefault(request, withGpuNames(spec)));
+    return withCheckpointLease(request, withLiveDefault(request, withGpuNames(spec, tunes)));
   }
 
   /** An exclusive job gets its node's GPUs without requesting any. */
-  JobSpec withGpuNames(JobSpec spec) {
+  static JobSpec withGpuNames(JobSpec spec, Tunes tunes) {
     boolean mayHaveGpus = spec.resources().get(Resources.GPU) > 0 || spec.resources().exclusive();
     return mayHaveGpus && tunes.text(Tune.GPU_NAMES).equals("index")
         ? spec.toBuilder().options(spec.options().withGpuIndices()).build()

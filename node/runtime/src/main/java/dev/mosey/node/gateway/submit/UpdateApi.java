@@ -17,6 +17,7 @@ import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
@@ -150,7 +151,14 @@ public final class UpdateApi {
             .toList();
     return checkDependencies(id.job(), added)
         .thenCombine(
-            threads.afterUpdate(changes.values(), spec),
+            threads
+                .afterUpdate(changes.values(), spec)
+                .thenCombine(
+                    queries.queryLoads(view -> new Tunes(view.tuneSet())),
+                    (updated, tunes) ->
+                        updated.resources().equals(base.resources())
+                            ? updated
+                            : SubmitRules.withGpuNames(updated, tunes)),
             (_, changed) ->
                 new BooksCommand.Update(
                     id.job().number(),

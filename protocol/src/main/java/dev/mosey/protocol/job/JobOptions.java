@@ -39,6 +39,9 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** In the view of a multi-node task, its nodes, separated by commas. */
   public static final String HOSTS = "hosts";
 
+  /** Present in the view of a cancelled task that has not stopped yet. */
+  public static final String CANCELLED = "cancelled";
+
   /** A job without such options. */
   public static final JobOptions NONE = new JobOptions(Map.of());
 

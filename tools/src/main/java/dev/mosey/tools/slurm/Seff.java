@@ -65,7 +65,13 @@ public final class Seff {
         "State: "
             + job.state().longName()
             + (job.state().isTerminal() ? " (exit code " + job.exitCode() + ")" : ""));
-    out.println(job.cores() == 1 ? "Cores: 1" : "Nodes: 1\nCores per node: " + job.cores());
+    out.println(
+        job.cores() == 1
+            ? "Cores: 1"
+            : "Nodes: "
+                + job.nodeCount()
+                + "\nCores per node: "
+                + Math.ceilDiv(job.cores(), job.nodeCount()));
     if (job.state() == JobState.PD) {
       out.println("The job has not started.");
       return;

@@ -111,14 +111,10 @@ public final class OutsidePaths {
     List<String> exportable =
         pathsByDirectory.keySet().stream()
             .filter(directory -> !TEMPORARY_DIRECTORIES.contains(directory))
-            .map(OutsidePaths::quote)
             .toList();
     List<String> fixes = new ArrayList<>();
     if (!exportable.isEmpty()) {
-      fixes.add(
-          isSlurm
-              ? "submit with MOSEY_FILES=" + String.join(":", exportable)
-              : "add --files " + String.join(" --files ", exportable));
+      fixes.add(exportHint(exportable, isSlurm));
     }
     if (exportable.size() < pathsByDirectory.size()) {
       fixes.add("move the temporary file to your home directory");
@@ -128,6 +124,14 @@ public final class OutsidePaths {
             + "; "
             + String.join(", and ", fixes))
         .replaceAll("\\p{Cntrl}", "?");
+  }
+
+  /** Tells how to export these directories. */
+  public static String exportHint(List<String> directories, boolean isSlurm) {
+    List<String> quoted = directories.stream().map(OutsidePaths::quote).toList();
+    return isSlurm
+        ? "submit with MOSEY_FILES=" + String.join(":", quoted)
+        : "add --files " + String.join(" --files ", quoted);
   }
 
   private static String quote(String path) {

@@ -71,7 +71,9 @@ public final class AccountingFields {
       case "Partition" -> Partitions.ofJob(job.json());
       case "Cluster" -> SlurmText.CLUSTER;
       case "Constraints" -> job.features();
-      case "State" -> (job.state() == JobState.CF ? JobState.R : job.state()).longName();
+      case "State" ->
+          (job.state() == JobState.CF || job.state() == JobState.CG ? JobState.R : job.state())
+              .longName();
       case "Reason" -> job.reason();
       case "ExitCode", "DerivedExitCode" -> job.exitCode() + ":" + job.exitSignal();
       case "Submit" -> times.format(job.submitted(), "Unknown");
@@ -102,7 +104,8 @@ public final class AccountingFields {
       case "ReqTRES" -> join(new TreeMap<>(trackedResources(job)));
       case "AllocTRES" -> isAllocated ? format(job, "ReqTRES") : "";
       case "MaxRSS" -> job.peakBytes() == 0 ? "" : size(job.peakBytes() / 1024, 'K');
-      case "MaxRSSNode" -> job.peakBytes() == 0 ? "" : job.host();
+      // The memory of a multi-node job is a total.
+      case "MaxRSSNode" -> job.peakBytes() == 0 || job.nodeCount() > 1 ? "" : job.host();
       case "Priority" -> job.json().text(JobKey.PRIORITY, "50");
       case "Restarts" -> job.json().text(JobKey.RESTARTS, "0");
       case "WorkDir" -> job.json().text(JobKey.CWD, "");

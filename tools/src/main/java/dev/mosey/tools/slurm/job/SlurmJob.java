@@ -3,6 +3,7 @@ package dev.mosey.tools.slurm.job;
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.tools.job.JobText;
@@ -91,7 +92,7 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
       case "lost" -> JobState.NF;
       case "failed" -> failedState();
       // This includes "unknown": a task on an unreachable host is assumed to be running.
-      default -> JobState.R;
+      default -> json.get(JobKey.OPTIONS).has(JobOptions.CANCELLED) ? JobState.CG : JobState.R;
     };
   }
 

@@ -53,7 +53,12 @@ public final class PublicViews {
     job.retain(JOB_FIELDS);
     if (options instanceof ObjectNode fields
         && !fields
-            .retain(JobOptions.BLOCKED_TASKS, JobOptions.GPUS, JobOptions.HOSTS, NodeRequest.NODES)
+            .retain(
+                JobOptions.BLOCKED_TASKS,
+                JobOptions.CANCELLED,
+                JobOptions.GPUS,
+                JobOptions.HOSTS,
+                NodeRequest.NODES)
             .isEmpty()) {
       job.set("options", fields);
     }

@@ -19,6 +19,7 @@ import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.software.SnapshotRules;
 import dev.mosey.policy.tune.Tune;
@@ -127,7 +128,7 @@ public final class SoftwareChoice {
           "another machine stands in for " + self + ", and lacks its software", alternative);
     }
     try {
-      String obstacle = findObstacle(programs, service.settings().exclude());
+      String obstacle = findObstacle(programs, service.settings().exclude(), spec.slurm() != null);
       if (obstacle != null) {
         // A live job's user namespace would disable setuid on the home too.
         JobSpec plain =
@@ -240,19 +241,29 @@ public final class SoftwareChoice {
     return users == Users.SINGLE_USER;
   }
 
-  private @Nullable String findObstacle(List<String> programs, List<String> excluded)
-      throws IOException {
+  private @Nullable String findObstacle(
+      List<String> programs, List<String> excluded, boolean isSlurm) throws IOException {
     for (String program : programs) {
       Path file = Path.of(program).toRealPath();
+      int mode = (int) Files.getAttribute(file, "unix:mode");
       String obstacle =
           SnapshotRules.programObstacle(
               program,
               file.toString(),
-              (int) Files.getAttribute(file, "unix:mode"),
+              mode,
               PublicAccess.isRunnableInCopy(file, ownsCopies())
                   || ExportRules.isWithinAny(file.toString(), excluded));
       if (obstacle != null) {
-        return obstacle;
+        String directory =
+            OutsidePaths.directoryFor(file.toString(), /* isDirectory= */ false, List.of());
+        boolean wouldExportHelp =
+            directory != null
+                && SnapshotRules.programObstacle(
+                        program, file.toString(), mode, /* isPublic= */ true)
+                    == null;
+        return wouldExportHelp
+            ? obstacle + "; " + OutsidePaths.exportHint(List.of(directory), isSlurm)
+            : obstacle;
       }
     }
     return null;

@@ -37,7 +37,10 @@ final class UsedPaths {
     for (String directory : name.contains("/") ? new String[0] : searchPath.split(":", -1)) {
       Path file = UserPath.of(cwd.resolve(directory).resolve(name));
       if (Files.isExecutable(file) && Files.isRegularFile(file)) {
-        add(file);
+        // Each host provides its own Slurm commands.
+        if (!Path.of(directory).endsWith("share/slurm/bin")) {
+          add(file);
+        }
         return;
       }
     }

@@ -213,6 +213,12 @@ final class JobViewAssembler {
     return started(startMillis).runMillis(nowMillis - startMillis);
   }
 
+  void cancelled() {
+    fields.options(
+        Objects.requireNonNullElse(fields.options(), JobOptions.NONE)
+            .plus(new JobOptions(Map.of(JobOptions.CANCELLED, "waiting for the task to stop"))));
+  }
+
   JobViewAssembler completing(int count) {
     fields.completing(count == 0 ? null : count);
     return this;

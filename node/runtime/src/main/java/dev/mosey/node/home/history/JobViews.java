@@ -152,6 +152,9 @@ public final class JobViews {
       builder.runMillis(
           Math.min(view.runMillis(job, position, now), finalRunMillis(taskState, guest)));
       builder.completing(view.isCompleting(job, position, now) ? 1 : 0);
+      if (taskState.cancelled()) {
+        builder.cancelled();
+      }
       if (isSuspended) {
         builder.frozenBy(FrozenBy.OWNER);
       }

@@ -43,12 +43,12 @@ $(OUT)/mosd-pmix: $(PMIX) old-glibc.c step/step.h Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(PMIX) $(OLD_GLIBC) -ldl -pthread
 
-$(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h Makefile
+$(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h src/task_pid.h Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(LIVE)
 
 # Built without a C library, because every checkpoint image contains a copy.
-$(OUT)/mosd-guard: live/guard.c Makefile
+$(OUT)/mosd-guard: live/guard.c src/task_pid.h Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) -static -nostdlib -nostartfiles -ffreestanding -fno-stack-protector -fno-asynchronous-unwind-tables -Wl,--build-id -s -o $@ live/guard.c
 

@@ -5,6 +5,8 @@
  * orphans so that they migrate too, and exits with the program's status. FD is closed if the exec succeeds, and
  * receives the errno otherwise. Every image contains the guard, so it is built without a C library.
  */
+#include "../src/task_pid.h"
+
 #include <asm/unistd.h>
 #include <linux/prctl.h>
 
@@ -29,6 +31,7 @@ static _Noreturn void exec_program(int error_fd, char **argv, char **envp) {
   raw_syscall(__NR_prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0);
   raw_syscall(__NR_fcntl, error_fd, F_SETFD, FD_CLOEXEC, 0);
   set_signal_mask(0);
+  fill_in_task_pid(envp, raw_syscall(__NR_getpid, 0, 0, 0, 0));
   int error = (int)-raw_syscall(__NR_execve, (long)argv[0], (long)(argv + 1), (long)envp, 0);
   if (error == ENOEXEC) {
     argv[1] = argv[0];

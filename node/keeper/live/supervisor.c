@@ -33,6 +33,7 @@
  * If save or keep is refused, the reply is "unable REASON" and the job continues unaffected.
  */
 #define _GNU_SOURCE
+#include "../src/task_pid.h"
 #include "live.h"
 #include "snapshot.h"
 
@@ -145,6 +146,7 @@ static int start_job(void) {
     setsid(); /* CRIU requires the root of the dumped tree to lead a session */
     for (int fd = 0; fd < 3; fd++) dup2(streams[fd], fd);
     if (has_pid_namespace()) unsetenv("MOSEY_FENCE"); /* such a job cannot outlive its supervisor, which keeps the marker */
+    if (getenv("SLURM_TASK_PID")) putenv((char *)TASK_PID_PLACEHOLDER);
     execv(layout.guard, argv);
     error = errno;
     if (write(error_pipe[1], &error, sizeof error) < 0) _exit(126);

@@ -1,6 +1,7 @@
 /* Parses a SPAWN request and starts its workload with a single vfork. mosd-keeper.c describes the payload. */
 #define _GNU_SOURCE
 #include "keeper.h"
+#include "task_pid.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -278,6 +279,7 @@ static int setup_and_exec(const struct spawn *spawn, const int fds[5], pid_t war
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, NULL);
+  fill_in_task_pid(spawn->environment, getpid());
   return fail_with(STAGE_EXEC, execute(spawn), failure);
 }
 

@@ -130,12 +130,14 @@ void launch_shares(const struct plan *plan, struct step *step, struct task *task
     share->channels = memset(resize(NULL, size), -1, size);
     missing += channel_count(plan, share);
   }
-  if (missing == 0) return;
   create_token();
   struct pollfd listener = {.fd = open_listener(), .events = POLLIN};
+  setenv("SLURM_SRUN_COMM_PORT", format("%u", port), 1); /* scripts expect it on a single node too */
   for (int round = 0; missing > 0; round++) {
     for (long index = 0; index < step->share_count; index++) {
       if (is_connected(plan, &step->shares[index])) continue;
+      if (round == DELIVERIES_MAX && step->shares[index].channels[CHANNEL_MESSAGES] >= 0)
+        fail("%s did not accept the step\nhint: if that node runs an older version, upgrade it", step->shares[index].name);
       if (round == DELIVERIES_MAX)
         fail("%s cannot connect to port %u of %s\nhint: allow all TCP ports between the nodes; 'mosctl doctor' checks this",
              step->shares[index].name, port, variable_or("SLURMD_NODENAME", "this node"));
@@ -146,5 +148,5 @@ void launch_shares(const struct plan *plan, struct step *step, struct task *task
   close(listener.fd);
   for (struct share *share = step->shares; share < step->shares + step->share_count; share++)
     for (long channel = CHANNEL_PMI; share->channels && channel < channel_count(plan, share); channel++)
-      tasks[share->first_rank + channel - CHANNEL_PMI].pmi_fd = share->channels[channel];
+      tasks[share->ranks[channel - CHANNEL_PMI]].pmi_fd = share->channels[channel];
 }

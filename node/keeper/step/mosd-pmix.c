@@ -1,5 +1,5 @@
 /*
- * mosd-pmix PROGRAM NAMESPACE INDEX TASKS:NODE...
+ * mosd-pmix PROGRAM NAMESPACE INDEX RANK,...:NODE...
  *
  * Runs the PMIx server through which the ranks of Open MPI find each other. PMIx standardizes an API rather than a wire
  * protocol, so this program loads the machine's library; it exits with 0 and no output if there is none. The types and
@@ -119,7 +119,11 @@ static int on_job_control(UNUSED const struct process *process, UNUSED const str
   return NOT_SUPPORTED;
 }
 
-static bool is_local(uint32_t rank) { return rank >= local->first_rank && rank < local->first_rank + local->tasks; }
+static bool is_local(uint32_t rank) {
+  for (long i = 0; i < local->tasks; i++)
+    if (local->ranks[i] == rank) return true;
+  return false;
+}
 
 /* A fence covers either local ranks, whose data is already complete, or all ranks. The wildcard is above all ranks. */
 static int on_fence(const struct process *processes, size_t count, UNUSED const struct info *info,
@@ -150,12 +154,12 @@ static void add_string(struct array *array, const char *key, const char *text) {
 
 static void add_number(struct array *array, const char *key, uint32_t number) { add(array, key, TYPE_UINT32, (union data){.u32 = number}); }
 
-static struct array *describe_task(uint32_t rank, const struct share *share) {
+static struct array *describe_task(const struct share *share, long local_rank) {
   struct array *task = allocate(1, sizeof *task);
   task->type = TYPE_INFO;
-  add(task, "pmix.rank", TYPE_RANK, (union data){.u32 = rank});
-  add(task, "pmix.lrank", TYPE_UINT16, (union data){.u16 = (uint16_t)(rank - share->first_rank)});
-  add(task, "pmix.nrank", TYPE_UINT16, (union data){.u16 = (uint16_t)(rank - share->first_rank)});
+  add(task, "pmix.rank", TYPE_RANK, (union data){.u32 = (uint32_t)share->ranks[local_rank]});
+  add(task, "pmix.lrank", TYPE_UINT16, (union data){.u16 = (uint16_t)local_rank});
+  add(task, "pmix.nrank", TYPE_UINT16, (union data){.u16 = (uint16_t)local_rank});
   add_number(task, "pmix.appnum", 0);
   add_number(task, "pmix.nodeid", (uint32_t)(share - shares));
   add_string(task, "pmix.hname", share->name);
@@ -164,10 +168,12 @@ static struct array *describe_task(uint32_t rank, const struct share *share) {
 
 static void parse_shares(char **arguments, long local_index) {
   static char host[HOST_NAME_MAX + 1];
-  for (char *name; arguments[share_count]; task_count += (uint32_t)shares[share_count++].tasks) {
-    long tasks = strtol(arguments[share_count], &name, 10);
+  for (char *text; (text = arguments[share_count]); task_count += (uint32_t)shares[share_count++].tasks) {
+    long tasks = 0, *ranks = allocate(strlen(text), sizeof *ranks);
+    do ranks[tasks++] = strtol(text, &text, 10);
+    while (*text++ == ',');
     shares = resize(shares, (share_count + 1) * sizeof *shares);
-    shares[share_count] = (struct share){.name = name + 1, .first_rank = task_count, .tasks = tasks};
+    shares[share_count] = (struct share){.name = text, .ranks = ranks, .tasks = tasks};
   }
   /* The library finds its own node by the host name. */
   gethostname(host, sizeof host - 1);
@@ -181,7 +187,7 @@ static struct array describe_step(const char *namespace, const char *directory) 
   char *names = "", *ranks = "";
   for (const struct share *share = shares; share < shares + share_count; share++) {
     names = format("%s,%s", names, share->name);
-    ranks = format("%s;%s", ranks, list_ranks(share->first_rank, share->tasks));
+    ranks = format("%s;%s", ranks, list_ranks(share));
   }
   for (size_t i = 0; i < sizeof SIZES / sizeof *SIZES; i++) add_number(&step, SIZES[i], task_count);
   add_number(&step, "pmix.local.size", (uint32_t)local->tasks);
@@ -192,10 +198,10 @@ static struct array describe_step(const char *namespace, const char *directory) 
   add(&step, "pmix.tdir.rmclean", TYPE_BOOL, (union data){.flag = true});
   add_string(&step, "pmix.nmap", format("pmix[%s]", names + 1));
   add_string(&step, "pmix.pmap", format("pmix[%s]", ranks + 1));
-  add_string(&step, "pmix.lpeers", list_ranks(local->first_rank, local->tasks));
-  add(&step, "pmix.lldr", TYPE_RANK, (union data){.u32 = (uint32_t)local->first_rank});
+  add_string(&step, "pmix.lpeers", list_ranks(local));
+  add(&step, "pmix.lldr", TYPE_RANK, (union data){.u32 = (uint32_t)local->ranks[0]});
   for (const struct share *share = shares; share < shares + share_count; share++)
-    for (long i = 0; i < share->tasks; i++) add(&step, "pmix.pdata", TYPE_ARRAY, (union data){.pointer = describe_task((uint32_t)(share->first_rank + i), share)});
+    for (long i = 0; i < share->tasks; i++) add(&step, "pmix.pdata", TYPE_ARRAY, (union data){.pointer = describe_task(share, i)});
   return step;
 }
 
@@ -234,11 +240,12 @@ static void register_tasks(const char *namespace, const char *directory, FILE *o
   int (*register_step)(const char *, int, struct info *, size_t, callback, void *) = function("PMIx_server_register_nspace");
   int (*register_task)(const struct process *, uid_t, gid_t, void *, callback, void *) = function("PMIx_server_register_client");
   int (*get_variables)(const struct process *, char ***) = function("PMIx_server_setup_fork");
-  struct process task = {.rank = (uint32_t)local->first_rank};
+  struct process task = {0};
   snprintf(task.namespace, sizeof task.namespace, "%s", namespace);
   struct array step = describe_step( task.namespace, directory);
   await(register_step(task.namespace, (int)local->tasks, step.items, step.size, on_complete, NULL), "register the step");
-  for (; is_local(task.rank); task.rank++) {
+  for (long i = 0; i < local->tasks; i++) {
+    task.rank = (uint32_t)local->ranks[i];
     char **variables = NULL;
     await(register_task(&task, geteuid(), getegid(), NULL, on_complete, NULL), "register a task");
     check(get_variables(&task, &variables), "prepare a task's environment");

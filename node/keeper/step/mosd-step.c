@@ -130,7 +130,7 @@ static void read_node(struct share *share) {
   } else {
     if (!payload) kill_step(format("%s has stopped its tasks; if no reason is shown, run 'mosq why %s'", share->name, variable_or("MOSEY_ID", "ID")), STATUS_FAILED);
     if ((!payload || message.value) && !failure_status) failure_status = STATUS_FAILED;
-    for (long i = 0; i < share->tasks; i++) on_task_exit(share->first_rank + i, 0);
+    for (long i = 0; i < share->tasks; i++) on_task_exit(share->ranks[i], 0);
     shutdown(connection_to(share), SHUT_RDWR);
     share->channels[CHANNEL_MESSAGES] = -1;
     remote_count--;
@@ -340,6 +340,8 @@ int main(int argc, char **argv) {
   plan = is_agent ? agent_serve(&step) : plan_fetch(argc, argv);
   if (plan.directory) enter_directory(plan.directory);
   if (!is_agent) step = queue_wait(&plan);
+  step_assign_ranks(&plan, &step);
+  if (plan.is_verbose) step_announce(&step);
   prctl(PR_SET_NAME, format(STEP_NAME_PREFIX "%ld", step.id));
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   int terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK);

@@ -16,9 +16,9 @@
 #include <unistd.h>
 
 /* The options come first, so the rest of a long command line need not be sent. */
-enum { ARGUMENT_BYTES_MAX = 256 << 10, RESTART_TIMEOUT_MS = 15000 };
+enum { ARGUMENT_BYTES_MAX = 256 << 10, RESTART_TIMEOUT_MS = 15000, FILE_BYTES_MAX = 60000 };
 
-static const char VERSION[] = "step-1";
+static const char VERSION[] = "step-2";
 
 static bool is_planner_input(const char *variable) {
   return has_prefix(variable, (const char *const[]){"SLURM", "SRUN_", "MOSEY_GPU=", "MOSEY_STEP_", "USER=", "GOMAXPROCS=", NULL}) || strstr(variable, "_THREADS=");
@@ -98,6 +98,8 @@ static void set_number(struct plan *plan, const char *key, long value) {
       {"append", &plan->appends},
       {"mpi", &plan->serves_mpi},
       {"pmix", &plan->expects_pmix},
+      {"verbose", &plan->is_verbose},
+      {"plane", &plan->plane_size},
       {"quiet", &plan->is_quiet},
       {"clear_environment", &plan->clears_environment},
       {"input_task", &plan->streams[0].task},
@@ -117,6 +119,11 @@ static void add_node(struct plan *plan, struct node node) {
   plan->nodes[plan->job_nodes++] = node;
 }
 
+static void add_program(struct plan *plan, const char *ranks) {
+  plan->programs = resize(plan->programs, (size_t)(plan->program_count + 1) * sizeof *plan->programs);
+  plan->programs[plan->program_count++] = (struct program){.ranks = ranks};
+}
+
 static struct node parse_node(char *text) {
   struct node node = {.name = strsep(&text, " ")};
   long *numbers[] = {&node.allocation.cpus, &node.allocation.memory_mb, &node.allocation.gpus, &node.tasks_max, &node.is_required};
@@ -127,7 +134,7 @@ static struct node parse_node(char *text) {
 struct plan plan_parse(char *next, char **argv) {
   struct plan plan = {.step_nodes = 1, .streams = {{.task = ALL_TASKS}, {.task = ALL_TASKS}, {.task = ALL_TASKS}}};
   while (strcmp(next, END_FIELD)) {
-    if (!has_prefix(next, (const char *const[]){"message=", "command=", NULL})) append(&plan.fields, format("%s", next));
+    if (!has_prefix(next, (const char *const[]){"message=", "command=", "verbose=", NULL})) append(&plan.fields, format("%s", next));
     char *value = next;
     next += strlen(next) + 1;
     const char *key = strsep(&value, "=");
@@ -141,6 +148,9 @@ struct plan plan_parse(char *next, char **argv) {
     else if (!strcmp(key, "output")) plan.streams[1].file = value;
     else if (!strcmp(key, "error")) plan.streams[2].file = value;
     else if (!strcmp(key, "node")) add_node(&plan, parse_node(value));
+    else if (!strcmp(key, "rank_shares")) plan.rank_shares = value;
+    else if (!strcmp(key, "program")) add_program(&plan, value);
+    else if (!strcmp(key, "word")) append(&plan.programs[plan.program_count - 1].words, value);
     else if (!strcmp(key, "set")) append(&plan.assignments, value);
     else if (!strcmp(key, "keep")) append(&plan.kept_variables, value);
     else set_number(&plan, key, atol(value));
@@ -149,7 +159,36 @@ struct plan plan_parse(char *next, char **argv) {
   return plan;
 }
 
+/* The request is VARIABLE=PATH. The daemon cannot read the file itself, because it lacks the job's user and mounts. */
+static void supply_file(char *request) {
+  const char *variable = strsep(&request, "=");
+  char *hex = allocate(FILE_BYTES_MAX + 1, 2);
+  FILE *in = fopen(request, "r");
+  for (int size = 0, byte; in && (byte = getc(in)) != EOF; size++) {
+    if (size == FILE_BYTES_MAX) fail("%s is larger than %d bytes", request, FILE_BYTES_MAX);
+    sprintf(hex + 2 * size, "%02x", (unsigned char)byte);
+  }
+  if (!in || ferror(in)) fail("cannot read %s: %m", request);
+  fclose(in);
+  if (setenv(variable, hex, 1) < 0) fail("out of memory");
+}
+
+/* A nested srun must read its own files. */
+static void forget_files(void) {
+  char **kept = environ;
+  for (char **variable = environ; *variable; variable++)
+    if (strncmp(*variable, FILE_PREFIX, strlen(FILE_PREFIX))) *kept++ = *variable;
+  *kept = NULL;
+}
+
 struct plan plan_fetch(int argc, char **argv) {
-  char *reply = ask_daemon(argc, argv);
-  return plan_parse(reply ? reply : ask_launcher(argc, argv), argv);
+  for (;;) {
+    char *reply = ask_daemon(argc, argv);
+    if (!reply) reply = ask_launcher(argc, argv);
+    if (strncmp(reply, FILE_PREFIX, strlen(FILE_PREFIX))) {
+      forget_files();
+      return plan_parse(reply, argv);
+    }
+    supply_file(reply);
+  }
 }

@@ -32,14 +32,14 @@ static void put(int fd, const char *line) {
   dprintf(fd, "cmd=put_result rc=0 msg=success\n");
 }
 
-static void get(int fd, const char *line, const struct step *step) {
+static void get(int fd, const char *line, const struct step *step, long count) {
   char *key = field(line, " key=", " ");
   const struct entry *entry = entries;
   while (entry && strcmp(entry->key, key)) entry = entry->next;
   if (entry)
     dprintf(fd, "cmd=get_result rc=0 msg=success value=%s\n", entry->value);
-  else if (!strcmp(key, "PMI_process_mapping"))
-    dprintf(fd, "cmd=get_result rc=0 msg=success value=%s\n", step_process_mapping(step));
+  else if (!strcmp(key, "PMI_process_mapping") && step_process_mapping(step, count)) /* without it, MPICH compares host names */
+    dprintf(fd, "cmd=get_result rc=0 msg=success value=%s\n", step_process_mapping(step, count));
   else
     dprintf(fd, "cmd=get_result rc=-1 msg=not_found value=unknown\n");
   free(key);
@@ -79,7 +79,7 @@ static void handle_request(const struct step *step, struct task *tasks, long cou
   } else if (!strcmp(command, "put")) {
     put(fd, line);
   } else if (!strcmp(command, "get")) {
-    get(fd, line, step);
+    get(fd, line, step, count);
   } else if (!strcmp(command, "barrier_in")) {
     enter_barrier(tasks, count);
   } else if (!strcmp(command, "finalize")) {

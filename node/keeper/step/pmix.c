@@ -10,17 +10,17 @@
 #include <unistd.h>
 
 /* Returns false unless the variables of all tasks have arrived. */
-static bool read_variables(int fd, struct task *tasks, long count) {
+static bool read_variables(int fd, struct task *tasks, const struct share *share) {
   size_t size;
   char *reply = read_all(fd, &size);
-  long rank = 0;
+  long rank = 0, count = share->tasks;
   for (char *variable = reply; variable < reply + size && rank < count; variable += strlen(variable) + 1) {
     if (*variable)
-      append(&tasks[rank].pmix_variables, variable);
+      append(&tasks[share->ranks[rank]].pmix_variables, variable);
     else
       rank++;
   }
-  for (long i = 0; rank < count && i < count; i++) tasks[i].pmix_variables = NULL;
+  for (long i = 0; rank < count && i < count; i++) tasks[share->ranks[i]].pmix_variables = NULL;
   return rank == count;
 }
 
@@ -39,16 +39,16 @@ static bool uses_open_mpi_4(const char *program) {
 static bool needs_server(const struct plan *plan) {
   if (plan->expects_pmix) return true;
   if (getenv("MOSEY_STEP_LIVE")) return false; /* with an explicit --move live: the server's TCP socket could prevent checkpoints */
-  return plan->tasks > 1 || uses_open_mpi_4(plan->command[0]);
+  return plan->tasks > 1 || uses_open_mpi_4(command_of(plan, 0)[0]);
 }
 
 static char **server_command(const struct plan *plan, const struct step *step) {
   char **command = NULL;
   append(&command, sibling_program("mosd-pmix"));
-  append(&command, plan->command[0]);
+  append(&command, command_of(plan, step->local->ranks[0])[0]);
   append(&command, format("mosey.%s.%ld", variable_or("SLURM_JOB_ID", "0"), step->share_count > 1 ? step->id : (long)getpid()));
   append(&command, format("%td", step->local - step->shares));
-  for (long index = 0; index < step->share_count; index++) append(&command, format("%ld:%s", step->shares[index].tasks, step->shares[index].name));
+  for (long index = 0; index < step->share_count; index++) append(&command, format("%s:%s", list_ranks(&step->shares[index]), step->shares[index].name));
   return command;
 }
 
@@ -65,7 +65,7 @@ pid_t pmix_start(const struct plan *plan, const struct step *step, struct task *
   }
   close(variables[1]);
   close(ends[1]);
-  bool is_ready = read_variables(variables[0], tasks + step->local->first_rank, step->local->tasks);
+  bool is_ready = read_variables(variables[0], tasks, step->local);
   close(variables[0]);
   if (is_ready) {
     *connection = ends[0];

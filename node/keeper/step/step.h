@@ -11,6 +11,9 @@
 /* The name of a process that serves a step but is not one of its tasks. JobProcesses.java does not signal it. */
 #define HELPER_NAME "srun-helper"
 
+/* Variables with this prefix carry files to the planner (StepFiles.java). */
+#define FILE_PREFIX "SRUN_FILE_"
+
 #define END_FIELD "end="
 
 enum { ALL_TASKS = -1, STATUS_FAILED = 1, PMI_LINE_BYTES_MAX = 4096, DAEMON_RETRY_MS = 100, TOKEN_LENGTH = 32 };
@@ -32,6 +35,12 @@ struct node {
   long tasks_max, is_required;
 };
 
+/* One line of a --multi-prog file. */
+struct program {
+  const char *ranks; /* separated by commas */
+  char **words;      /* patterns with %t, %o and %% */
+};
+
 /* The parsed options of srun. StepPlan.java documents the fields. */
 struct plan {
   char **command;
@@ -41,6 +50,9 @@ struct plan {
   struct node *nodes;
   long job_nodes, step_nodes, sets_tasks_per_node, is_exact;
   struct redirection streams[3];
+  struct program *programs;
+  long program_count, plane_size, is_verbose;
+  const char *rank_shares; /* each rank's share, separated by commas, or NULL */
   long tasks, gpus_per_task;
   long queue_seconds, limit_seconds, straggler_seconds; /* 0: unlimited */
   long overlaps, kills_on_failure, labels, is_unbuffered, appends, serves_mpi, expects_pmix, is_quiet, clears_environment;
@@ -65,15 +77,22 @@ union address {
 /* One node's part of a step. */
 struct share {
   const char *name;
-  long first_rank, tasks;
+  long tasks, *ranks; /* the ranks ascend */
   uint64_t gpu_mask; /* bit n: the step has the job's nth GPU on this node */
   int *channels;     /* NULL on srun's own node */
+};
+
+/* Where a rank runs. */
+struct place {
+  const struct share *share;
+  long local_rank;
 };
 
 /* A step that has left the queue. */
 struct step {
   long id, share_count;
   struct share *shares, *local; /* local is NULL if this node has no tasks */
+  struct place *places;         /* by rank */
   int upstream;                 /* the connection to srun, or -1 in srun itself */
   bool has_merged_output;       /* on other nodes: whether srun's stdout and stderr are one file */
 };
@@ -123,7 +142,7 @@ pid_t fork_child(void);
 char *sibling_program(const char *name);
 int64_t now_ms(void);
 bool has_prefix(const char *text, const char *const *prefixes);
-char *list_ranks(long first, long count);
+char *list_ranks(const struct share *share);
 
 /* message.c: message_receive returns the payload, which the caller frees, or NULL if the connection has ended. */
 void message_send(int fd, struct message message, const void *payload);
@@ -136,8 +155,10 @@ char *daemon_exchange(int connection, const char *request, size_t size);
 
 /* shares.c */
 void step_add_share(struct step *step, const char *name, long tasks, uint64_t gpu_mask);
+void step_assign_ranks(const struct plan *plan, struct step *step);
+void step_announce(const struct step *step);
 const struct share *share_of(const struct step *step, long rank);
-char *step_process_mapping(const struct step *step);
+char *step_process_mapping(const struct step *step, long tasks); /* returns NULL if PMI cannot carry it */
 void step_set_variables(const struct plan *plan, const struct step *step);
 bool serves_pmi(const struct plan *plan);
 long channel_count(const struct plan *plan, const struct share *share);
@@ -168,6 +189,9 @@ void relay_add_node_output(int connection, int destination);
 pid_t relay_start(const struct plan *plan); /* returns 0 if no stream needs a relay */
 void relay_close_task_ends(void);
 void relay_finish(void);
+
+/* programs.c */
+char **command_of(const struct plan *plan, long rank);
 
 /* task.c */
 void task_raise_file_limit(void);

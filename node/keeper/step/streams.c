@@ -88,9 +88,10 @@ static void connect_tasks(const struct plan *plan, const struct step *step, stru
   /* A task cannot be given a socket, because it could not open /dev/stdout. */
   bool is_shared = !is_per_task && (step->upstream >= 0 || (plan->tasks > 1 && redirection->task == ALL_TASKS));
   int label_width = snprintf(NULL, 0, "%ld", plan->tasks - 1);
-  for (long rank = step->local->first_rank; rank < step->local->first_rank + step->local->tasks; rank++) {
+  for (long local_rank = 0; local_rank < step->local->tasks; local_rank++) {
+    long rank = step->local->ranks[local_rank];
     int *result = &tasks[rank].streams[stream];
-    if (is_per_task || (is_on_node(redirection) && rank == step->local->first_rank)) fd = open_pattern(plan, step, stream, rank);
+    if (is_per_task || (is_on_node(redirection) && local_rank == 0)) fd = open_pattern(plan, step, stream, rank);
     if (redirection->task != ALL_TASKS && redirection->task != rank)
       *result = open_file("/dev/null", O_RDWR);
     else if (stream == STDIN_FILENO)

@@ -78,15 +78,17 @@ static void select_gpus(const struct plan *plan, const struct step *step, long l
 
 static void set_environment(const struct plan *plan, const struct step *step, const struct task *task, long rank) {
   filter_environment(plan);
-  if (step->local->gpu_mask) select_gpus(plan, step, rank - step->local->first_rank);
+  if (step->local->gpu_mask) select_gpus(plan, step, step->places[rank].local_rank);
+  else if (getenv("MOSEY_GPU")) setenv("SLURM_STEP_GPUS", variable_or("MOSEY_GPU_INDICES", getenv("MOSEY_GPU")), 1);
   if (plan->job_nodes > 1) step_set_variables(plan, step);
   set_all(plan->assignments);
   set_all(task->pmix_variables);
   set_number("SLURM_STEP_ID", step->id);
   set_number("SLURM_STEPID", step->id);
   set_number("SLURM_PROCID", rank);
-  set_number("SLURM_LOCALID", rank - step->local->first_rank);
+  set_number("SLURM_LOCALID", step->places[rank].local_rank);
   set_number("SLURM_NODEID", step->local - step->shares);
+  setenv("SLURM_TOPOLOGY_ADDR", step->local->name, 1);
   set_number("SLURM_TASK_PID", getpid());
   /* MPICH 5 refuses to choose when both PMI and PMIx are offered. */
   if (task->pmix_variables) setenv("MPIR_CVAR_PMI_VERSION", "1", 0);
@@ -111,7 +113,7 @@ static _Noreturn void execute(char **command, const char *path) {
 
 void task_start(const struct plan *plan, const struct step *step, struct task *task, long rank, bool has_terminal) {
   int pmi[2] = {-1, -1};
-  if (serves_pmi(plan) && step->local->channels) pmi[1] = step->local->channels[CHANNEL_PMI + rank - step->local->first_rank];
+  if (serves_pmi(plan) && step->local->channels) pmi[1] = step->local->channels[CHANNEL_PMI + step->places[rank].local_rank];
   else if (serves_pmi(plan) && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pmi) < 0) fail("cannot create a socket: %m");
   task->pmi_fd = pmi[0];
   task->pid = fork_child();
@@ -134,5 +136,5 @@ void task_start(const struct plan *plan, const struct step *step, struct task *t
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, NULL);
-  execute(plan->command, path);
+  execute(command_of(plan, rank), path);
 }

@@ -116,10 +116,10 @@ bool has_prefix(const char *text, const char *const *prefixes) {
   return false;
 }
 
-/* Returns consecutive numbers, separated by commas. */
-char *list_ranks(long first, long count) {
-  char *ranks = allocate((size_t)count, sizeof "4294967295,"), *end = ranks;
-  for (long i = 0; i < count; i++) end += sprintf(end, i ? ",%ld" : "%ld", first + i);
+/* Returns the share's ranks, separated by commas. */
+char *list_ranks(const struct share *share) {
+  char *ranks = allocate((size_t)share->tasks, sizeof "4294967295,"), *end = ranks;
+  for (long i = 0; i < share->tasks; i++) end += sprintf(end, i ? ",%ld" : "%ld", share->ranks[i]);
   return ranks;
 }
 

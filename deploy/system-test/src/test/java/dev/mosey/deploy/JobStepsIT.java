@@ -81,6 +81,43 @@ class JobStepsIT {
   }
 
   @Test
+  void setsTheVariablesOfSlurmsOwnTests() {
+    String script =
+        """
+        echo $((SLURM_TASK_PID - $$)) $SLURM_EXPORT_ENV $SLURM_TOPOLOGY_ADDR
+        A=kept srun sh -c 'echo $((SLURM_TASK_PID - $$)) $((SLURM_SRUN_COMM_PORT > 0)) $A'
+        """;
+    assertThat(runJob("--export=NONE", script)).containsExactly("0 NONE beta", "0 1 kept");
+    assertThat(run("MOSEY_MOVE=never salloc -Q sh -c 'echo $((SLURM_TASK_PID - $$))'"))
+        .containsExactly("0");
+  }
+
+  @Test
+  void cancelledJobIsCompletingUntilItStops() {
+    String script =
+        """
+        id=$(sbatch --parsable --wrap 'trap "" TERM; touch up; sh await go'); sh await up
+        until mosq show $id | grep -q running; do sleep 0.1; done
+        scancel $id & while squeue -h -j $id -o %t | tee state | grep -q R; do sleep 0.1; done
+        cat state; touch go; wait
+        """;
+    assertThat(run(script)).containsExactly("CG");
+  }
+
+  @Test
+  void refusesEndlessFilesByName() {
+    String script =
+        """
+        for command in 'sbatch --wrap true -F' 'sbatch --wrap true --export-file' sbatch \\
+            'srun --multi-prog' 'salloc -Q srun --multi-prog' mos_checkconf; do
+          $command /dev/zero 2>&1 | grep -c '/dev/zero.* large'
+        done
+        mosq submit --each-line /dev/zero true 2>&1 | grep -c /dev/zero
+        """;
+    assertThat(run(script)).hasSize(7).containsOnly("1");
+  }
+
+  @Test
   void queuesStepsWithoutAddingAJvmToTheJob() {
     String script =
         """

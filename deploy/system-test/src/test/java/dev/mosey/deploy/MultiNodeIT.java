@@ -147,6 +147,45 @@ class MultiNodeIT {
             "alpha beta gamma");
   }
 
+  @Test
+  void assignsRanksAsRequested() {
+    String script =
+        """
+        show() { srun -l "$@" sh -c 'echo $MOSEY_HOST$SLURM_LOCALID' | sort | cut -c4- | xargs; }
+        show; show -m block; show -m plane=2
+        printf '# ranks\\r\\ngamma*2\\r\\nbeta\\r\\ngamma\\r\\n' >hosts
+        SLURM_HOSTFILE=hosts show
+        echo beta >/tmp/busy; show -n1 -x /tmp/busy
+        printf '0,5 echo %%t-%%o\\n* true\\n' >programs; srun --multi-prog programs x | sort | xargs
+        """;
+    assertThat(runJob("-N2 -n6 -x alpha -m cyclic", script))
+        .containsExactly(
+            "beta0 gamma0 beta1 gamma1 beta2 gamma2",
+            "beta0 beta1 beta2 gamma0 gamma1 gamma2",
+            "beta0 beta1 gamma0 gamma1 beta2 gamma2",
+            "gamma0 gamma1 beta0 gamma2",
+            "gamma0",
+            "0-0 x 5-1 x");
+  }
+
+  @Test
+  void startsStepsFromOutsideAJob() {
+    String script =
+        """
+        echo gamma,beta,gamma >/tmp/hosts; echo '* hostname' >/tmp/programs
+        SLURM_HOSTFILE=/tmp/hosts srun -l --multi-prog /tmp/programs | sort | xargs
+        id=$(srun -v printenv SLURM_JOB_ID 2>log); grep -c "jobid $id:\\|StepId=$id.0 on host" log
+        id=$(sbatch --parsable -N2 -x alpha --wrap 'touch up; sleep 600'); sh await up
+        until squeue -h -j $id -o %t | grep -q R; do sleep 0.1; done
+        mkdir sub; cd sub
+        A=1 srun --jobid $id sh -c 'echo $(hostname) $A ${PWD##*/}; exit 3' >out; echo $?
+        sort out | xargs; scancel $id; seff $id | grep Nodes
+        """;
+    assertThat(run("alpha", script))
+        .containsExactly(
+            "0: gamma 1: beta 2: gamma", "2", "3", "beta 1 sub gamma 1 sub", "Nodes: 2");
+  }
+
   /** MPICH 4.0 can hang in MPI_Finalize over TCP, so its programs end with an abort. */
   @Test
   void formsOneMpiWorld() throws IOException {
@@ -164,6 +203,7 @@ class MultiNodeIT {
         export UCX_TLS=self,tcp # UCX takes machines with one kernel for one machine
         for mpi in mpich openmpi; do mpicc.$mpi -o $mpi ~/ranks.c; done
         srun ./openmpi
+        for mpi in mpich openmpi; do srun -m cyclic ./$mpi late-abort | grep size; done
         mpirun.openmpi --bind-to none ./openmpi
         for mpi in mpich openmpi; do srun ./$mpi late-abort | grep size; echo $PIPESTATUS; done
         mpirun.mpich sh -c 'exec ./mpich late-abort >rank$PMI_RANK' >&2; grep size rank0
@@ -173,7 +213,8 @@ class MultiNodeIT {
         """;
     String world = "size=4 local=2 sum=6";
     assertThat(runJob("-N3 -n4", script))
-        .containsExactly(world, world, world, "7", world, "7", world, "stale=0", "stale=0");
+        .containsExactly(
+            world, world, world, world, world, "7", world, "7", world, "stale=0", "stale=0");
   }
 
   @Test

@@ -38,16 +38,30 @@ public final class AttachedRun {
    */
   public static JsonValue.Members request(
       Caller caller, List<String> command, String directory, Connection connection) {
-    List<String> options = new ArrayList<>();
-    if (directory != null) {
-      options.add(RunOptions.CWD.name() + "=" + directory);
-    }
+    return build(
+        caller,
+        command,
+        directory == null ? List.of() : List.of(RunOptions.CWD.name() + "=" + directory),
+        connection);
+  }
+
+  /** Returns the request for a command that starts at once beside a running task. */
+  public static JsonValue.Members requestBeside(
+      Caller caller, List<String> command, String taskId, Connection connection) {
+    return build(caller, command, List.of(RunOptions.BESIDE.name() + "=" + taskId), connection);
+  }
+
+  private static JsonValue.Members build(
+      Caller caller, List<String> command, List<String> placement, Connection connection) {
+    List<String> options = new ArrayList<>(placement);
     if (connection != Connection.TERMINAL) {
       options.add(RunOptions.NO_TERMINAL.name());
     }
     try (CommandContext mosrun =
         new CommandContext(Parser.parse(Mosrun.command(), options), caller)) {
-      JsonValue.Members body = new RunRequest(mosrun, /* queued= */ true).buildBody(command);
+      JsonValue.Members body =
+          new RunRequest(mosrun, /* queued= */ !mosrun.arguments().has(RunOptions.BESIDE))
+              .buildBody(command);
       if (connection == Connection.RELAY) {
         ((JsonValue.Members) body.get("attached")).entries().remove("pipes");
       }

@@ -138,7 +138,11 @@ public final class AllocationOptions {
           ignored("-S, --core-spec="),
           ignored("--cores-per-socket="),
           ignored("--cpu-freq="),
-          ignored("-m, --distribution="),
+          value(
+              "-m, --distribution",
+              "METHOD",
+              "Assign ranks to nodes by block (the default), cyclic or plane=N; or arbitrary, in"
+                  + " the order of --nodelist or the file in SLURM_HOSTFILE."),
           ignored("--extra="),
           ignored("-B, --extra-node-info="),
           ignored("--gpu-bind="),

@@ -3,6 +3,7 @@ package dev.mosey.tools.slurm.option;
 import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.command.TimeArgument;
 import dev.mosey.tools.json.JsonValue;
@@ -40,9 +41,15 @@ public record AllocationRequest(JsonValue.Members fields, Map<String, String> va
    * @throws Failure if a value is invalid or unsupported
    */
   public static AllocationRequest of(OptionValues options, CommandContext context) {
+    context.printNoteIfAny(Distribution.notice(options));
+    OptionValues resolved =
+        Distribution.resolve(
+            options,
+            context.caller().environment(),
+            (_, file) -> new FileArgument(context.caller(), file).readLines());
     // Templates often leave these empty.
     OptionValues values =
-        withOneMemoryOption(options, context)
+        withOneMemoryOption(resolved, context)
             .withoutEmpty(RECORDED_OPTIONS)
             .withoutEmpty(List.of("job-name", "dependency", "begin", "mail-user", "deadline"));
     NodeSpread spread = new NodeSpread(values);

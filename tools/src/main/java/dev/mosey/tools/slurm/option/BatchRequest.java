@@ -157,6 +157,9 @@ public final class BatchRequest {
   private void addExports() {
     boolean hasFile = values.has("export-file");
     ExportList exports = ExportList.parse(values.text("export", hasFile ? "NONE" : "ALL"));
+    if (values.has("export")) {
+      JobVariables.ofExport(values.text("export")).forEach(this::addVariable);
+    }
     if (!exports.isAll()) {
       List<String> names =
           context.caller().environment().keySet().stream().filter(exports::passes).toList();
@@ -167,7 +170,9 @@ public final class BatchRequest {
         throw values.unsupported(
             "export-file", "file descriptors cannot be read", "give the name of a file");
       }
-      byte[] content = new FileArgument(context.caller(), values.text("export-file")).readBytes();
+      byte[] content =
+          new FileArgument(context.caller(), values.text("export-file"))
+              .readBytes(FileArgument.TEXT_BYTES_MAX);
       for (String entry : new String(content, StandardCharsets.UTF_8).split("\0")) {
         if (entry.matches("(?s)[^=\\s]+=.*")) {
           add("--env", entry);

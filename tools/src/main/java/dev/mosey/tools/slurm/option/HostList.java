@@ -3,6 +3,7 @@ package dev.mosey.tools.slurm.option;
 import dev.mosey.protocol.option.Failure;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -11,23 +12,33 @@ public final class HostList {
   private static final int NAMES_MAX = 65_536;
   private static final int NAME_LENGTH_MAX = 255;
   private static final Pattern BRACKETS = Pattern.compile("([^\\[\\]]*)\\[([^\\[\\]]+)](.*)");
+  private static final Pattern ENTRY = Pattern.compile("(?:\\[[^\\[\\]]*+]|[^,\\s])++");
+  private static final Pattern REPEATED = Pattern.compile("([^*]+)\\*([1-9]\\d{0,8})");
   private static final Pattern RANGE = Pattern.compile("(\\d{1,9})(?:-(\\d{1,9}))?");
 
   private HostList() {}
 
   /**
-   * Returns the names in order. Commas or whitespace separate the entries.
+   * Returns the names in order. Commas or whitespace separate the entries, and {@code NAME*N}
+   * repeats one.
    *
    * @throws Failure a usage error if the list is malformed or too long
    */
   public static List<String> expand(String text) {
     List<String> names = new ArrayList<>();
-    for (String entry : text.split("[,\\s]+(?![^\\[]*])")) {
-      if (!entry.isEmpty()) {
-        addNames(entry, names, text);
+    for (Matcher entry = ENTRY.matcher(text); entry.find(); ) {
+      Matcher repeated = REPEATED.matcher(entry.group());
+      boolean isRepeated = repeated.matches();
+      for (int i = isRepeated ? Integer.parseInt(repeated.group(2)) : 1; i > 0; i--) {
+        addNames(isRepeated ? repeated.group(1) : entry.group(), names, text);
       }
     }
     return names;
+  }
+
+  /** Node names are host names in lower case, without the domain. */
+  public static String nodeName(String host) {
+    return host.toLowerCase(Locale.ROOT).replaceFirst("\\.[a-z].*", "");
   }
 
   private static void addNames(String entry, List<String> names, String text) {
@@ -68,6 +79,10 @@ public final class HostList {
 
   private static Failure invalid(String text, String reason) {
     return Failure.usage(
-        "invalid node list '" + text + "': " + reason, "for example: alpha,node[01-04]");
+        "invalid node list '"
+            + text.strip().replaceFirst("(?s)^(.{80}).+", "$1...").replace('\n', ',')
+            + "': "
+            + reason,
+        "for example: alpha,node[01-04]");
   }
 }

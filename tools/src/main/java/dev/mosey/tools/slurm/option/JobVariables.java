@@ -19,7 +19,7 @@ public final class JobVariables {
       Pattern.compile(
           "SLURMD_.*|MOSEY_STEP_.*|SLURM_(JOB|ARRAY_|STEP|NTASKS|TASK_PID|TASKS_"
               + "|CPUS_|GPU|MEM_PER_|SUBMIT_|SRUN_|PTY_|TOPOLOGY_).*"
-              + "|SLURM_(NODEID|NODELIST|NNODES|NPROCS|PROCID|LOCALID|GTIDS"
+              + "|SLURM_(ARBITRARY_NODELIST|NODEID|NODELIST|NNODES|NPROCS|PROCID|LOCALID|GTIDS"
               + "|RESTART_COUNT|OPEN_MODE|OVERCOMMIT|LABELIO|UNBUFFEREDIO|LAUNCH_NODE_IPADDR)");
 
   /** Options whose value is passed on unchanged, in the variable of the same name. */
@@ -36,13 +36,29 @@ public final class JobVariables {
           "ntasks-per-node",
           "ntasks-per-socket");
 
+  private static final String EXPORT = "SLURM_EXPORT_ENV";
+  private static final String SUBMITTED_EXPORT = "MOSEY_STEP_EXPORT";
+
   private JobVariables() {}
+
+  static Map<String, String> ofExport(String list) {
+    return Map.of(EXPORT, list, SUBMITTED_EXPORT, list);
+  }
+
+  /**
+   * Removes sbatch's own {@code --export}, which scripts can read, but which does not restrict
+   * their steps.
+   */
+  public static void removeSubmittedExport(Map<String, String> environment) {
+    environment.remove(EXPORT, environment.get(SUBMITTED_EXPORT));
+  }
 
   /**
    * Returns the environment without the variables that describe the job in which the caller runs.
    */
   public static Map<String, String> withoutEnclosingJob(Map<String, String> environment) {
     Map<String, String> remaining = new TreeMap<>(environment);
+    removeSubmittedExport(remaining);
     remaining.keySet().removeIf(name -> JOB_VARIABLE.matcher(name).matches());
     if (environment.containsKey("SLURM_STEP_ID")) {
       remaining.keySet().removeIf(name -> name.startsWith("PMI_"));
@@ -88,6 +104,13 @@ public final class JobVariables {
     }
     for (String key : List.of("account", "qos", "reservation", "dependency")) {
       put(variables, values.text(key), "JOB_" + suffix(key));
+    }
+    put(
+        variables,
+        values.has(Distribution.KEY) ? Distribution.method(values) : null,
+        "DISTRIBUTION");
+    if (!Distribution.hostsByRank(values).isEmpty()) {
+      variables.put(Distribution.HOSTS_VARIABLE, values.text("nodelist"));
     }
     put(variables, values.text("constraint"), "JOB_CONSTRAINTS");
     return variables;

@@ -1,13 +1,11 @@
 package dev.mosey.tools.slurm.option;
 
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.json.JsonValue;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
@@ -17,7 +15,7 @@ public final class NodeSelection {
 
   /** Returns {@code on}, {@code not}, {@code where} and {@code where_any}, omitting empty ones. */
   public static JsonValue.Members fields(OptionValues values, CommandContext context) {
-    List<String> allowed = nodes(values, values.has("nodefile") ? "nodefile" : "nodelist", context);
+    List<String> allowed = nodes(values, "nodelist", context);
     List<String> excluded = nodes(values, "exclude", context);
     if (!allowed.isEmpty() && Set.copyOf(excluded).containsAll(allowed)) {
       throw Failure.usage(
@@ -66,20 +64,11 @@ public final class NodeSelection {
     return partitions;
   }
 
-  /** Reads a host list. As in Slurm, a value with a slash names a file. */
   private static List<String> nodes(OptionValues values, String key, CommandContext context) {
-    String text = values.text(key, "");
-    if (key.equals("nodefile") || text.contains("/")) {
-      text =
-          String.join("\n", new FileArgument(context.caller(), text).readLines())
-              .replaceAll("#.*", "");
-      if (text.isBlank() && !key.equals("exclude")) {
-        throw values.invalid(key, "the file lists no nodes");
-      }
-    }
-    // Node names are host names in lower case, without the domain.
-    return NodeNames.resolve(context, HostList.expand(text)).stream()
-        .map(host -> host.toLowerCase(Locale.ROOT).replaceFirst("\\.[a-z].*", ""))
+    return NodeNames.resolve(
+            context, HostList.expand(values.text(key, "")).stream().distinct().toList())
+        .stream()
+        .map(HostList::nodeName)
         .map(JobIds::parseNodeName)
         .distinct()
         .toList();

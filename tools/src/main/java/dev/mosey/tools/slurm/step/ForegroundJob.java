@@ -3,6 +3,7 @@ package dev.mosey.tools.slurm.step;
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.caller.Caller;
 import dev.mosey.tools.client.Client;
@@ -101,6 +102,13 @@ final class ForegroundJob {
       }
       context.printNote(message.replace("%s", name));
     }
+  }
+
+  /** Uses Slurm's wording, for which scripts search. */
+  void reportAllocation() {
+    JsonValue job = execute(Request.get("/jobs/" + run.id()));
+    String hosts = job.get(JobKey.OPTIONS).text(JobOptions.HOSTS, job.text(JobKey.HOST, ""));
+    report("jobid %s: nodes(" + hosts.split(",").length + "):`" + hosts + "'");
   }
 
   void cancel() {

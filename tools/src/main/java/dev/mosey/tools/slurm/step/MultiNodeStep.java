@@ -7,15 +7,18 @@ import dev.mosey.protocol.job.NodeLayout.Node;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.slurm.option.Allocation;
+import dev.mosey.tools.slurm.option.Distribution;
 import dev.mosey.tools.slurm.option.HostList;
 import dev.mosey.tools.slurm.option.NodeSpread;
 import dev.mosey.tools.slurm.option.OptionValues;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /**
  * Sizes a step of a multi-node job, and limits its tasks on each node. {@code mosd-step} then
@@ -23,7 +26,6 @@ import java.util.function.ToLongFunction;
  */
 final class MultiNodeStep {
   private static final String NO_SUCH_NODES = "Requested node configuration is not available";
-  private static final int HOST_LIST_LENGTH_MAX = 8192;
 
   private final Map<String, String> job;
   private final NodeLayout layout;
@@ -32,6 +34,9 @@ final class MultiNodeStep {
   private final OptionValues values;
   private final NodeSpread spread;
 
+  /** Empty unless the distribution is arbitrary. */
+  private final List<String> nodesByRank;
+
   MultiNodeStep(OptionValues options, Map<String, String> job) {
     this.job = job;
     try {
@@ -39,7 +44,8 @@ final class MultiNodeStep {
     } catch (IllegalArgumentException e) {
       throw Failure.usage(e.getMessage(), "do not change that variable");
     }
-    this.named = hostList(options, options.has("nodefile") ? "nodefile" : "nodelist");
+    this.named = hostList(options, "nodelist");
+    this.nodesByRank = Distribution.hostsByRank(options).stream().map(HostList::nodeName).toList();
     List<String> excluded = hostList(options, "exclude");
     int skipped = "0".equals(options.text("relative")) ? 0 : options.count("relative", 0);
     List<Node> remaining =
@@ -64,7 +70,9 @@ final class MultiNodeStep {
           NO_SUCH_NODES,
           "the step needs " + spread.nodesMin() + " nodes and can use " + allowed.size());
     }
-    if (values.has("pty") && !allowed.contains(layout.nodes().getFirst())) {
+    if (values.has("pty")
+        && !(nodesByRank.isEmpty() ? allowed.getFirst().name() : nodesByRank.getFirst())
+            .equals(layout.names().getFirst())) {
       throw values.unsupported(
           "pty",
           "only the job's first node has the terminal",
@@ -73,16 +81,8 @@ final class MultiNodeStep {
   }
 
   private static List<String> hostList(OptionValues options, String key) {
-    String text = options.text(key, "");
-    if (key.equals("nodefile") || text.contains("/")) {
-      throw options.unsupported(
-          key, "a step cannot read its nodes from a file", "use --nodelist=$(paste -sd, FILE)");
-    }
-    if (text.length() > HOST_LIST_LENGTH_MAX) {
-      throw Failure.usage("the list of --" + key + " is too long", /* hint= */ null);
-    }
-    return HostList.expand(text).stream()
-        .map(host -> host.toLowerCase(Locale.ROOT).replaceFirst("\\.[a-z].*", ""))
+    return HostList.expand(options.text(key, "")).stream()
+        .map(HostList::nodeName)
         .distinct()
         .toList();
   }
@@ -144,10 +144,15 @@ final class MultiNodeStep {
         .set("SLURM_STEP_NUM_TASKS", tasks())
         .set("SLURM_STEP_NUM_NODES", spread.nodesMin())
         .set("SLURM_NTASKS_PER_NODE", values.text("ntasks-per-node"))
-        .note(
-            values.has("verbose")
-                ? "starting a step: tasks=" + tasks() + " nodes=" + spread.nodesMin()
-                : null);
+        .put("plane", Distribution.planeSize(values));
+    if (!nodesByRank.isEmpty()) {
+      List<String> names = new NodeLayout(allowed).names();
+      plan.put(
+          "rank_shares",
+          nodesByRank.stream()
+              .map(name -> Integer.toString(names.indexOf(name)))
+              .collect(Collectors.joining(",")));
+    }
   }
 
   private boolean isRequired(Node node) {
@@ -176,7 +181,10 @@ final class MultiNodeStep {
         plan, values, job, request, allowed.stream().mapToLong(Node::cores).max().orElseThrow());
 
     ToLongFunction<Node> limit = _ -> spread.tasksPerNodeMax();
-    if (!values.has("overcommit")) {
+    if (!nodesByRank.isEmpty()) {
+      // As in Slurm, a list chooses a job's nodes, but not the cores on each.
+      limit = node -> Collections.frequency(nodesByRank, node.name());
+    } else if (!values.has("overcommit")) {
       limit =
           require(
               lower(limit, node -> tasksIn(Resources.CORES, request.cores(), node.cores())),

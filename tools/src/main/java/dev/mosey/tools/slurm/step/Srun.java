@@ -5,10 +5,12 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.caller.Caller;
+import dev.mosey.tools.caller.FileArgument;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.run.AttachedRun.Connection;
+import dev.mosey.tools.slurm.option.Distribution;
 import dev.mosey.tools.slurm.option.NodeSpread;
 import dev.mosey.tools.slurm.option.OptionValues;
 import dev.mosey.tools.slurm.option.SlurmCommand;
@@ -61,11 +63,33 @@ public final class Srun {
     if (options.isFromEnvironment("jobid")) {
       context.printNote(
           "submitting a new job: this process is not part of " + options.describe("jobid"));
-    } else {
-      SrunOptions.checkJobId(options, /* enclosingJob= */ null);
     }
+    Map<String, String> environment = stepEnvironment(caller);
+    if (MultiProgram.isUsedIn(options)) {
+      StepFiles.add(
+          environment,
+          MultiProgram.KEY,
+          new FileArgument(caller, options.operands().getFirst()).readBytes(StepFiles.BYTES_MAX));
+    }
+    MultiProgram programs = new MultiProgram(options, environment);
+    OptionValues resolved =
+        Distribution.resolve(
+            options, caller.environment(), (_, file) -> new FileArgument(caller, file).readLines());
+    if (options.has("jobid") && !options.isFromEnvironment("jobid")) {
+      return RemoteStep.run(context, resolved, environment);
+    }
+    return runNewJob(context, programs.withTaskCount(resolved), programs, environment);
+  }
+
+  private static int runNewJob(
+      CommandContext context,
+      OptionValues options,
+      MultiProgram programs,
+      Map<String, String> environment) {
+    Caller caller = context.caller();
     int tasks = new NodeSpread(options).tasks();
     TaskSettings.validate(options, tasks);
+    programs.addTo(new StepPlan(), tasks);
     StepResources.requireFirstNode(options);
     SrunOptions.notices(options, caller.environment()).forEach(context::printNote);
     OptionValues values = ForegroundJob.withDefaultName(options, options.operands().getFirst());
@@ -76,7 +100,7 @@ public final class Srun {
               context,
               values,
               stepCommand(files.forHost(values)),
-              stepEnvironment(caller),
+              environment,
               files.isEmpty() ? connection(caller, values, tasks) : Connection.RELAY);
       if (values.has("test-only")) {
         JsonValue result =
@@ -91,7 +115,13 @@ public final class Srun {
         return 0;
       }
       ForegroundJob job = new ForegroundJob(context, values, request);
-      return job.await(files.isEmpty() ? caller : open(files, job, caller, values), () -> {});
+      return job.await(
+          files.isEmpty() ? caller : open(files, job, caller, values),
+          () -> {
+            if (values.has("verbose")) {
+              job.reportAllocation();
+            }
+          });
     }
   }
 
@@ -141,6 +171,7 @@ public final class Srun {
     Map<String, String> environment = new HashMap<>(caller.environment());
     SrunOptions.STEP.options().forEach(option -> option.variables().forEach(environment::remove));
     SrunOptions.IGNORED_VARIABLES.forEach(environment::remove);
+    environment.remove(Distribution.HOST_FILE_VARIABLE);
     return environment;
   }
 }

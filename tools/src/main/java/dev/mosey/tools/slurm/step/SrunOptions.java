@@ -63,8 +63,12 @@ final class SrunOptions {
                   "Use none to start independent tasks, or list to print the types. By default, and"
                       + " with any other type, both MPICH and Open MPI work.")
               .env("SLURM_MPI_TYPE"),
+          flag(
+              "--multi-prog",
+              "Read each task's program from the file COMMAND, whose lines are RANKS PROGRAM"
+                  + " [ARG]..."),
           flag("-Q, --quiet", "Print only errors and warnings."),
-          flag("-v, --verbose", "Print the step's size before starting it.").env("SLURM_DEBUG"));
+          flag("-v, --verbose", "Print the job's ID and each node's tasks.").env("SLURM_DEBUG"));
 
   private static final List<SlurmOption> OTHER_OPTIONS =
       List.of(
@@ -85,7 +89,7 @@ final class SrunOptions {
                   "SECONDS",
                   "Fail unless resources are free within SECONDS (default: 1).")
               .env("SLURM_IMMEDIATE"),
-          value("--jobid", "ID", "Name the enclosing job. For another job, use 'mosq exec'."),
+          value("--jobid", "ID", "Run the step in this running job."),
           value("-r, --relative", "N", "Skip the job's first N nodes."),
           value(
                   "--cpu-bind, --cpu_bind",
@@ -117,7 +121,6 @@ final class SrunOptions {
           rejected("--task-epilog=", USE_WRAPPER).env("SLURM_TASK_EPILOG"),
           rejected("--task-prolog=", USE_WRAPPER).env("SLURM_TASK_PROLOG"),
           rejected("--het-group=", "Mosey has no heterogeneous jobs"),
-          rejected("--multi-prog", "start a script that chooses the program by $SLURM_PROCID"),
           rejected("-Z, --no-allocate", "use mosrun to bypass the queue"));
 
   /** The table inside a job, where most variables describe the job instead of setting options. */
@@ -187,16 +190,18 @@ final class SrunOptions {
   }
 
   /**
-   * Rejects a step in another job, because its processes would escape that job's limits.
+   * Rejects a step in another job, which {@code mosd-step} cannot enter.
    *
-   * @param enclosingJob the number of the job in which srun runs, or null
+   * @param enclosingJob the number of the job in which srun runs
    */
   static void checkJobId(OptionValues values, String enclosingJob) {
     if (values.has("jobid") && !values.text("jobid").equals(enclosingJob)) {
       throw values.unsupported(
           "jobid",
-          "a step must be started from within its job",
-          "use 'mosq exec " + values.text("jobid") + " -- COMMAND'");
+          "srun runs inside another job",
+          "run it from a login shell, or use 'mosq exec "
+              + values.text("jobid")
+              + " -- srun COMMAND'");
     }
   }
 }

@@ -7,6 +7,8 @@ import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Help;
 import dev.mosey.tools.output.Table;
+import dev.mosey.tools.slurm.option.Distribution;
+import dev.mosey.tools.slurm.option.JobVariables;
 import dev.mosey.tools.slurm.option.OptionValues;
 import dev.mosey.tools.slurm.option.SlurmCommand;
 import dev.mosey.tools.slurm.option.SlurmTimes;
@@ -22,7 +24,7 @@ import java.util.Map;
  */
 public final class SrunPlanner implements StepPlanner {
   /** Must change with any new field of the plan, because a job can outlive an upgrade. */
-  private static final String VERSION = "step-1";
+  private static final String VERSION = "step-2";
 
   private static final int HELP_COLUMNS = 80;
   private static final int NAME_LENGTH_MAX = 255;
@@ -70,8 +72,11 @@ public final class SrunPlanner implements StepPlanner {
         environment.put(parts[0], parts[1]);
       }
     }
+    JobVariables.removeSubmittedExport(environment);
     try {
       return planStep(strings.subList(2, argumentsEnd), environment).toBytes();
+    } catch (StepFiles.MissingException missing) {
+      return missing.reply().toBytes();
     } catch (Failure failure) {
       String hint = failure.hint() == null ? null : Table.printable("hint: " + failure.hint());
       return new StepPlan()
@@ -83,14 +88,22 @@ public final class SrunPlanner implements StepPlanner {
   }
 
   private static StepPlan planStep(List<String> arguments, Map<String, String> environment) {
-    OptionValues values = SrunOptions.STEP.parse(arguments, environment);
+    OptionValues options = SrunOptions.STEP.parse(arguments, environment);
     StepPlan plan = new StepPlan();
-    String information = information(values);
+    String information = information(options);
     if (information != null) {
       return plan.put("print", information).put("exit", 0);
     }
+    MultiProgram programs = new MultiProgram(options, environment);
+    // An mpirun places its ranks itself.
+    OptionValues values =
+        options.operands().isEmpty() || StepResources.isLauncher(options)
+            ? options.without(Distribution.KEY)
+            : programs.withTaskCount(
+                Distribution.resolve(
+                    options, environment, (key, file) -> StepFiles.lines(environment, key, file)));
     SrunOptions.checkJobId(values, environment.get("SLURM_JOB_ID"));
-    plan.note(values.notice());
+    plan.note(values.notice()).note(Distribution.notice(values));
     SrunOptions.notices(values, environment).forEach(plan::note);
     List<String> jobOnly =
         JOB_ONLY_OPTIONS.stream().filter(values::has).map(values::describe).toList();
@@ -100,10 +113,12 @@ public final class SrunPlanner implements StepPlanner {
     if (environment.containsKey(NodeLayout.VARIABLE)) {
       MultiNodeStep step = new MultiNodeStep(values, environment);
       TaskSettings.addTo(plan, values, step.tasks(), placeholderValues(values, environment));
+      programs.addTo(plan, step.tasks());
       step.addTo(plan);
     } else {
       StepResources resources = new StepResources(values, environment);
       TaskSettings.addTo(plan, values, resources.tasks(), placeholderValues(values, environment));
+      programs.addTo(plan, resources.tasks());
       resources.addTo(plan);
     }
     return plan.put("command", arguments.size() - values.operands().size())

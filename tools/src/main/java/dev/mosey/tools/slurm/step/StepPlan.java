@@ -22,7 +22,10 @@ import dev.mosey.tools.output.Table;
  *   input_task, output_task, ...     the only task that is connected to the stream
  *   clear_environment, keep, set     keeps only variables with these prefixes, and sets others
  *   mpi, pmix                        whether to serve MPI, and to warn if PMIx is missing
- *   kill_on_failure, label, unbuffered, append, quiet
+ *   plane, rank_shares               the ranks per node and turn; or each rank's node in the step
+ *   program, word                    a line of --multi-prog: its ranks, then each of its words
+ *   SRUN_FILE_...                    a file to read, as the only field; see {@link StepFiles}
+ *   kill_on_failure, label, unbuffered, append, quiet, verbose
  * </pre>
  */
 final class StepPlan {

@@ -8,6 +8,7 @@ import dev.mosey.tools.slurm.option.NodeSpread;
 import dev.mosey.tools.slurm.option.OptionValues;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -18,9 +19,6 @@ import java.util.stream.IntStream;
 final class StepResources {
   /** The ledger of {@code mosd-step} has one bit per GPU. */
   static final int GPUS_MAX = 64;
-
-  /** Bounds the memory that expanding a host list takes in the daemon. */
-  private static final int HOST_LIST_LENGTH_MAX = 256;
 
   private static final String FIRST_NODE_ONLY =
       "only the job's first node can start tasks on other nodes";
@@ -101,25 +99,14 @@ final class StepResources {
     List<String> names =
         List.of(
             job.getOrDefault("SLURMD_NODENAME", ""), job.getOrDefault("SLURM_JOB_NODELIST", ""));
-    for (String key : List.of("nodelist", "exclude", "nodefile")) {
+    for (String key : List.of("nodelist", "exclude")) {
       String text = values.text(key, "");
       if (text.isEmpty()) {
         continue;
       }
-      if (key.equals("nodefile") || text.contains("/")) {
-        throw values.unsupported(
-            key, "a step always runs on its job's only node", "remove the option");
-      }
-      if (text.length() > HOST_LIST_LENGTH_MAX) {
-        throw Failure.usage(
-            "the list of --" + key + " is too long",
-            "remove the option: a step always runs on its job's only node");
-      }
-      boolean isListed =
-          HostList.expand(text).stream()
-              .anyMatch(
-                  host -> names.stream().anyMatch(name -> (name + ".").startsWith(host + ".")));
-      if (isListed == key.equals("exclude")) {
+      Predicate<String> isOwn =
+          host -> names.stream().map(HostList::nodeName).anyMatch(HostList.nodeName(host)::equals);
+      if (HostList.expand(text).stream().anyMatch(isOwn) == key.equals("exclude")) {
         throw cannotCreate(
             job,
             "Requested node configuration is not available",
@@ -150,9 +137,7 @@ final class StepResources {
     plan.put("cpus", cores)
         .put("job_cpus", jobCores)
         .set("SLURM_CPUS_ON_NODE", isExact ? cores : null)
-        .set("SLURM_CPUS_PER_TASK", values.has("cpus-per-task") ? request.cpusPerTask() : null)
-        .note(
-            values.has("verbose") ? "starting a step: tasks=" + tasks() + " cores=" + cores : null);
+        .set("SLURM_CPUS_PER_TASK", values.has("cpus-per-task") ? request.cpusPerTask() : null);
   }
 
   /** The request and the cores are those of one node. */
@@ -222,7 +207,9 @@ final class StepResources {
     boolean wantsNone =
         values.text("gres", "").matches("(?i)none|gpu:0") || "0".equals(values.text("gpus"));
     if (wantsNone) {
-      plan.set("CUDA_VISIBLE_DEVICES", "").set("ROCR_VISIBLE_DEVICES", "");
+      plan.set("CUDA_VISIBLE_DEVICES", "")
+          .set("ROCR_VISIBLE_DEVICES", "")
+          .set("SLURM_STEP_GPUS", "");
     }
     return wantsNone;
   }

@@ -8,7 +8,7 @@ import java.util.Map;
 
 /** Translates {@link SrunOptions#TASK_OPTIONS}, which do not depend on the job's resources. */
 final class TaskSettings {
-  private static final int TASKS_MAX = 4096;
+  static final int TASKS_MAX = 4096;
 
   /** With {@link SrunPlanner}'s limit on variables, this bounds the size of an expanded name. */
   private static final int PATTERN_LENGTH_MAX = 4096;
@@ -26,9 +26,7 @@ final class TaskSettings {
           "no command given", "put the command after the options, e.g. 'srun hostname'");
     }
     if (isHeterogeneous(values.operands())) {
-      throw Failure.usage(
-          "heterogeneous steps (':') are not supported",
-          "start a script that chooses the program by $SLURM_PROCID");
+      throw Failure.usage("heterogeneous steps (':') are not supported", "use --multi-prog");
     }
     if (tasks > TASKS_MAX) {
       throw Failure.usage(
@@ -49,6 +47,7 @@ final class TaskSettings {
         .flag("pmix", mpi.startsWith("pmix"))
         .flag("kill_on_failure", !killMode.endsWith("0"))
         .put("straggler_seconds", SrunOptions.seconds(values, "wait"))
+        .flag("verbose", values.has("verbose"))
         .flag("quiet", values.has("quiet"));
     addStreams(plan, values, tasks, variables);
     ExportList exports = ExportList.parse(values.text("export", "ALL"));

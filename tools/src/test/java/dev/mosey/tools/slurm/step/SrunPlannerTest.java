@@ -6,6 +6,7 @@ import dev.mosey.protocol.job.ByteText;
 import dev.mosey.tools.slurm.option.OptionTable;
 import dev.mosey.tools.slurm.option.SlurmManual;
 import dev.mosey.tools.slurm.option.SlurmOption;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +21,7 @@ class SrunPlannerTest {
           + " SLURM_JOB_NAME=5%t";
 
   private static List<String> plan(String arguments) {
-    return reply("step-1 " + arguments.split(" ").length + " " + arguments + " " + JOB);
+    return reply("step-2 " + arguments.split(" ").length + " " + arguments + " " + JOB);
   }
 
   private static List<String> reply(String request) {
@@ -139,6 +140,10 @@ class SrunPlannerTest {
           -n2 --gpus-per-task=1 true | task_gpus=1; node=a 4 90 1 1 0
           -o %N-%2n true             | output=%0N-%2n
           -N1 -n1 -r1 orted          | overlap=1; node=a 4 90 1 0 0
+          -m cyclic true             | plane=1
+          -m arbitrary -w b*2,a true | rank_shares=1,1,0; node=b 2 90 1 2 1
+          -m arbitrary -w a -n2 true | exit=2
+          -m arbitrary -w a,c true   | exit=1
           -n7 true                   | exit=1
           -N3 true                   | exit=1
           -w c true                  | exit=1
@@ -148,7 +153,47 @@ class SrunPlannerTest {
           """)
   void limitsTheTasksOnEachNode(String arguments, String fields) {
     String job = " SLURM_NTASKS=3 SLURM_CPUS_PER_TASK=2 MOSEY_STEP_NODES=a:2:4:90:1,b:1:2:90:1";
-    assertThat(reply("step-1 " + arguments.split(" ").length + " " + arguments + job))
+    assertThat(reply("step-2 " + arguments.split(" ").length + " " + arguments + job))
         .contains(fields.split("; "));
+  }
+
+  private static List<String> planPrograms(String content) {
+    return reply(
+        "step-2 2 --multi-prog f "
+            + JOB
+            + " SRUN_FILE_MULTI_PROG="
+            + HexFormat.of().formatHex(ByteText.bytes(content)));
+  }
+
+  @Test
+  void asksForFilesAndParsesPrograms() {
+    assertThat(plan("--multi-prog f")).containsExactly("SRUN_FILE_MULTI_PROG=f", "end=");
+    assertThat(planPrograms("# a\n1 a %t-%o '%t b' \\\n5% ''\n\n* c\\ d\n"))
+        .containsSequence(
+            "program=1",
+            "word=a",
+            "word=%t-%o",
+            "word=%%t b",
+            "word=5%%",
+            "word=",
+            "program=0",
+            "word=c d");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "0 a",
+        "0-2 a",
+        "1-0 a",
+        "0,0,1 a",
+        "0-1",
+        "* a\n0 b",
+        "* 'a",
+        "0-999999999 a"
+      })
+  void rejectsProgramsThatDoNotMatchTheTasks(String content) {
+    assertThat(planPrograms(content)).contains("exit=1");
   }
 }

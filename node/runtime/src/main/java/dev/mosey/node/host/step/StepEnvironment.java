@@ -28,9 +28,19 @@ public final class StepEnvironment {
           .keySet()
           .removeAll(List.of(SOCKET, DIRECTORY, NODES, ATTEMPT, NodeLayout.VARIABLE));
     }
-    if (spec.slurm() == null) {
-      return;
+    if (spec.slurm() != null) {
+      addJob(environment, request, socket);
     }
+    String installation = System.getProperty("mosey.home");
+    if (installation != null && environment.containsKey(SOCKET)) {
+      Path commands = request.visiblePath(Path.of(installation, COMMANDS));
+      environment.put("PATH", withCommands(environment.get("PATH"), commands.toString()));
+    }
+  }
+
+  private static void addJob(
+      Map<String, String> environment, WorkloadRequest request, Path socket) {
+    JobSpec spec = request.spec();
     environment.put(SOCKET, request.visiblePath(socket).toString());
     environment.put(DIRECTORY, request.visiblePath(request.directory()).toString());
 
@@ -41,11 +51,6 @@ public final class StepEnvironment {
       if (!spec.options().isSecondary()) {
         environment.put(NodeLayout.VARIABLE, layout.toString());
       }
-    }
-    String installation = System.getProperty("mosey.home");
-    if (installation != null) {
-      Path commands = request.visiblePath(Path.of(installation, COMMANDS));
-      environment.put("PATH", withCommands(environment.get("PATH"), commands.toString()));
     }
   }
 

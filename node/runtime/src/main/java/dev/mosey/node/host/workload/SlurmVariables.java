@@ -26,6 +26,9 @@ final class SlurmVariables {
       environment.put("SLURM_ARRAY_TASK_ID", Integer.toString(id.task()));
     }
     environment.put("SLURMD_NODENAME", host);
+    put(environment, host, "TOPOLOGY_ADDR");
+    put(environment, "node", "TOPOLOGY_ADDR_PATTERN");
+    put(environment, "unknown", "TASK_PID"); // The keeper fills this in.
     // Distributed programs derive their rendezvous address from the node list, so use the hostname.
     environment.put("SLURM_JOB_NODELIST", hostname());
     environment.put("SLURM_NODELIST", hostname());

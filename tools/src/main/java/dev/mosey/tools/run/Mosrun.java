@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 
 /**
  * Implements {@code mosrun}, {@code mosenv} and {@code mosqueue}, which run a program on the best
@@ -413,22 +414,25 @@ public final class Mosrun {
    *
    * @param explanation the node's explanation
    * @param queued true if the user chose to queue, in which case a reason is returned only if no
-   *     node can ever run the program
+   *     node can ever run the program, or one is still copying its software
    */
   static String pendingReason(JsonValue explanation, boolean queued) {
     List<JsonValue> nodes = explanation.get("nodes").items();
     boolean canNeverRun = nodes.stream().allMatch(node -> node.isTrue("lasting"));
     boolean canStartSoon = nodes.stream().anyMatch(node -> node.isTrue("could"));
+    Predicate<JsonValue> isCopying = node -> Cause.NODE_COPYING.word().equals(node.text("cause"));
+    boolean awaitsSoftware = nodes.stream().anyMatch(isCopying);
     if (!explanation.text("state", "").equals("waiting")
         || canStartSoon
-        || queued && !canNeverRun) {
+        || queued && !canNeverRun && !awaitsSoftware) {
       return null;
     }
     return explanation.text("summary")
         + nodes.stream()
             .min(
                 Comparator.comparing((JsonValue node) -> node.isTrue("lasting"))
-                    .thenComparing(node -> Cause.NODE_EXCLUDED.word().equals(node.text("cause"))))
+                    .thenComparing(node -> Cause.NODE_EXCLUDED.word().equals(node.text("cause")))
+                    .thenComparing(isCopying.negate()::test))
             .map(node -> " (" + node.text("node") + ": " + node.text("why") + ")")
             .orElse("");
   }

@@ -206,6 +206,7 @@ class AttachedSessionTest {
           waiting | [{"lasting":true},{"lasting":false}]                      | false | true
           waiting | [{"lasting":true},{"lasting":false}]                      | true  | false
           waiting | [{"lasting":true},{"could":true}]                         | false | false
+          waiting | [{"cause":"node_copying"}]                                | true  | true
           running | []                                                        | false | false
           """)
   void reportsOnlyUnexpectedDelays(

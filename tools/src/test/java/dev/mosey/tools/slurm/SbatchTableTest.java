@@ -28,7 +28,8 @@ class SbatchTableTest extends ToolTestBase {
               ("exclusive=user gres=fpga licenses=matlab partition=ssd nodelist=beta exclude=beta"
                    + " nodefile=nodes dependency=singleton begin=2099-01-01 mail-type=END chdir=/"
                    + " export=NONE export-file=variables propagate=NONE input=nodes"
-                   + " open-mode=append kill-on-invalid-dep=no deadline=2099-01-01")
+                   + " open-mode=append kill-on-invalid-dep=no deadline=2099-01-01"
+                   + " distribution=cyclic")
                   .split(" "))
           .map(pair -> pair.split("="))
           .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));

@@ -128,7 +128,7 @@ final class SettingsLoaderTest {
             message -> assertThat(message).contains("mosd.conf:3", "users.ann is a section"),
             message ->
                 assertThat(message)
-                    .contains("mosd.conf:4", "cores, memory, running, time, waiting"),
+                    .contains("mosd.conf:4", "cores, gpus, memory, running, time, waiting"),
             message ->
                 assertThat(message)
                     .contains(

@@ -33,7 +33,7 @@ public enum JobState {
   PR("PREEMPTED");
 
   /** The states of unfinished jobs. */
-  public static final Set<JobState> ACTIVE = Set.of(PD, R, S, CF);
+  public static final Set<JobState> ACTIVE = Set.of(PD, R, S, CF, CG);
 
   public static final Set<JobState> ALL = Set.of(values());
 
@@ -51,14 +51,17 @@ public enum JobState {
     return compareTo(CD) >= 0;
   }
 
-  /** Parses a list such as {@code PD,running} or {@code all}. RUNNING includes CONFIGURING. */
+  /**
+   * Parses a list such as {@code PD,running} or {@code all}. RUNNING includes CONFIGURING and
+   * COMPLETING.
+   */
   public static Set<JobState> parseList(String text) {
     Set<JobState> states = EnumSet.noneOf(JobState.class);
     for (String name : text.split(",")) {
       states.addAll(name.equalsIgnoreCase("all") ? ALL : Set.of(parse(name.strip())));
     }
     if (states.contains(R)) {
-      states.add(CF);
+      states.addAll(Set.of(CF, CG));
     }
     return states;
   }

@@ -42,7 +42,7 @@ public final class JobVariables {
   private JobVariables() {}
 
   static Map<String, String> ofExport(String list) {
-    return Map.of(EXPORT, list, SUBMITTED_EXPORT, list);
+    return Map.of(EXPORT, list, SUBMITTED_EXPORT, Integer.toString(list.hashCode()));
   }
 
   /**
@@ -50,7 +50,11 @@ public final class JobVariables {
    * their steps.
    */
   public static void removeSubmittedExport(Map<String, String> environment) {
-    environment.remove(EXPORT, environment.get(SUBMITTED_EXPORT));
+    if (environment
+        .entrySet()
+        .containsAll(ofExport(environment.getOrDefault(EXPORT, "")).entrySet())) {
+      environment.remove(EXPORT);
+    }
   }
 
   /**

@@ -34,7 +34,7 @@ final class LocalFiles implements AutoCloseable {
     this.appends = TaskSettings.appends(values);
     for (String key : StreamMode.KEYS) {
       StreamMode mode = StreamMode.of(values, key);
-      if (mode.isFile(tasks) && !mode.isOnHost()) {
+      if (mode.isFile(tasks) && !mode.isOnHost() && !mode.text().equals("/dev/null")) {
         modesByKey.put(key, mode);
       }
     }
@@ -49,11 +49,14 @@ final class LocalFiles implements AutoCloseable {
     OptionValues remaining = values;
     for (String key : modesByKey.keySet()) {
       // Merging on the host keeps the lines of stdout and stderr in order.
-      boolean isMerged =
-          !key.equals("input") && Objects.equals(modesByKey.get("output"), modesByKey.get("error"));
-      remaining = remaining.with(key, isMerged ? "/dev/stdout" : "all");
+
+      remaining = remaining.with(key, !key.equals("input") && isMerged() ? "/dev/stdout" : "all");
     }
     return remaining;
+  }
+
+  private boolean isMerged() {
+    return Objects.equals(modesByKey.get("output"), modesByKey.get("error"));
   }
 
   /** Finds the usual mistakes before a job is submitted, whose number may be part of a name. */
@@ -82,7 +85,8 @@ final class LocalFiles implements AutoCloseable {
           caller.directory(),
           readsFile ? input : caller.in(),
           openOutput("output", "/dev/stdout", variables),
-          openOutput("error", "/dev/stderr", variables),
+          // Only srun's own messages remain on the stderr of a step that merges its tasks' streams.
+          isMerged() ? caller.err() : openOutput("error", "/dev/stderr", variables),
           new Caller.Terminal(
               !readsFile && caller.terminal().in(), /* out= */ false, /* err= */ false, 0),
           caller.signals());

@@ -209,7 +209,8 @@ final class StepResources {
     if (wantsNone) {
       plan.set("CUDA_VISIBLE_DEVICES", "")
           .set("ROCR_VISIBLE_DEVICES", "")
-          .set("SLURM_STEP_GPUS", "");
+          .set("SLURM_STEP_GPUS", "")
+          .set("MOSEY_GPU", "");
     }
     return wantsNone;
   }

@@ -64,6 +64,7 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   private static final String NOT_LIVE = "not_live";
   private static final String THREADS = "threads";
   private static final String GPU_NAMES = "gpu_names";
+  private static final String CHARGED_GPUS = "charged_gpus";
   private static final String LAYOUT = "layout";
   private static final String SECONDARY = "secondary";
 
@@ -195,6 +196,16 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** Returns a copy with {@link #usesGpuIndices}, which only nodes set. */
   public JobOptions withGpuIndices() {
     return with(GPU_NAMES, "index");
+  }
+
+  /** Returns the GPUs with which an exclusive job counts toward limits and fair share, or 0. */
+  public long chargedGpus() {
+    return values.containsKey(CHARGED_GPUS) ? Long.parseLong(values.get(CHARGED_GPUS)) : 0;
+  }
+
+  /** Returns a copy with these {@link #chargedGpus}, which only nodes set. */
+  public JobOptions withChargedGpus(long count) {
+    return with(CHARGED_GPUS, count == 0 ? null : Long.toString(count));
   }
 
   /** Returns a copy with the other's values added. */
@@ -331,7 +342,15 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   JobOptions withFindingsOf(JobOptions other) {
     JobOptions result = this;
     for (String name :
-        List.of(TIME_ZONE, PROGRAMS, SNAPSHOT, KEPT_HOME, UNEXPORTED, THREADS, GPU_NAMES)) {
+        List.of(
+            TIME_ZONE,
+            PROGRAMS,
+            SNAPSHOT,
+            KEPT_HOME,
+            UNEXPORTED,
+            THREADS,
+            GPU_NAMES,
+            CHARGED_GPUS)) {
       result = result.with(name, other.values.get(name));
     }
     return result;

@@ -4,6 +4,7 @@ import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.UserLimits;
 import dev.mosey.policy.home.books.UserLimits.Limit;
+import dev.mosey.policy.home.books.UserLoads;
 import dev.mosey.policy.home.message.Decision;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.reason.ExitReasons;
@@ -46,7 +47,7 @@ final class UserQuota {
         ? Integer.MAX_VALUE
         : limits
             .limitFor(user)
-            .allowedTasks(job.spec().resources(), totalLoad(user).plus(starting));
+            .allowedTasks(UserLoads.chargedResources(job.spec()), totalLoad(user).plus(starting));
   }
 
   /** Explains which limit blocks the job, or returns null if a task may start. */
@@ -64,7 +65,7 @@ final class UserQuota {
     if (limit.running() > 0 && load.running() >= limit.running()) {
       return limitReachedMessage(user, (double) load.running(), limit.running(), "running task");
     }
-    Resources request = job.spec().resources();
+    Resources request = UserLoads.chargedResources(job.spec());
     if (new Limit(0, 0, limit.cores(), limit.memoryMb()).allowedTasks(request, load) > 0) {
       return limitReachedMessage(user, load.gpus(), limit.gpus(), GPU_UNIT);
     }
@@ -89,7 +90,7 @@ final class UserQuota {
   /** Explains why even a single task exceeds the user's limit, or returns null if it fits. */
   private String oversizeReason(JobSpec spec) {
     Limit limit = limits.limitFor(spec.user());
-    Resources request = spec.resources();
+    Resources request = UserLoads.chargedResources(spec);
     if (limit.allowedTasks(request, UserLoad.NONE) > 0) {
       return null;
     }

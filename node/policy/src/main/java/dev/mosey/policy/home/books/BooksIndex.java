@@ -86,7 +86,7 @@ public final class BooksIndex {
   private void updateUsage(Job job, TaskState task, int sign) {
     usage.adjustCores(
         job.spec().user(),
-        sign * userLimits.chargedCores(job.specOf(task.position()).resources()),
+        sign * userLimits.chargedCores(UserLoads.chargedResources(job.specOf(task.position()))),
         eventTimeMillis);
   }
 

@@ -49,7 +49,15 @@ public final class UserLoads {
         0,
         tasks * cores,
         tasks * spec.resources().memoryMb(),
-        tasks * spec.resources().get(Resources.GPU));
+        tasks * chargedResources(spec).get(Resources.GPU));
+  }
+
+  /** Returns a task's request, including the GPUs that come with exclusive nodes. */
+  public static Resources chargedResources(JobSpec spec) {
+    Resources request = spec.resources();
+    return request.exclusive() && spec.options().chargedGpus() > request.get(Resources.GPU)
+        ? request.with(Resources.GPU, (double) spec.options().chargedGpus())
+        : request;
   }
 
   /** Returns a user's load, which is zero for an unknown user. */

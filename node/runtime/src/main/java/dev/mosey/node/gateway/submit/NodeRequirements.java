@@ -6,6 +6,7 @@ import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.NodeRequest;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.text.Nearest;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Checks a job against the names, sizes and versions of the cluster's nodes. */
@@ -22,23 +24,36 @@ final class NodeRequirements {
   private NodeRequirements() {}
 
   /**
-   * Sets the cores with which an exclusive job counts toward limits and fair share. They are needed
-   * before a host is chosen, so the largest suitable nodes are assumed.
+   * Sets the cores and GPUs with which an exclusive job counts toward limits and fair share. They
+   * are needed before a host is chosen, so the largest suitable nodes are assumed.
    */
   static JobSpec withChargedCores(JobSpec spec, Collection<Node> nodes) {
     if (!spec.resources().exclusive()) {
       return spec;
     }
-    double cores =
-        nodes.stream()
-            .filter(Node::member)
-            .map(node -> new NodeProfile.Member(node.name(), node.resources()))
-            .filter(Eligibility.of(spec)::allows)
-            .map(node -> node.totalResources().get(Resources.NODE_CORES))
-            .sorted(Comparator.reverseOrder())
-            .limit(spec.options().nodeCount())
-            .reduce(0.0, Double::sum);
-    return spec.toBuilder().resources(spec.resources().with(Resources.NODE_CORES, cores)).build();
+    double cores = largestTotal(spec, nodes, total -> total.get(Resources.NODE_CORES));
+    double gpus =
+        largestTotal(
+            spec,
+            nodes,
+            total ->
+                NodeRequest.smallestShare(spec).resources().sizedFor(total).get(Resources.GPU));
+    return spec.toBuilder()
+        .resources(spec.resources().with(Resources.NODE_CORES, cores))
+        .options(spec.options().withChargedGpus(Math.round(gpus)))
+        .build();
+  }
+
+  private static double largestTotal(
+      JobSpec spec, Collection<Node> nodes, Function<Resources, Double> amount) {
+    return nodes.stream()
+        .filter(Node::member)
+        .map(node -> new NodeProfile.Member(node.name(), node.resources()))
+        .filter(Eligibility.of(spec)::allows)
+        .map(node -> amount.apply(node.totalResources()))
+        .sorted(Comparator.reverseOrder())
+        .limit(spec.options().nodeCount())
+        .reduce(0.0, Double::sum);
   }
 
   /** Returns a warning about the unknown nodes that the job names, or null. They may join later. */

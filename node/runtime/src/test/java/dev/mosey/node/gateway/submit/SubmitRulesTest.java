@@ -8,6 +8,7 @@ import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.spec.SpecFields;
 import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.policy.home.books.UserLoads;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.SubmitRequest;
@@ -238,10 +239,12 @@ class SubmitRulesTest {
                         true,
                         Resources.NONE
                             .with(Resources.EXCLUSIVE, 1)
-                            .with(Resources.NODE_CORES, cores)))
+                            .with(Resources.NODE_CORES, cores)
+                            .with(Resources.GPU, 3)))
             .toList();
     JobSpec charged = NodeRequirements.withChargedCores(spec, nodes);
     assertThat(Loads.demand(charged.resources())).isEqualTo(8);
+    assertThat(UserLoads.runningLoad(charged, 1).gpus()).isEqualTo(3);
     assertThat(charged.asksTheSameAs(spec)).isTrue();
   }
 

@@ -79,6 +79,7 @@ static void deliver(const struct plan *plan, const struct step *step, long index
   char *request = build_request(plan, step, index, &size), *reply;
   bool has_notified = plan->is_quiet;
   for (int64_t start = now_ms();; poll(NULL, 0, DAEMON_RETRY_MS)) {
+    if (beside_has_lost_job()) fail("the job has ended");
     int connection = daemon_connect();
     if (connection < 0 && errno != ECONNREFUSED) fail("cannot reach this node's daemon through MOSEY_STEP_SOCKET: %m");
     if ((reply = daemon_exchange(connection, request, size))) break;

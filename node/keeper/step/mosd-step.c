@@ -39,6 +39,7 @@ enum {
   BUSY_LEFTOVER_GRACE_MS = 1000,
   LEFTOVER_POLL_MS = 5,
   PMIX_EXIT_TIMEOUT_MS = 2000,
+  JOB_POLL_MS = 100,
   POLL_MS_MAX = 3600000,
   SIGNAL_STATUS_BASE = 128,
 };
@@ -199,6 +200,7 @@ static void check_unfinalized(void) {
 
 static void run_timers(void) {
   int64_t now = now_ms();
+  if (beside_has_lost_job()) kill_step("the job has ended or left this node", SIGNAL_STATUS_BASE + SIGKILL);
   if (limit_due && now >= limit_due && running_count > 0) {
     limit_due = 0;
     if (!kill_due || kill_due > now + TERMINATION_GRACE_MS) kill_due = now + TERMINATION_GRACE_MS;
@@ -217,6 +219,7 @@ static void run_timers(void) {
 }
 
 static int timeout_ms(void) {
+  if (beside_is_watching()) return JOB_POLL_MS;
   int64_t due = kill_due && (!limit_due || kill_due < limit_due) ? kill_due : limit_due, remaining = due - now_ms();
   return !due ? -1 : remaining < 0 ? 0 : remaining > POLL_MS_MAX ? POLL_MS_MAX : (int)remaining;
 }
@@ -339,6 +342,7 @@ int main(int argc, char **argv) {
   bool is_agent = argc == 2 && !strcmp(argv[1], "--mosey-agent");
   plan = is_agent ? agent_serve(&step) : plan_fetch(argc, argv);
   if (plan.directory) enter_directory(plan.directory);
+  beside_join_job();
   if (!is_agent) step = queue_wait(&plan);
   step_assign_ranks(&plan, &step);
   if (plan.is_verbose) step_announce(&step);

@@ -190,6 +190,11 @@ pid_t relay_start(const struct plan *plan); /* returns 0 if no stream needs a re
 void relay_close_task_ends(void);
 void relay_finish(void);
 
+/* beside.c */
+void beside_join_job(void);
+bool beside_is_watching(void);
+bool beside_has_lost_job(void);
+
 /* programs.c */
 char **command_of(const struct plan *plan, long rank);
 

@@ -93,6 +93,18 @@ class JobStepsIT {
   }
 
   @Test
+  void stepFromOutsideSharesItsJobsQueueAndEndsWithIt() {
+    String script =
+        """
+        id=$(sbatch --parsable -w beta --wrap 'srun true; touch up; sh await go'); sh await up
+        until mosq show $id | grep -q running; do sleep 0.1; done
+        srun --jobid $id sh -c 'echo $SLURM_STEP_ID; touch go; sleep 600'; echo $?
+        srun -v -o out echo alone; cat out
+        """;
+    assertThat(run(script)).containsExactly("1", "137", "alone");
+  }
+
+  @Test
   void cancelledJobIsCompletingUntilItStops() {
     String script =
         """

@@ -176,7 +176,7 @@ class MultiNodeIT {
         SLURM_HOSTFILE=/tmp/hosts srun -l --multi-prog /tmp/programs | sort | xargs
         id=$(srun -v printenv SLURM_JOB_ID 2>log); grep -c "jobid $id:\\|StepId=$id.0 on host" log
         id=$(sbatch --parsable -N2 -x alpha --wrap 'touch up; sleep 600'); sh await up
-        until squeue -h -j $id -o %t | grep -q R; do sleep 0.1; done
+        until mosq show $id | grep -q running; do sleep 0.1; done
         mkdir sub; cd sub
         A=1 srun --jobid $id sh -c 'echo $(hostname) $A ${PWD##*/}; exit 3' >out; echo $?
         sort out | xargs; scancel $id; seff $id | grep Nodes

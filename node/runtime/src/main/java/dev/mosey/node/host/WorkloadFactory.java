@@ -9,6 +9,7 @@ import dev.mosey.node.host.java.InProcessWorkload;
 import dev.mosey.node.host.java.WorkerPool;
 import dev.mosey.node.host.java.WorkerWorkload;
 import dev.mosey.node.host.live.LiveProbe;
+import dev.mosey.node.host.step.StepEnvironment;
 import dev.mosey.node.host.step.StepSocket;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.GuestFiles;
@@ -247,6 +248,7 @@ public final class WorkloadFactory {
         cwd = target.get().directory();
         Map<String, String> mergedEnvironment = new HashMap<>(target.get().environment());
         mergedEnvironment.putAll(environment);
+        mergedEnvironment.put(StepEnvironment.JOB_PID, Long.toString(target.get().pid()));
         environment = mergedEnvironment;
       }
       WorkloadRequest request =

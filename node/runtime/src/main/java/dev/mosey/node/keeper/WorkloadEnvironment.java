@@ -15,8 +15,9 @@ import java.util.Set;
  *
  * @param directory the current working directory
  * @param environment the initial environment
+ * @param pid the workload's topmost process
  */
-public record WorkloadEnvironment(Path directory, Map<String, String> environment) {
+public record WorkloadEnvironment(Path directory, Map<String, String> environment, long pid) {
   /**
    * Returns true if the process runs as the given account or has exited.
    *
@@ -64,7 +65,7 @@ public record WorkloadEnvironment(Path directory, Map<String, String> environmen
       Path cwd = process.resolve("cwd");
       return Optional.of(
           new WorkloadEnvironment(
-              isOnMount ? Files.readSymbolicLink(cwd) : resolveDirectory(cwd), environment));
+              isOnMount ? Files.readSymbolicLink(cwd) : resolveDirectory(cwd), environment, pid));
     } catch (IOException e) {
       return Optional.empty();
     }

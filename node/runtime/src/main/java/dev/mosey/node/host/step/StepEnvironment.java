@@ -11,6 +11,9 @@ import java.util.stream.IntStream;
 
 /** Sets the variables through which a job finds this host's {@code srun} and its other steps. */
 public final class StepEnvironment {
+  /** Beside a task, names the process with which {@code mosd-step} must end. */
+  public static final String JOB_PID = "MOSEY_STEP_JOB_PID";
+
   private static final String SOCKET = "MOSEY_STEP_SOCKET";
   private static final String DIRECTORY = "MOSEY_STEP_DIR";
   private static final String NODES = "MOSEY_NODES";
@@ -26,7 +29,7 @@ public final class StepEnvironment {
       // A job that was submitted from a Slurm job must not use that job's step queue or nodes.
       environment
           .keySet()
-          .removeAll(List.of(SOCKET, DIRECTORY, NODES, ATTEMPT, NodeLayout.VARIABLE));
+          .removeAll(List.of(SOCKET, DIRECTORY, NODES, ATTEMPT, JOB_PID, NodeLayout.VARIABLE));
     }
     if (spec.slurm() != null) {
       addJob(environment, request, socket);

@@ -29,7 +29,7 @@ class SbatchTableTest extends ToolTestBase {
                    + " nodefile=nodes dependency=singleton begin=2099-01-01 mail-type=END chdir=/"
                    + " export=NONE export-file=variables propagate=NONE input=nodes"
                    + " open-mode=append kill-on-invalid-dep=no deadline=2099-01-01"
-                   + " distribution=cyclic")
+                   + " distribution=arbitrary")
                   .split(" "))
           .map(pair -> pair.split("="))
           .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
@@ -39,6 +39,8 @@ class SbatchTableTest extends ToolTestBase {
       Map.of(
           "overcommit",
           "#SBATCH -n 2",
+          "distribution",
+          "#SBATCH -w beta,beta",
           "cpus-per-gpu",
           "#SBATCH -G 1",
           "mem-per-gpu",

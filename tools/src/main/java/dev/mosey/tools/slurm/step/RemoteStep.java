@@ -24,7 +24,8 @@ final class RemoteStep {
   /** The variables whose values must remain the job's, besides Slurm's own. */
   private static final Pattern HOST_VARIABLE =
       Pattern.compile(
-          "MOSEY_.*|.*_VISIBLE_DEVICES|CUDA_DEVICE_ORDER|GPU_DEVICE_ORDINAL|HOSTNAME|TMPDIR|XDG_RUNTIME_DIR");
+          "MOSEY_.*|.*_VISIBLE_DEVICES|CUDA_DEVICE_ORDER|GPU_DEVICE_ORDINAL"
+              + "|HOSTNAME|TMPDIR|XDG_RUNTIME_DIR");
 
   private RemoteStep() {}
 

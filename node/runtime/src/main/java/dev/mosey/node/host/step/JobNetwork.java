@@ -44,7 +44,8 @@ public record JobNetwork(
   /** The name prefixes of the interfaces of containers, virtual machines and VPNs. */
   private static final List<String> VIRTUAL_INTERFACES =
       List.of(
-          "lo docker br- virbr veth podman cni flannel lxc lxd incus vmnet vbox tun tap wg tailscale zt"
+          ("lo docker br- virbr veth podman cni flannel lxc lxd incus"
+                  + " vmnet vbox tun tap wg tailscale zt")
               .split(" "));
 
   private static final Duration MEMBERSHIP_TIMEOUT = Duration.ofSeconds(5);

@@ -26,7 +26,8 @@ public final class MpiBinding {
    */
   private static final Pattern CHOICE =
       Pattern.compile(
-          "(?i):pe(-list)?=|-cpus-per-(proc|rank)|rankfile|_binding_policy|I_MPI_PIN|MV2_(CPU|ENABLE_AFFINITY)");
+          "(?i):pe(-list)?=|-cpus-per-(proc|rank)|rankfile|_binding_policy"
+              + "|I_MPI_PIN|MV2_(CPU|ENABLE_AFFINITY)");
 
   private MpiBinding() {}
 

@@ -39,9 +39,6 @@ public final class HostParts {
   private static final Pattern CACHE_LINE =
       Pattern.compile("\t(\\S+) \\(libc6,(?:x86-64|AArch64).*\\) => (/.*)");
 
-  private static final Pattern CACHE_DIRECTORY =
-      Pattern.compile("(?m) => (/.*?)(?:/glibc-hwcaps/[^/]+)?/[^/\\n]+$");
-
   private final SnapshotStore store;
   private final Path system;
   private final List<String> ownDirectories;
@@ -171,10 +168,7 @@ public final class HostParts {
       throws IOException {
     List<String> directories =
         Stream.concat(
-                CACHE_DIRECTORY
-                    .matcher(ldconfig("-p", "-C", originalCache.toString()))
-                    .results()
-                    .map(line -> line.group(1)),
+                LoaderCache.directories(ldconfig("-p", "-C", originalCache.toString())).stream(),
                 Stream.of(libraryDirectory(root)))
             .distinct()
             .toList();

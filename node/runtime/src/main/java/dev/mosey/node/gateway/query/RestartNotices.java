@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 public final class RestartNotices {
   private static final String PATH = "local/restart";
   private static final long SEND_TIMEOUT_MILLIS = 2_000;
+  private static final long JOIN_TIMEOUT_MILLIS = 30_000;
 
   /** The node will be back within this time. */
   record Notice(NodeName node, long millis) {}
@@ -82,19 +83,25 @@ public final class RestartNotices {
 
   /** Returns the nodes that have announced a restart, and are neither back nor overdue. */
   public List<NodeName> restarting() {
-    restarts
-        .entrySet()
-        .removeIf(
-            entry ->
-                entry.getValue().deadlineMillis() < clock.millis()
-                    || cluster.nodes().stream()
-                        .filter(node -> node.name().equals(entry.getKey()))
-                        .allMatch(
-                            node ->
-                                node.reachable()
-                                    && !Objects.equals(
-                                        daemonIdOf(node), entry.getValue().daemonId())));
+    restarts.keySet().forEach(name -> restarts.computeIfPresent(name, this::ifUnderWay));
     return List.copyOf(restarts.keySet());
+  }
+
+  private Restart ifUnderWay(NodeName name, Restart restart) {
+    MembershipView.Node node =
+        cluster.nodes().stream().filter(known -> known.name().equals(name)).findAny().orElse(null);
+    if (node == null || restart.deadlineMillis() < clock.millis()) {
+      return null;
+    }
+    if (Objects.equals(daemonIdOf(node), restart.daemonId())) {
+      return restart;
+    }
+    // An unreachable successor is still joining, or has been stopped since.
+    return node.reachable()
+        ? null
+        : new Restart(
+            restart.daemonId(),
+            Math.min(restart.deadlineMillis(), clock.millis() + JOIN_TIMEOUT_MILLIS));
   }
 
   /**

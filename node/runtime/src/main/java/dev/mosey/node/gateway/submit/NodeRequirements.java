@@ -31,7 +31,12 @@ final class NodeRequirements {
     if (!spec.resources().exclusive()) {
       return spec;
     }
-    double cores = largestTotal(spec, nodes, total -> total.get(Resources.NODE_CORES));
+    double cores =
+        largestTotal(
+            spec,
+            nodes.stream().filter(Node::member).toList(),
+            total -> total.get(Resources.NODE_CORES));
+    // A GPU node that is off may return before the job starts.
     double gpus =
         largestTotal(
             spec,
@@ -47,7 +52,6 @@ final class NodeRequirements {
   private static double largestTotal(
       JobSpec spec, Collection<Node> nodes, Function<Resources, Double> amount) {
     return nodes.stream()
-        .filter(Node::member)
         .map(node -> new NodeProfile.Member(node.name(), node.resources()))
         .filter(Eligibility.of(spec)::allows)
         .map(node -> amount.apply(node.totalResources()))

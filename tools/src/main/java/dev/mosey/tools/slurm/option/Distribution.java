@@ -124,7 +124,7 @@ public final class Distribution {
           values.describe("nodes")
               + " conflicts with "
               + source
-              + ", which gives the tasks "
+              + ", which implies --nodes="
               + nodes,
           "remove --nodes");
     }

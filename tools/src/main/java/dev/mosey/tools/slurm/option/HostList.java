@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 public final class HostList {
   private static final int NAMES_MAX = 65_536;
   private static final int NAME_LENGTH_MAX = 255;
+  private static final int ENTRY_LENGTH_MAX = 8192;
   private static final Pattern BRACKETS = Pattern.compile("([^\\[\\]]*)\\[([^\\[\\]]+)](.*)");
   private static final Pattern ENTRY = Pattern.compile("(?:\\[[^\\[\\]]*+]|[^,\\s])++");
   private static final Pattern REPEATED = Pattern.compile("([^*]+)\\*([1-9]\\d{0,8})");
@@ -27,6 +28,9 @@ public final class HostList {
   public static List<String> expand(String text) {
     List<String> names = new ArrayList<>();
     for (Matcher entry = ENTRY.matcher(text); entry.find(); ) {
+      if (entry.group().length() > ENTRY_LENGTH_MAX) {
+        throw invalid(text, "a name is too long");
+      }
       Matcher repeated = REPEATED.matcher(entry.group());
       boolean isRepeated = repeated.matches();
       for (int i = isRepeated ? Integer.parseInt(repeated.group(2)) : 1; i > 0; i--) {

@@ -106,9 +106,13 @@ final class ForegroundJob {
 
   /** Uses Slurm's wording, for which scripts search. */
   void reportAllocation() {
-    JsonValue job = execute(Request.get("/jobs/" + run.id()));
-    String hosts = job.get(JobKey.OPTIONS).text(JobOptions.HOSTS, job.text(JobKey.HOST, ""));
-    report("jobid %s: nodes(" + hosts.split(",").length + "):`" + hosts + "'");
+    try {
+      JsonValue job = execute(Request.get("/jobs/" + run.id()));
+      String hosts = job.get(JobKey.OPTIONS).text(JobOptions.HOSTS, job.text(JobKey.HOST, ""));
+      report("jobid %s: nodes(" + hosts.split(",").length + "):`" + hosts + "'");
+    } catch (Failure e) {
+      report("jobid %s");
+    }
   }
 
   void cancel() {

@@ -95,7 +95,15 @@ final class UserQuota {
       return null;
     }
     if (limit.gpus() > 0 && request.get(Resources.GPU) > limit.gpus()) {
-      return tooLargeMessage(spec.user(), request.get(Resources.GPU), limit.gpus(), GPU_UNIT);
+      return "the job needs "
+          + formatAmount(request.get(Resources.GPU), GPU_UNIT)
+          + " at once, but the limit for "
+          + spec.user()
+          + " is "
+          + formatNumber(limit.gpus())
+          + (request.exclusive()
+              ? "; --exclusive takes all GPUs of a node, so exclude the nodes with more"
+              : "");
     }
     boolean isCoreLimit = limit.cores() > 0 && Loads.demand(request) > limit.cores();
     return isCoreLimit

@@ -1,5 +1,5 @@
 /*
- * mosd-pmix PROGRAM NAMESPACE INDEX RANK,...:NODE...
+ * mosd-pmix PROGRAM NAMESPACE INDEX RANK,...@NODE...
  *
  * Runs the PMIx server through which the ranks of Open MPI find each other. PMIx standardizes an API rather than a wire
  * protocol, so this program loads the machine's library; it exits with 0 and no output if there is none. The types and
@@ -172,6 +172,12 @@ static void parse_shares(char **arguments, long local_index) {
     long tasks = 0, *ranks = allocate(strlen(text), sizeof *ranks);
     do ranks[tasks++] = strtol(text, &text, 10);
     while (*text++ == ',');
+    /* A job's agent from 0.3.0 can outlive an upgrade. It passes TASKS:NODE, for consecutive ranks. */
+    if (text[-1] == ':') {
+      tasks = ranks[0];
+      ranks = resize(ranks, (size_t)tasks * sizeof *ranks);
+      for (long i = 0; i < tasks; i++) ranks[i] = task_count + i;
+    }
     shares = resize(shares, (share_count + 1) * sizeof *shares);
     shares[share_count] = (struct share){.name = text, .ranks = ranks, .tasks = tasks};
   }

@@ -48,7 +48,7 @@ static char **server_command(const struct plan *plan, const struct step *step) {
   append(&command, command_of(plan, step->local->ranks[0])[0]);
   append(&command, format("mosey.%s.%ld", variable_or("SLURM_JOB_ID", "0"), step->share_count > 1 ? step->id : (long)getpid()));
   append(&command, format("%td", step->local - step->shares));
-  for (long index = 0; index < step->share_count; index++) append(&command, format("%s:%s", list_ranks(&step->shares[index]), step->shares[index].name));
+  for (long index = 0; index < step->share_count; index++) append(&command, format("%s@%s", list_ranks(&step->shares[index]), step->shares[index].name));
   return command;
 }
 

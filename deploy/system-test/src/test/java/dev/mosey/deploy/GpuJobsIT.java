@@ -53,6 +53,7 @@ class GpuJobsIT {
     Prerequisites.assumeCanMount();
     assumeTrue(VirtualNetwork.isSupported(), "needs root");
     lab = new Testbed(Installation.DISTRIBUTION, Machine.named(NODES));
+    assumeTrue(lab.hasMachines(), "needs namespaces, because it replaces /dev");
     lab.environment().put("MOSD_SLOTS", "4");
     lab.useSmallSnapshots();
     lab.start();

@@ -20,7 +20,7 @@ final class MultiProgram {
 
   private static final Pattern RANGE = Pattern.compile("(\\d{1,9})(?:-(\\d{1,9}))?");
 
-  /** Matches quoted text, an escaped character, a placeholder or any other character. */
+  /** Matches quoted text, an escaped character, %t, %o, or any other character. */
   private static final Pattern TOKEN = Pattern.compile("(?s)'([^']*)'|\\\\(.)|(%[to])|.");
 
   /** The ranks are empty for {@code *}. In the words, a literal percent sign is doubled. */

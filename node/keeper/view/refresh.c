@@ -7,6 +7,7 @@
 #include "view.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
@@ -15,6 +16,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 enum { POLL_MICROSECONDS = 100, POLLS_MAX = 20000 };
@@ -22,7 +24,11 @@ enum { POLL_MICROSECONDS = 100, POLLS_MAX = 20000 };
 /* Names a path to look up. If it is empty, names a file that one of the threads has open, and its size. */
 struct request {
   int64_t id;
-  uint64_t inode, size;
+  uint64_t inode;
+  union {
+    uint64_t size;
+    uint64_t takes_lock; /* with the path of a directory */
+  };
   int32_t threads[2];
   char path[PATH_MAX];
 };
@@ -67,10 +73,16 @@ static bool shrink(const struct request *request, const struct statx *mount) {
   return false;
 }
 
-static _Noreturn void serve(int channel, const struct request *request, const struct statx *mount) {
+/* Linux takes the lock before it refuses the attribute. The mount would refuse it too. */
+static bool use_path(const struct request *request) {
   struct statx file;
+  if (request->takes_lock) return lremovexattr(request->path, "trusted.mosey") < 0 && errno != ENOENT;
+  return stat_cached(AT_FDCWD, request->path, &file);
+}
+
+static _Noreturn void serve(int channel, const struct request *request, const struct statx *mount) {
   signal(SIGCHLD, SIG_DFL);
-  int64_t reply[2] = {request->id, *request->path ? stat_cached(AT_FDCWD, request->path, &file) : shrink(request, mount)};
+  int64_t reply[2] = {request->id, *request->path ? use_path(request) : shrink(request, mount)};
   _exit(send(channel, reply, sizeof reply, MSG_NOSIGNAL) < 0);
 }
 

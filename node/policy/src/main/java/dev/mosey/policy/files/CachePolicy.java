@@ -12,6 +12,13 @@ public final class CachePolicy {
   private static final int RANDOM_READ_BYTES_MAX = 32 << 10;
   private static final int LIBRARY_BYTES_MAX = 64 << 20;
 
+  private static final long REREAD_MILLIS_MIN = 20;
+  private static final long REREAD_COST_FACTOR = 10;
+  private static final long GIGABIT_NANOS_PER_BYTE = 8;
+
+  /** Gives a delay of 30 s, the interval at which Linux writes a mapping's pages anyway. */
+  private static final long MAPPING_REFILL_NANOS = 3_000_000_000L;
+
   private CachePolicy() {}
 
   /**
@@ -37,5 +44,23 @@ public final class CachePolicy {
    */
   public static boolean fetchesWholeChunk(boolean isSequential, int readBytes, long fileBytes) {
     return isSequential || (readBytes > RANDOM_READ_BYTES_MAX && fileBytes <= LIBRARY_BYTES_MAX);
+  }
+
+  /**
+   * Returns how long to keep a cache that may have missed a write, so that a task spends at most a
+   * tenth of its time on fetching the data again.
+   */
+  public static long rereadDelayMillis(long refillNanos) {
+    return REREAD_MILLIS_MIN + REREAD_COST_FACTOR * refillNanos / 1_000_000;
+  }
+
+  /**
+   * Returns the estimated time to refill a file's cache after a further write. Dropping a mapping
+   * writes it, which would soon cause the next drop.
+   */
+  public static long refillNanosAfterWrite(long refillNanos, int bytes, boolean isMapped) {
+    return isMapped
+        ? Math.max(refillNanos, MAPPING_REFILL_NANOS)
+        : refillNanos + bytes * GIGABIT_NANOS_PER_BYTE;
   }
 }

@@ -1,6 +1,7 @@
 package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.mount.Consistency.Operation;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileNames;
@@ -24,6 +25,7 @@ final class AttemptLifecycle {
   private final LockHandover handover;
   private final Attempts attempts;
   private final List<Inode> exports;
+  private final Consistency consistency;
 
   AttemptLifecycle(
       FuseDevice device,
@@ -33,7 +35,9 @@ final class AttemptLifecycle {
       Handles handles,
       Locks locks,
       Attempts attempts,
-      List<Inode> exports) {
+      List<Inode> exports,
+      Consistency consistency) {
+    this.consistency = consistency;
     this.device = device;
     this.inodes = inodes;
     this.listings = listings;
@@ -60,13 +64,7 @@ final class AttemptLifecycle {
     }
     switch (arguments[0]) {
       case "enter", "refresh" ->
-          attach(
-              request.attempt,
-              /* hasUnknownChanges= */ false,
-              () -> {
-                request.attempt.startGeneration = inodes.settledGeneration();
-                reply(request, request.attempt.isLost() ? request.attempt.reason : "");
-              });
+          attach(request.attempt, /* hasUnknownChanges= */ false, () -> start(request));
       case "checkpoint" -> checkpoint(request, request.attempt, /* carriesLocks= */ false);
       case "migrate" -> checkpoint(request, request.attempt, /* carriesLocks= */ true);
       case "parked" -> reply(request, handover.checkParked(request.attempt));
@@ -97,6 +95,17 @@ final class AttemptLifecycle {
   }
 
   /** Afterwards the attempt sees everything that was written on the home before. */
+  private void start(FuseRequest request) {
+    consistency.acquire(
+        Operation.START,
+        request,
+        /* file= */ null,
+        () -> {
+          request.attempt.startGeneration = inodes.settledGeneration();
+          reply(request, request.attempt.isLost() ? request.attempt.reason : "");
+        });
+  }
+
   private void attach(Attempt attempt, boolean hasUnknownChanges, Runnable callback) {
     HomeLink.Call call = home.begin(Op.ATTACH, attempt);
     call.frame.put(attempt.key.toString()).put(hasUnknownChanges);
@@ -108,7 +117,7 @@ final class AttemptLifecycle {
             updateExport(exports.get(i), Attributes.read(reply));
           }
           attempt.hasCurrentServer = reply.hasMore();
-          listings.barrier(callback);
+          callback.run();
         });
   }
 
@@ -137,12 +146,10 @@ final class AttemptLifecycle {
               + " the home node");
       return;
     }
-    for (Handle handle : List.copyOf(handles.all())) {
-      if (handle.attempt == attempt) {
-        inodes.invalidateContent(handle.inode);
-      }
-    }
-    listings.barrier(
+    consistency.release(
+        Operation.CHECKPOINT,
+        attempt,
+        /* file= */ null,
         () ->
             home.send(
                 home.begin(Op.BARRIER, attempt),
@@ -234,7 +241,7 @@ final class AttemptLifecycle {
     attempts.all().forEach(recovery::loseIfUnrecoverable);
     List<Attempt> survivors = attempts.all().stream().filter(attempt -> !attempt.isLost()).toList();
     for (Attempt attempt : survivors) {
-      attach(attempt, end == HomeLink.SessionEnd.SERVER_CRASHED, () -> {});
+      attach(attempt, end == HomeLink.SessionEnd.SERVER_CRASHED, listings::expireUnwatched);
     }
     handles.reopenAll();
     survivors.forEach(recovery::verify);

@@ -16,26 +16,25 @@ final class DirectoryRenames {
   /** One rename queues two steps. Those of earlier renames would only find the same name. */
   private static final int USEFUL_STEPS = 2;
 
-  private final Notifier notifier;
+  private final NotificationQueue names;
   private final KernelRefresher refresher;
   private final HomeLink home;
   private final Attempts attempts;
   private final Poller mainThread;
 
   DirectoryRenames(
-      Notifier notifier,
+      NotificationQueue names,
       KernelRefresher refresher,
       HomeLink home,
       Attempts attempts,
       Poller mainThread) {
-    this.notifier = notifier;
+    this.names = names;
     this.refresher = refresher;
     this.home = home;
     this.attempts = attempts;
     this.mainThread = mainThread;
   }
 
-  /** Called before the old name is invalidated, so that the directory is never without one. */
   void onNameLost(Inode parent, String name, Inode inode) {
     if (inode.attributes.isDirectory()) {
       Target formerTarget = new Target(0, parent.path() + "/" + name, inode.attributes.id());
@@ -66,7 +65,7 @@ final class DirectoryRenames {
 
   private void queueLookup(Inode inode, CompletableFuture<String> located) {
     inode.renamesInTransit++;
-    notifier.amongNames(
+    names.submit(
         () -> {
           String path =
               located.thenApplyAsync(found -> nextPath(inode, found), mainThread::post).join();

@@ -70,6 +70,15 @@ final class FuseRequest {
   /** Whether the request has met a conflicting lock, so its wait is not blamed on the home. */
   boolean isWaitingForLock;
 
+  /** Whether this request's acquire need not ask the home for unreported changes. */
+  boolean skipsFetch;
+
+  /** The error with which the home has answered that question, or 0. */
+  int fetchError;
+
+  /** Whether the thread's previous request has found a name that its retry had missed. */
+  boolean followsSecondLookup;
+
   FuseRequest(int opcode, long unique, long node, int pid) {
     this.opcode = opcode;
     this.unique = unique;

@@ -47,6 +47,10 @@ final class Handle {
     this.attempt = attempt;
   }
 
+  boolean isReadable() {
+    return (flags & Flags.O_ACCMODE) != Flags.O_WRONLY && !isStale;
+  }
+
   boolean isWritable() {
     return attempt != null;
   }
@@ -61,6 +65,13 @@ final class Handle {
       user.markLost(
           "the home node's file server was restarted, and a file that the task has open was deleted"
               + " or replaced");
+    }
+  }
+
+  /** Called when the kernel has no descriptor or mapping of this handle left. */
+  void onClosed() {
+    if (opener != null) {
+      opener.openFiles.remove(this);
     }
   }
 }

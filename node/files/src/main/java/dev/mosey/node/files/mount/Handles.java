@@ -107,13 +107,12 @@ final class Handles {
   void release(Handle handle) {
     Inode inode = handle.inode;
     byNumber.remove(handle.number);
-    if (handle.opener != null) {
-      handle.opener.openFiles.remove(handle);
-    }
+    handle.onClosed();
 
     inode.handles.remove(handle);
     if (inode.handles.isEmpty()) {
       inode.handles = null;
+      inode.refillNanos = 0;
       chunks.drop(inode);
     }
 

@@ -265,12 +265,13 @@ final class HomeLink {
   }
 
   void receive() {
-    socket.receive(this::onFrame);
+    socket.receive((frame, acknowledged) -> onFrame(socket::queue, frame, acknowledged));
   }
 
-  private void onFrame(Frame frame, long acknowledged) {
+  /** Handles a frame that has arrived on a connection. The first one is the welcome. */
+  void onFrame(ReliableStream.Connection connection, Frame frame, long acknowledged) {
     if (!isWelcomed) {
-      onWelcome(frame);
+      onWelcome(connection, frame);
     } else if (stream.accept(frame, acknowledged)) {
       Notice kind = frame.readEnum(Notice.ALL);
       if (kind == Notice.REPLY) {
@@ -293,7 +294,7 @@ final class HomeLink {
     call.callbacks.forEach(Runnable::run);
   }
 
-  private void onWelcome(Frame welcome) {
+  private void onWelcome(ReliableStream.Connection connection, Frame welcome) {
     long session = welcome.readLong();
     long received = welcome.readLong();
     String boot = welcome.readString();
@@ -312,7 +313,7 @@ final class HomeLink {
     isWelcomed = true;
     reconnectMillis = RECONNECT_MILLIS_MIN;
     unanswered.values().forEach(call -> call.wasTransmitted = true);
-    stream.resume(socket::queue, received);
+    stream.resume(connection, received);
   }
 
   private void applySavedReplies(Frame replies) {

@@ -39,7 +39,7 @@ final class Inode {
   /** Whether another machine has extended the file beyond the size that the kernel may have. */
   boolean hasGrown;
 
-  /** The sizes that the {@link Notifier} has yet to push to the kernel. */
+  /** The sizes that the {@link KernelCache} has yet to push to the kernel. */
   int sizesInTransit;
 
   /** The kernel's size of the file is at most this. */
@@ -48,7 +48,7 @@ final class Inode {
   /** The steps that {@link DirectoryRenames} has queued for this directory. */
   int renamesInTransit;
 
-  /** The notifier's thread also reads this. */
+  /** The threads of the {@link KernelCache} also read this. */
   volatile Attributes attributes;
 
   long fetchedMillis;
@@ -70,6 +70,9 @@ final class Inode {
 
   /** Whether the home has reported a write that may be this host's, so the cache was kept. */
   boolean mayHaveMissedWrite;
+
+  /** The estimated time to fetch the cached pages of a writable file again. */
+  long refillNanos;
 
   /** Whether the pages in the kernel may be kept when the file is opened. */
   boolean isCacheCurrent;
@@ -123,6 +126,10 @@ final class Inode {
 
   void onRemoteSize(long size) {
     hasGrown |= lookups > 0 && size > attributes.size();
+  }
+
+  boolean hasReader() {
+    return openHandles().stream().anyMatch(Handle::isReadable);
   }
 
   boolean hasWriter() {
@@ -180,7 +187,7 @@ final class Inode {
 
   /** Returns the path, or "" if a lookup of it could wait for a network file system. */
   String watchedPath() {
-    return !links.isEmpty() && links.getLast().parent().isWatched() ? path() : "";
+    return links.isEmpty() || links.getLast().parent().isWatched() ? path() : "";
   }
 
   private String path(boolean usesFormerLinks) {

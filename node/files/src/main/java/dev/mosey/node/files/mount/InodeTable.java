@@ -20,8 +20,7 @@ final class InodeTable {
   /** About 100 MiB. */
   private static final int NAMES_MAX = 200_000;
 
-  private final Notifier notifier;
-  private final DirectoryRenames renames;
+  private final KernelCache kernel;
   private final Map<Long, Inode> byNumber = new HashMap<>();
   private final Map<FileId, Inode> byId = new HashMap<>();
 
@@ -41,9 +40,8 @@ final class InodeTable {
   private int nameCount;
   private int pruneThreshold = NAMES_MAX;
 
-  InodeTable(Notifier notifier, DirectoryRenames renames, Consumer<FileId> unwatch) {
-    this.notifier = notifier;
-    this.renames = renames;
+  InodeTable(KernelCache kernel, Consumer<FileId> unwatch) {
+    this.kernel = kernel;
     this.unwatch = unwatch;
   }
 
@@ -159,32 +157,25 @@ final class InodeTable {
         (name, inode) -> {
           if (inode.attributes.isDirectory() && inode.lookups > 0) {
             if (isSearchable) {
-              renames.onNameFound(inode);
+              kernel.onNameFound(inode);
             } else {
-              notifier.invalidateAttributes(inode);
-              notifier.invalidate(directory, name);
+              kernel.invalidateAttributes(inode);
+              kernel.invalidateName(directory, name);
             }
           }
         });
-  }
-
-  /**
-   * Runs the callback once the kernel must ask for the attributes of the entries that a changed
-   * search permission affects. Their names can be dropped only after {@code chmod} has returned.
-   */
-  void afterAttributeInvalidations(Runnable callback) {
-    notifier.afterOpenFiles(callback);
   }
 
   /** Invalidates a file's cached content. */
   void invalidateContent(Inode inode) {
     inode.isCacheCurrent = false;
     inode.mayHaveMissedWrite = false;
+    inode.refillNanos = 0;
 
     if (inode.listing != null) {
       inode.listing.isPageCurrent = false;
     }
-    notifier.invalidate(inode);
+    kernel.invalidate(inode);
     onChange.accept(inode);
   }
 
@@ -209,17 +200,17 @@ final class InodeTable {
       return inode;
     }
     if (!isLocal && oldInode != null && oldInode.lookups > 0) {
-      renames.onNameLost(directory, name, oldInode);
+      kernel.onNameLost(directory, name, oldInode);
       invalidateName(directory, name, oldInode);
     }
     if (!isLocal && inode != null && inode.lookups > 0) {
-      renames.onNameFound(inode);
+      kernel.onNameFound(inode);
     }
     if (oldInode != null) {
       removeEntry(directory, name);
       if (!isLocal) {
         oldInode.fetchedMillis = 0; // The old inode's link count has changed.
-        notifier.invalidate(oldInode);
+        kernel.invalidate(oldInode);
         onChange.accept(oldInode);
       }
     }
@@ -247,8 +238,8 @@ final class InodeTable {
     }
     String key = directory.number + "/" + name;
     outdatedNames.put(key, newGeneration);
-    notifier.invalidate(directory, name);
-    notifier.afterInvalidations(
+    kernel.invalidateName(directory, name);
+    kernel.afterFilesAndNames(
         () -> {
           outdatedNames.remove(key, newGeneration);
           settledGeneration = Math.max(settledGeneration, newGeneration);
@@ -343,7 +334,7 @@ final class InodeTable {
       if (filter.test(listing.entries.get(name))) {
         Inode inode = removeEntry(directory, name);
         if (inode.lookups > 0) {
-          notifier.invalidate(inode);
+          kernel.invalidate(inode);
           invalidateName(directory, name, inode);
         }
         discardIfUnused(inode);

@@ -30,8 +30,17 @@ final class KernelRefresher {
 
   /** Looks up a path. If it leads to a directory that the kernel knows, the kernel moves that. */
   CompletableFuture<Boolean> lookUp(String path) {
+    return sendPath(path, /* takesLock= */ false);
+  }
+
+  /** Takes and releases the kernel's lock of a directory. */
+  CompletableFuture<Boolean> awaitDirectoryLock(String path) {
+    return sendPath(path, /* takesLock= */ true);
+  }
+
+  private CompletableFuture<Boolean> sendPath(String path, boolean takesLock) {
     return path.length() < PATH_BYTES
-        ? send(0, 0, 0, 0, path)
+        ? send(0, takesLock ? 1 : 0, 0, 0, path)
         : CompletableFuture.completedFuture(false);
   }
 

@@ -21,17 +21,19 @@ final class Listings {
 
   private final InodeTable inodes;
   private final HomeLink home;
-  private final Notifier notifier;
+  private final KernelCache kernel;
+  private final HiddenWrites hiddenWrites;
   private final List<Runnable> barriers = new ArrayList<>();
 
   private int pendingRefreshes;
   private long barrierMillis;
   private boolean isSaturated;
 
-  Listings(InodeTable inodes, HomeLink home, Notifier notifier) {
+  Listings(InodeTable inodes, HomeLink home, KernelCache kernel, HiddenWrites hiddenWrites) {
+    this.hiddenWrites = hiddenWrites;
     this.inodes = inodes;
     this.home = home;
-    this.notifier = notifier;
+    this.kernel = kernel;
   }
 
   boolean isFresh(boolean isWatched, long fetchedMillis) {
@@ -43,29 +45,8 @@ final class Listings {
     return isSaturated;
   }
 
-  /**
-   * Runs the callback once all changes that the home has reported so far have reached the kernel.
-   */
-  void barrier(Runnable callback) {
-    expireUnwatched();
-    afterNotices(callback);
-  }
-
-  /** Like {@link #barrier}, but only for watched directories. */
-  void afterNotices(Runnable callback) {
-    afterRefreshes(() -> notifier.afterInvalidations(callback));
-  }
-
-  /**
-   * Fetches the home's changes to watched directories. This does not wait for the kernel, because a
-   * lookup holds the directory lock that an invalidation needs.
-   */
-  void catchUp(IntConsumer callback) {
-    home.send(
-        home.begin(Op.BARRIER), (errno, reply) -> afterRefreshes(() -> callback.accept(errno)));
-  }
-
-  private void afterRefreshes(Runnable callback) {
+  /** Runs the callback once the cached entries include all changes that the home has reported. */
+  void afterRefreshes(Runnable callback) {
     if (pendingRefreshes == 0) {
       callback.run();
     } else {
@@ -144,7 +125,7 @@ final class Listings {
         List.copyOf(listing.entries.keySet())
             .forEach(name -> runRefreshStep(onDone -> lookUp(directory, name, onDone)));
       } else {
-        notifier.invalidate(directory);
+        kernel.invalidate(directory);
       }
     }
     isSaturated |= !isWatched;
@@ -183,7 +164,7 @@ final class Listings {
       listing.fetchedMillis = Mount.now();
     }
     if (wasComplete && !listing.isPageCurrent) {
-      notifier.invalidate(directory);
+      kernel.invalidate(directory);
     }
     listing.page = new Listing.Page(start, items, isLast);
     listing.isPageCurrent = true;
@@ -231,7 +212,9 @@ final class Listings {
       // Timestamps can be too coarse to show a second write of the same size.
       if (inode.hasWriter()) {
         inode.isCacheCurrent = false;
-        inode.mayHaveMissedWrite |= change == EntryChange.WRITTEN;
+        if (change == EntryChange.WRITTEN) {
+          hiddenWrites.suspect(inode);
+        }
       } else {
         inodes.invalidateContent(inode);
       }
@@ -243,7 +226,7 @@ final class Listings {
     if (directory.isWatched() && directory.isLost()) {
       // A failed refresh would drop the subdirectories, before DirectoryRenames has found the path.
       directory.listing.isComplete = false;
-      notifier.afterInvalidations(() -> refreshNow(directory));
+      kernel.afterFilesAndNames(() -> refreshNow(directory));
     } else {
       refreshNow(directory);
     }

@@ -2,6 +2,7 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.mount.Consistency.Operation;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Frame;
@@ -19,7 +20,7 @@ import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
-/** Takes the tasks' file locks on the home, and keeps the caches coherent around them. */
+/** Takes the tasks' file locks on the home. */
 final class Locks {
   private static final int FUSE_LK_FLOCK = 1;
   private static final long RETRY_MILLIS_MAX = 50;
@@ -34,6 +35,11 @@ final class Locks {
     Handle handle;
     Attempt attempt;
 
+    /** Whether the home reserves the whole file for this mount, because it is shared memory. */
+    boolean excludesOtherMachines;
+
+    boolean isSqliteIndex;
+
     Owner(Inode inode, LockKind kind, long id) {
       this.inode = inode;
       this.kind = kind;
@@ -41,13 +47,15 @@ final class Locks {
     }
 
     boolean isSqlite() {
-      return SharedMemoryFiles.areSqliteLocks(inode.path(), ranges);
+      return isSqliteIndex || SharedMemoryFiles.areSqliteLocks(ranges);
+    }
+
+    boolean hasExclusiveLock() {
+      return ranges.all().stream().anyMatch(ByteRanges.Range::isExclusive);
     }
 
     boolean excludesOtherWriters() {
-      return isSqlite()
-          || ranges.all().contains(WHOLE_FILE)
-          || SharedMemoryFiles.isLmdb(inode.path(), 0, 1);
+      return isSqlite() || ranges.all().contains(WHOLE_FILE) || excludesOtherMachines;
     }
 
     boolean isReclaimable() {
@@ -59,13 +67,10 @@ final class Locks {
 
   private final FuseDevice device;
   private final InodeTable inodes;
-  private final Listings listings;
   private final HomeLink home;
   private final Handles handles;
-  private final Notifier notifier;
-  private final OpenFileUpdates updates;
+  private final Consistency consistency;
   private final Map<Inode, List<Owner>> owners = new HashMap<>();
-  private final LockBarriers barriers;
   private final SqliteSurplus surplus;
   private List<Retry> retries = new ArrayList<>();
 
@@ -75,25 +80,15 @@ final class Locks {
   Locks(
       FuseDevice device,
       InodeTable inodes,
-      Listings listings,
       HomeLink home,
       Handles handles,
-      Notifier notifier,
-      OpenFileUpdates updates,
-      Truncations truncations) {
-    this.barriers = new LockBarriers(inodes, home, notifier, truncations, this::protectsItself);
+      Consistency consistency) {
+    this.consistency = consistency;
     this.surplus = new SqliteSurplus(home);
-    this.updates = updates;
     this.device = device;
     this.inodes = inodes;
-    this.listings = listings;
     this.home = home;
     this.handles = handles;
-    this.notifier = notifier;
-  }
-
-  LockBarriers barriers() {
-    return barriers;
   }
 
   /** Handles a GETLK, SETLK or SETLKW request, whose arguments are a {@code struct fuse_lk_in}. */
@@ -126,15 +121,12 @@ final class Locks {
       device.reply(request, 0);
     } else if (request.opcode == FuseRequest.GETLK) {
       send(Op.TEST_LOCK, lockRequest, (errno, reply) -> replyToTest(request, errno, reply));
+    } else if (lockRequest.type() == Flags.F_RDLCK && owner != null && owner.hasExclusiveLock()) {
+      beforeUnlock(owner, () -> lock(lockRequest));
     } else if (lockRequest.type() != Flags.F_UNLCK) {
       lock(lockRequest);
     } else {
-      boolean isSqlite = owner != null && owner.isSqlite();
-      if (handle.inode.hasWriter() && !isSharedMemory(handle.inode) && !isSqlite) {
-        inodes.dropPages(handle.inode);
-      }
-      syncMappings(owner);
-      notifier.afterInvalidations(() -> unlock(lockRequest, errno -> device.reply(request, errno)));
+      beforeUnlock(owner, () -> unlock(lockRequest, errno -> device.reply(request, errno)));
     }
   }
 
@@ -177,8 +169,8 @@ final class Locks {
         call,
         (errno, reply) -> {
           if (errno == 0) {
-            onLocked(lockRequest, Attributes.read(reply), reply.hasMore() && reply.readBoolean());
-          } else if (errno == Errno.EAGAIN && mustWait(lockRequest)) {
+            onLocked(lockRequest, reply);
+          } else if (errno == Errno.EAGAIN && mustWait(lockRequest, reply)) {
             request.isWaitingForLock = true;
             long waitedMillis = Mount.now() - request.blockedSinceMillis;
             retries.add(
@@ -190,11 +182,10 @@ final class Locks {
   }
 
   /** LMDB's first user on a machine waits for its exclusive lock, so that it resets the mutexes. */
-  private boolean mustWait(LockRequest lock) {
-    Inode inode = lock.handle().inode;
+  private boolean mustWait(LockRequest lock, Frame refusal) {
     return lock.request().opcode == FuseRequest.SETLKW
-        || (!owners.containsKey(inode)
-            && SharedMemoryFiles.isLmdb(inode.path(), lock.first(), lock.length()));
+        || (!owners.containsKey(lock.handle().inode)
+            && (refusal.hasMore() ? refusal.readBoolean() : mayBeLmdb(lock)));
   }
 
   /** Tries to take a {@code flock} lock that lasts until its handle is released. */
@@ -214,7 +205,9 @@ final class Locks {
         });
   }
 
-  private void onLocked(LockRequest lockRequest, Attributes attributes, boolean hasSurplus) {
+  private void onLocked(LockRequest lockRequest, Frame reply) {
+    Attributes attributes = Attributes.read(reply);
+    boolean hasSurplus = reply.hasMore() && reply.readBoolean();
     Inode inode = lockRequest.handle().inode;
     boolean isFirst = !owners.containsKey(inode);
     Owner owner = find(inode, lockRequest.kind(), lockRequest.owner());
@@ -235,45 +228,60 @@ final class Locks {
       onUnlock(owner); // The request may have downgraded an exclusive lock.
     }
     owner.ranges.lock(lockRequest.first(), lockRequest.last(), lockRequest.type() == Flags.F_WRLCK);
-    boolean isSqlite = hasSurplus || owner.isSqlite();
-    if (isSqlite && inode.reportsEveryWrite() && !isSharedMemory(inode)) {
-      inodes.update(inode, attributes); // SQLite never writes a database through a mapping.
-    } else {
-      inode.onRemoteSize(attributes.size());
-      inodes.store(inode, attributes);
-      if (isFirst || !isSharedMemory(inode)) {
-        inodes.invalidateContent(inode);
-      }
+    owner.excludesOtherMachines =
+        reply.hasMore()
+            ? reply.readBoolean()
+            : owner.excludesOtherMachines || isSharedMemoryOnOlderHome(lockRequest);
+    owner.isSqliteIndex = owner.excludesOtherMachines && holdsDatabaseOf(owner);
+    Operation operation = Operation.LOCK;
+    if (hasSurplus || owner.isSqlite()) {
+      boolean isCurrent =
+          owner.isSqliteIndex
+              ? !isFirst
+              : inode.reportsEveryWrite() && inode.attributes.isSameVersion(attributes);
+      operation = isCurrent ? Operation.CACHED_SQLITE_LOCK : Operation.SQLITE_LOCK;
     }
-    if (!isSqlite) {
-      barriers.syncMappings(owner.attempt);
-    }
+    inode.onRemoteSize(attributes.size());
+    inodes.store(inode, attributes);
     FuseRequest request = lockRequest.request();
     if (request.isAnswered) {
       release(request, owner, errno -> {});
+    }
+    consistency.acquire(operation, request, inode, () -> device.reply(request, 0));
+  }
+
+  /** The server of version 0.3.0 decides by the name, and does not report its decision. */
+  private static boolean isSharedMemoryOnOlderHome(LockRequest lock) {
+    return lock.kind() == LockKind.RANGE
+        && (mayBeLmdb(lock)
+            || SharedMemoryFiles.mayBeSqliteIndex(
+                lock.handle().inode.path(), lock.first(), lock.length()));
+  }
+
+  private static boolean mayBeLmdb(LockRequest lock) {
+    return SharedMemoryFiles.mayBeLmdb(lock.handle().inode.path(), lock.first(), lock.length());
+  }
+
+  /** SQLite keeps a database locked for as long as it uses the database's index. */
+  private boolean holdsDatabaseOf(Owner index) {
+    String database = SharedMemoryFiles.databaseOf(index.inode.path());
+    return index.isSqliteIndex
+        || ownersOf(index.attempt).stream()
+            .anyMatch(owner -> owner.isSqlite() && owner.inode.path().equals(database));
+  }
+
+  /** Runs a change that may admit the lock's next holder. The owner is null without a lock. */
+  private void beforeUnlock(Owner owner, Runnable change) {
+    if (owner == null) {
+      change.run();
     } else {
-      Runnable sendReply =
-          () -> barriers.publishTruncations(request, () -> device.reply(request, 0));
-      updates.publishSize(inode, unused -> listings.barrier(sendReply));
+      Operation operation = owner.isSqlite() ? Operation.SQLITE_LOCK : Operation.LOCK;
+      consistency.release(operation, owner.attempt, owner.inode, change);
     }
   }
 
-  /**
-   * Starts to sync the other files that a lock may protect, and returns whether there are any.
-   *
-   * @param owner null if no lock is held
-   */
-  private boolean syncMappings(Owner owner) {
-    return owner != null && !owner.isSqlite() && barriers.syncMappings(owner.attempt);
-  }
-
-  private boolean protectsItself(Inode file) {
+  boolean protectsItself(Inode file) {
     return owners.getOrDefault(file, List.of()).stream().anyMatch(Owner::excludesOtherWriters);
-  }
-
-  /** While this host has locks on SQLite's shared memory, no other machine can use that file. */
-  private static boolean isSharedMemory(Inode inode) {
-    return !inode.links.isEmpty() && SharedMemoryFiles.isSqlite(inode.links.getLast().name());
   }
 
   private void unlock(LockRequest lockRequest, IntConsumer callback) {
@@ -306,7 +314,7 @@ final class Locks {
     if (owner == null) {
       callback.run();
     } else {
-      afterSync(inode, owner::equals, () -> release(request, owner, errno -> callback.run()));
+      beforeUnlock(owner, () -> release(request, owner, errno -> callback.run()));
     }
   }
 
@@ -324,26 +332,17 @@ final class Locks {
   private void syncAndRelease(Handle handle) {
     Inode file = handle.inode;
     afterRelease.put(file, new ArrayList<>());
-    afterSync(
-        file,
-        owner -> owner.handle == handle,
+    handle.onClosed();
+    beforeUnlock(
+        owners.getOrDefault(file, List.of()).stream()
+            .filter(owner -> owner.handle == handle && !owner.isSqlite())
+            .findAny()
+            .orElse(null),
         () -> {
           onRelease(handle);
           handles.release(handle);
           afterRelease.remove(file).forEach(action -> whenReleased(file, action));
         });
-  }
-
-  private void afterSync(Inode file, Predicate<Owner> filter, Runnable callback) {
-    boolean mustWait = false;
-    for (Owner owner : owners.getOrDefault(file, List.of())) {
-      mustWait |= filter.test(owner) && syncMappings(owner);
-    }
-    if (mustWait) {
-      notifier.afterOpenFiles(callback);
-    } else {
-      callback.run();
-    }
   }
 
   /** Forgets the locks of a handle that the caller releases. */
@@ -356,7 +355,7 @@ final class Locks {
    * The writes made under the lock must therefore not be repeated.
    */
   private void onUnlock(Owner owner) {
-    if (owner.ranges.all().stream().noneMatch(ByteRanges.Range::isExclusive)) {
+    if (!owner.hasExclusiveLock()) {
       return;
     }
     UncommittedChanges changes = owner.attempt.uncommitted;

@@ -2,6 +2,7 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.mount.Consistency.Operation;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.Op;
 import java.nio.ByteBuffer;
@@ -30,7 +31,7 @@ final class Lookups {
   private final Opens opens;
   private final PathRetries retries;
   private final Locks locks;
-  private final OpenFileUpdates updates;
+  private final Consistency consistency;
   private final Map<Long, Usage> usageByDevice = new HashMap<>();
 
   Lookups(
@@ -43,8 +44,8 @@ final class Lookups {
       Opens opens,
       PathRetries retries,
       Locks locks,
-      OpenFileUpdates updates) {
-    this.updates = updates;
+      Consistency consistency) {
+    this.consistency = consistency;
     this.opens = opens;
     this.retries = retries;
     this.locks = locks;
@@ -66,12 +67,15 @@ final class Lookups {
     } else if (isCached(request, listing, cachedInode, name)) {
       sendReply.accept(0);
     } else if (listing.isWatched && (listing.isComplete || cachedInode != null)) {
-      listings.catchUp(
-          errno -> {
-            if (errno == 0 && !isKnown(directory, name)) {
+      consistency.acquire(
+          Operation.LOOKUP,
+          request,
+          directory,
+          () -> {
+            if (request.fetchError == 0 && !isKnown(directory, name)) {
               lookup(request, directory, name);
             } else {
-              sendReply.accept(errno);
+              sendReply.accept(request.fetchError);
             }
           });
     } else if (listing.isLookedUpByName || (cachedInode == null && listing.isComplete)) {
@@ -119,7 +123,8 @@ final class Lookups {
       return false;
     }
     Inode database = listing.entries.get(name.substring(0, name.lastIndexOf('-')));
-    return locks.ownersOf(request.attempt).stream().anyMatch(owner -> owner.inode == database);
+    return locks.ownersOf(request.attempt).stream()
+        .anyMatch(owner -> owner.inode == database && owner.isSqlite());
   }
 
   private static boolean isKnown(Inode directory, String name) {
@@ -203,7 +208,14 @@ final class Lookups {
     whenFresh(
         request,
         inode,
-        () -> updates.publishSize(inode, file -> device.replyAttributes(request, inode, file)));
+        () -> {
+          Attributes version = inode.attributes; // The kernel's size will cover this version.
+          consistency.acquire(
+              Operation.STAT,
+              request,
+              inode,
+              () -> device.replyAttributes(request, inode, version));
+        });
   }
 
   void access(FuseRequest request, Inode inode, int accessMask) {

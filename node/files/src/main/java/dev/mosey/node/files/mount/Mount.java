@@ -38,7 +38,7 @@ public final class Mount {
   private final FuseDevice device;
   private final HomeLink home;
   private final RequestDispatcher dispatcher;
-  private final Attempts attempts;
+  private final Attempts attempts = new Attempts();
   private final Commits commits;
   private final Frame hello;
   private FrameSocket control;
@@ -60,8 +60,8 @@ public final class Mount {
     this.device = device;
     poller.set(DAEMON_SLOT, (int) Libc.SYSCALL.call(Flags.SYS_PIDFD_OPEN, daemonPid, 0), false);
     this.home = new HomeLink(id);
-    this.dispatcher = new RequestDispatcher(device, poller, home, layout, viewSocket);
-    this.attempts = dispatcher.attempts();
+    KernelCache kernel = new FuseKernelCache(device, poller, viewSocket, home, attempts);
+    this.dispatcher = new RequestDispatcher(device, kernel, home, attempts, layout);
     this.commits = new Commits(home, attempts);
     this.hello = layout.write(Frame.of(Control.MOUNT_HELLO).put(id).put(entry));
   }
@@ -139,7 +139,7 @@ public final class Mount {
     long now = now();
     if (now >= tickDueMillis) {
       tickDueMillis = now + TICK_MILLIS;
-      dispatcher.tick();
+      dispatcher.tick(now);
     }
     if (now >= statusDueMillis) {
       statusDueMillis =

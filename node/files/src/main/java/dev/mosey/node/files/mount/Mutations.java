@@ -2,6 +2,7 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.mount.Consistency.Operation;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
@@ -26,14 +27,13 @@ final class Mutations {
 
   private final FuseDevice device;
   private final InodeTable inodes;
+  private final Consistency consistency;
 
   private final HomeLink home;
   private final Handles handles;
   private final ChunkCache chunks;
 
   private final PathRetries retries;
-  private final OpenFileUpdates updates;
-  private final LockBarriers barriers;
 
   Mutations(
       FuseDevice device,
@@ -42,10 +42,8 @@ final class Mutations {
       Handles handles,
       ChunkCache chunks,
       PathRetries retries,
-      OpenFileUpdates updates,
-      LockBarriers barriers) {
-    this.barriers = barriers;
-    this.updates = updates;
+      Consistency consistency) {
+    this.consistency = consistency;
     this.retries = retries;
     this.device = device;
     this.inodes = inodes;
@@ -149,7 +147,7 @@ final class Mutations {
   private void replyAsLock(
       FuseRequest request, Inode directory, Inode inode, Frame reply, Runnable sendReply) {
     inode.lookups++;
-    barriers.afterNewName(
+    acquireName(
         request,
         reply,
         () -> {
@@ -159,6 +157,12 @@ final class Mutations {
           sendReply.run();
           inodes.forget(inode.number, 1);
         });
+  }
+
+  /** The reply is positioned at the flag for other unreported changes. */
+  private void acquireName(FuseRequest request, Frame reply, Runnable callback) {
+    request.skipsFetch = reply.hasMore() && !reply.readBoolean();
+    consistency.acquire(Operation.NAME, request, /* file= */ null, callback);
   }
 
   void remove(FuseRequest request, Inode directory, String name, boolean isDirectory) {
@@ -257,7 +261,7 @@ final class Mutations {
                   && !inodes.isNameOutdated(from, name);
           inodes.setEntry(to, newName, targetAttributes, isLocal);
           inodes.setEntry(from, name, sourceAttributes, isLocal);
-          barriers.afterNewName(
+          acquireName(
               request,
               reply,
               () -> {
@@ -334,7 +338,10 @@ final class Mutations {
       device.replyAttributes(request, inode, inode.attributes);
       return;
     }
-    inodes.afterAttributeInvalidations(
+    consistency.acquire(
+        Operation.DENY_SEARCH,
+        request,
+        inode,
         () -> {
           if (request.isAnswered) {
             inodes.invalidateContent(inode);
@@ -406,8 +413,17 @@ final class Mutations {
 
   /** The handle is null for a directory. */
   void sync(FuseRequest request, Inode inode, Handle handle) {
-    if (handle != null) {
-      updates.beforeSync(handle);
+    if (handle != null && handle.isReadable()) {
+      // The acquire needs the current attributes. This reply precedes that of the sync.
+      home.send(
+          Op.STAT,
+          inode,
+          frame -> {},
+          (errno, reply) -> {
+            if (errno == 0) {
+              inodes.update(inode, Attributes.read(reply));
+            }
+          });
     }
     long sequence = home.lastSequence();
     home.send(
@@ -421,7 +437,7 @@ final class Mutations {
           }
           if (errno == 0 && handle != null) {
             Runnable sendReply = () -> device.reply(request, handle.error);
-            updates.afterSync(handle, () -> barriers.publishTruncations(request, sendReply));
+            consistency.acquire(Operation.SYNC, request, inode, sendReply);
           } else {
             device.reply(request, errno);
           }

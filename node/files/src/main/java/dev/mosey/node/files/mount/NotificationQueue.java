@@ -65,10 +65,15 @@ final class NotificationQueue {
     return send(INVAL_INODE);
   }
 
-  void sendEntry(long directory, String name) {
+  void sendAttributes(long number) {
+    begin().putLong(number).putLong(-1).putLong(0); // A negative offset keeps the pages.
+    send(INVAL_INODE);
+  }
+
+  long sendEntry(long directory, String name) {
     begin().putLong(directory).putInt(name.length()).putInt(0);
     message.bytes().put(name.getBytes(StandardCharsets.ISO_8859_1)).put((byte) 0);
-    send(INVAL_ENTRY);
+    return send(INVAL_ENTRY);
   }
 
   private ByteBuffer begin() {

@@ -2,6 +2,7 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.mount.Consistency.Operation;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Op;
@@ -20,29 +21,26 @@ final class Opens {
 
   private final FuseDevice device;
   private final InodeTable inodes;
-  private final Listings listings;
   private final HomeLink home;
   private final Handles handles;
   private final ChunkCache chunks;
   private final PathRetries retries;
   private final DirectoryLocks directoryLocks;
-  private final OpenFileUpdates updates;
+  private final Consistency consistency;
 
   Opens(
       FuseDevice device,
       InodeTable inodes,
-      Listings listings,
       HomeLink home,
       Handles handles,
       ChunkCache chunks,
       PathRetries retries,
       DirectoryLocks directoryLocks,
-      OpenFileUpdates updates) {
-    this.updates = updates;
+      Consistency consistency) {
+    this.consistency = consistency;
     this.directoryLocks = directoryLocks;
     this.device = device;
     this.inodes = inodes;
-    this.listings = listings;
     this.home = home;
     this.handles = handles;
     this.chunks = chunks;
@@ -73,8 +71,7 @@ final class Opens {
           if (length > 0 && inode.lastWrite == null) {
             chunks.putFirst(inode, reply.remainingBytes());
           }
-          updates.publishSize(
-              inode, unused -> listings.afterNotices(() -> complete(request, handle)));
+          consistency.acquire(Operation.OPEN, request, inode, () -> complete(request, handle));
         });
   }
 
@@ -140,16 +137,17 @@ final class Opens {
       replyDirectory(request, directory);
       return;
     }
-    listings.catchUp(
-        errno ->
-            listings.afterNotices(
-                () -> {
-                  if (retries.isOutdated(request, directory)) {
-                    retries.retry(request);
-                  } else {
-                    replyDirectory(request, directory);
-                  }
-                }));
+    consistency.acquire(
+        Operation.OPEN_DIRECTORY,
+        request,
+        directory,
+        () -> {
+          if (retries.isOutdated(request, directory)) {
+            retries.retry(request);
+          } else {
+            replyDirectory(request, directory);
+          }
+        });
   }
 
   private void replyDirectory(FuseRequest request, Inode directory) {

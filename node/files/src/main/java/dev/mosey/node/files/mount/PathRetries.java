@@ -56,6 +56,9 @@ final class PathRetries {
 
     long missGeneration;
 
+    /** Whether the last request has found the {@link #missingEntry} after all. */
+    boolean hasFoundMissing;
+
     /** The name whose change the kernel is repeating, or null. */
     String repeatedChange;
   }
@@ -77,7 +80,12 @@ final class PathRetries {
   /** Sets {@link FuseRequest#isRetry} of a new request. */
   void classify(FuseRequest request) {
     ThreadState thread = threads.get(request.pid);
-    if (thread == null || !thread.isRetrying) {
+    if (thread == null) {
+      return;
+    }
+    request.followsSecondLookup = thread.hasFoundMissing;
+    thread.hasFoundMissing = false;
+    if (!thread.isRetrying) {
       return;
     }
     thread.lastRequest = request;
@@ -154,6 +162,7 @@ final class PathRetries {
       request.isRetry = RETRIED_CALLS.contains(call) || FILE_CALLS.contains(call);
     }
     thread.isRetrying = request.isRetry;
+    thread.hasFoundMissing = thread.missingEntry.equals(directory.number + "/" + name);
     thread.missingEntry = null;
   }
 
@@ -201,7 +210,9 @@ final class PathRetries {
     ThreadState thread = stateOf(request);
     boolean isOutdated =
         file.movedGeneration > thread.generation
-            && (request.opcode == FuseRequest.READLINK || isStatOfPath(request));
+            && (request.opcode == FuseRequest.READLINK
+                ? !request.followsSecondLookup
+                : isStatOfPath(request));
     if (isOutdated) {
       thread.generation = inodes.settledGeneration();
       retry(request);

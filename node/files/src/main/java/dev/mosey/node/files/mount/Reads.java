@@ -30,7 +30,7 @@ final class Reads {
 
   private final FuseDevice device;
   private final InodeTable inodes;
-  private final Truncations truncations;
+  private final KernelCache kernel;
   private final HomeLink home;
 
   private final ChunkCache chunks;
@@ -41,7 +41,7 @@ final class Reads {
   Reads(
       FuseDevice device,
       InodeTable inodes,
-      Truncations truncations,
+      KernelCache kernel,
       HomeLink home,
       ChunkCache chunks,
       Attempts attempts,
@@ -49,7 +49,7 @@ final class Reads {
     this.originals = originals;
     this.device = device;
     this.inodes = inodes;
-    this.truncations = truncations;
+    this.kernel = kernel;
     this.home = home;
 
     this.chunks = chunks;
@@ -138,11 +138,13 @@ final class Reads {
   }
 
   private void readUncached(Read read, int rereads) {
+    long startNanos = System.nanoTime();
     fetch(
         read.handle(),
         read.offset(),
         read.length(),
         (errno, reply) -> {
+          read.handle().inode.refillNanos += System.nanoTime() - startNanos;
           if (errno != 0) {
             device.reply(read.request(), errno);
           } else if (read.endsEarly(reply.remainingBytes().limit()) && rereads < REREADS_MAX) {
@@ -170,7 +172,7 @@ final class Reads {
           });
       return;
     }
-    truncations.publish(
+    kernel.publishTruncations(
         read.request(),
         List.of(read.handle()),
         () -> {

@@ -2,7 +2,8 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.files.linux.Poller;
+import dev.mosey.node.files.mount.Consistency.Operation;
+import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Frame;
@@ -23,18 +24,18 @@ final class RequestDispatcher {
   private static final int NAME_BYTES_MAX = 255;
 
   private final FuseDevice device;
-  private final Notifier notifier;
+  private final KernelCache kernel;
   private final HomeLink home;
-  private final Attempts attempts = new Attempts();
+  private final Attempts attempts;
   private final List<Inode> exports = new ArrayList<>();
   private final InodeTable inodes;
   private final Inode root;
   private final Listings listings;
   private final Handles handles;
   private final PathRetries retries;
-  private final OpenFileUpdates updates;
+  private final Consistency consistency;
   private final Opens opens;
-  private final Truncations truncations;
+  private final HiddenWrites hiddenWrites;
   private final Reads reads;
   private final Writes writes;
   private final HiddenNames hidden;
@@ -51,50 +52,45 @@ final class RequestDispatcher {
    * mosd-view} binds these to their paths.
    */
   RequestDispatcher(
-      FuseDevice device, Poller poller, HomeLink home, MountLayout layout, int viewSocket) {
+      FuseDevice device, KernelCache kernel, HomeLink home, Attempts attempts, MountLayout layout) {
     this.device = device;
     this.home = home;
-    KernelRefresher refresher = new KernelRefresher(viewSocket);
-    notifier = new Notifier(device.descriptor(), poller);
-    truncations = new Truncations(device, refresher, attempts, poller);
-    inodes =
-        new InodeTable(
-            notifier,
-            new DirectoryRenames(notifier, refresher, home, attempts, poller),
-            this::unwatch);
+    this.kernel = kernel;
+    this.attempts = attempts;
+    inodes = new InodeTable(kernel, this::unwatch);
     root = inodes.addSynthetic(Flags.S_IFDIR | 0700, "");
     for (String directory : layout.directories()) {
       exports.add(inodes.addSynthetic(Flags.S_IFDIR | 0700, ""));
       exports.getLast().exportPath = FileNames.of(directory);
     }
     ChunkCache chunks = new ChunkCache();
-    listings = new Listings(inodes, home, notifier);
+    hiddenWrites = new HiddenWrites(inodes);
+    listings = new Listings(inodes, home, kernel, hiddenWrites);
     handles = new Handles(device, home, chunks);
     retries = new PathRetries(device, inodes, listings, handles);
-    updates = new OpenFileUpdates(inodes, home, notifier, handles);
-    locks = new Locks(device, inodes, listings, home, handles, notifier, updates, truncations);
-    directoryLocks = new DirectoryLocks(home, handles, locks);
-    opens =
-        new Opens(
-            device, inodes, listings, home, handles, chunks, retries, directoryLocks, updates);
-    reads = new Reads(device, inodes, truncations, home, chunks, attempts, originals);
     writes = new Writes(device, inodes, home, chunks, originals);
+    consistency = new Consistency(inodes, listings, home, writes, kernel, this::protectsItself);
+    locks = new Locks(device, inodes, home, handles, consistency);
+    directoryLocks = new DirectoryLocks(home, handles, locks);
+    opens = new Opens(device, inodes, home, handles, chunks, retries, directoryLocks, consistency);
+    reads = new Reads(device, inodes, kernel, home, chunks, attempts, originals);
     hidden =
         new HiddenNames(inodes, home, path -> FileNames.of(layout.hostPath(FileNames.text(path))));
 
     lookups =
-        new Lookups(device, inodes, listings, home, writes, hidden, opens, retries, locks, updates);
-    mutations =
-        new Mutations(device, inodes, home, handles, chunks, retries, updates, locks.barriers());
+        new Lookups(
+            device, inodes, listings, home, writes, hidden, opens, retries, locks, consistency);
+    mutations = new Mutations(device, inodes, home, handles, chunks, retries, consistency);
     xattrs = new ExtendedAttributes(device, inodes, home, attempts, retries);
     lifecycle =
-        new AttemptLifecycle(device, inodes, listings, home, handles, locks, attempts, exports);
+        new AttemptLifecycle(
+            device, inodes, listings, home, handles, locks, attempts, exports, consistency);
     inodes.onChange(chunks::drop);
     home.listen(new HomeListener());
   }
 
-  Attempts attempts() {
-    return attempts;
+  private boolean protectsItself(Inode file) {
+    return locks.protectsItself(file);
   }
 
   AttemptLifecycle lifecycle() {
@@ -124,11 +120,13 @@ final class RequestDispatcher {
     return writes.hasBuffered()
         || home.hasDeferred()
         || locks.hasTimedWork()
+        || hiddenWrites.hasTimedWork()
         || directoryLocks.hasTimedWork();
   }
 
   /** Runs deferred work: buffered writes, lock retries and cache eviction. */
-  void tick() {
+  void tick(long nowMillis) {
+    hiddenWrites.tick(nowMillis);
     writes.sendBuffered();
     home.sendDeferred();
 
@@ -219,7 +217,7 @@ final class RequestDispatcher {
         device.reply(request, 0);
       }
       case FuseRequest.GETATTR, FuseRequest.STATX -> {
-        if (!truncations.answerRefresher(request, inode)) {
+        if (!kernel.answerOwnRequest(request, inode)) {
           lookups.getAttributes(request, inode);
         }
       }
@@ -328,9 +326,11 @@ final class RequestDispatcher {
 
   private void remove(FuseRequest request, Inode directory, String name) {
     boolean isDirectory = request.opcode == FuseRequest.RMDIR;
-    locks
-        .barriers()
-        .beforeRelease(request, () -> mutations.remove(request, directory, name, isDirectory));
+    consistency.release(
+        Operation.NAME,
+        request.attempt,
+        /* file= */ null,
+        () -> mutations.remove(request, directory, name, isDirectory));
   }
 
   private void rename(FuseRequest request, Inode from, ByteBuffer in) {
@@ -339,15 +339,20 @@ final class RequestDispatcher {
     skip(in, request.opcode == FuseRequest.RENAME2 ? 4 : 0);
     String name = readName();
     String newName = readName();
-    locks
-        .barriers()
-        .beforeRelease(request, () -> mutations.rename(request, from, name, to, newName, flags));
+    consistency.release(
+        Operation.NAME,
+        request.attempt,
+        /* file= */ null,
+        () -> mutations.rename(request, from, name, to, newName, flags));
   }
 
   private void flush(FuseRequest request, Handle handle, long lockOwner) {
     Runnable sendReply = () -> device.reply(request, handle.error);
     locks.onClose(
-        request, handle.inode, lockOwner, () -> writes.afterWrites(handle.inode, sendReply));
+        request,
+        handle.inode,
+        lockOwner,
+        () -> consistency.release(Operation.CLOSE, handle.attempt, handle.inode, sendReply));
     // A killed process flushes its descriptors one by one, and keeps its local locks until the
     // last.
     if (!request.isAnswered && attempts.isKilled(request.pid)) {
@@ -371,9 +376,22 @@ final class RequestDispatcher {
     @Override
     public void onNotice(Notice kind, Frame fields) {
       if (kind == Notice.FILE_CHANGED) {
-        updates.onFileChanged(fields);
+        onFileChanged(fields);
       } else {
         listings.onNotice(kind, fields);
+      }
+    }
+
+    /** Applies a change that inotify has missed. A deleted file is found by its handle. */
+    private void onFileChanged(Frame fields) {
+      Attributes attributes = Attributes.read(fields);
+      Handle handle = fields.hasMore() ? handles.find(fields.readLong()) : null;
+      Inode file = handle != null ? handle.inode : inodes.find(attributes.id());
+      if (file != null && file.attributes.isSameFile(attributes)) {
+        inodes.update(file, attributes);
+        if (fields.hasMore() && fields.readBoolean()) {
+          inodes.invalidateContent(file);
+        }
       }
     }
 

@@ -97,6 +97,8 @@ final class Writes {
     handle.attempt.transferredBytes += length;
     handle.inode.isCacheCurrent = false;
     handle.inode.mayHavePages = true;
+    handle.inode.refillNanos =
+        CachePolicy.refillNanosAfterWrite(handle.inode.refillNanos, length, isWriteback);
     handle.inode.largestSize = Math.max(handle.inode.largestSize, offset + length);
     chunks.drop(handle.inode);
     ByteBuffer data = in.slice(in.position(), length);

@@ -6,6 +6,7 @@ import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.LockKind;
@@ -31,6 +32,9 @@ final class LockTable {
   private static final int LOCK_EX = 2;
   private static final int LOCK_NB = 4;
 
+  /** LMDB initializes a lock file within this time of its creation. */
+  private static final long LMDB_START_MILLIS = 1_000;
+
   /** A range of 0 bytes reaches to the end of the file. */
   record Request(LockKind kind, long owner, int type, long start, long length) {
     static Request read(Frame frame) {
@@ -50,12 +54,15 @@ final class LockTable {
 
   private record Owner(FileId file, LockKind kind, long owner) {}
 
-  private record Holder(Descriptor descriptor, long handle, long attempt) {}
+  private record Holder(
+      Descriptor descriptor, long handle, long attempt, boolean wasEmptyLockFile) {}
 
-  private record StandIn(Descriptor realFile, Descriptor memoryFile) {}
+  /** The database is null unless the file is SQLite's index. */
+  private record StandIn(Descriptor realFile, Descriptor memoryFile, FileId database) {}
 
   private final ExportTree tree;
   private final NativeBuffer flock = new NativeBuffer(32);
+  private final NativeBuffer header = new NativeBuffer(Integer.BYTES);
   private final Map<Owner, Holder> holders = new HashMap<>();
   private final Map<FileId, StandIn> standIns = new HashMap<>();
 
@@ -71,11 +78,21 @@ final class LockTable {
       release(owner);
       return;
     }
-    Descriptor descriptor = holder == null ? open(handle, request) : holder.descriptor();
-    holders.put(owner, new Holder(descriptor, handle.number(), attempt));
+    Descriptor descriptor = holder == null ? null : holder.descriptor();
+    if (needsStandIn(handle, request, holder)) {
+      standIns.put(handle.id(), lockForSession(handle, descriptor));
+      holders.remove(owner);
+      descriptor = null;
+    }
+    descriptor = descriptor == null ? open(handle, request) : descriptor;
+    boolean isEmptyLockFile = mayBeLmdb(handle, request) && tree.describe(descriptor).size() == 0;
+    holders.put(owner, new Holder(descriptor, handle.number(), attempt, isEmptyLockFile));
     try {
       if (request.kind() == LockKind.RANGE) {
         fcntl(descriptor, F_OFD_SETLK, request.type(), request.start(), request.length());
+        if (holder == null && needsStandIn(handle, request, /* holder= */ null)) {
+          throw new Errno(Errno.EAGAIN); // Another machine has just initialized the file.
+        }
       } else {
         int type = request.type() == Flags.F_RDLCK ? LOCK_SH : LOCK_EX;
         Libc.FLOCK.call(descriptor.number(), type | LOCK_NB);
@@ -86,6 +103,60 @@ final class LockTable {
       }
       throw e;
     }
+  }
+
+  /** A new lock file of LMDB is recognized when its creator downgrades the first lock. */
+  private boolean needsStandIn(OpenFiles.Handle handle, Request request, Holder holder) {
+    if (request.kind() != LockKind.RANGE || request.type() == Flags.F_UNLCK || hasStandIn(handle)) {
+      return false;
+    }
+    if (SharedMemoryFiles.mayBeSqliteIndex(handle.path(), request.start(), request.length())) {
+      return holder == null && databaseOf(handle) != null;
+    }
+    // A mount of version 0.3.0 has only extended the file by then.
+    return mayBeLmdb(handle, request)
+        && (startsWith(handle, SharedMemoryFiles.LMDB_MAGIC)
+            || (holder != null && holder.wasEmptyLockFile() && startsWith(handle, 0)));
+  }
+
+  private static boolean mayBeLmdb(OpenFiles.Handle handle, Request request) {
+    return request.kind() == LockKind.RANGE
+        && SharedMemoryFiles.mayBeLmdb(handle.path(), request.start(), request.length());
+  }
+
+  private boolean startsWith(OpenFiles.Handle handle, int word) {
+    long count =
+        Libc.PREAD.tryCall(handle.descriptor().number(), header.address(), Integer.BYTES, 0);
+    return count == Integer.BYTES && header.bytes().getInt(0) == word;
+  }
+
+  private FileId databaseOf(OpenFiles.Handle index) {
+    String path = SharedMemoryFiles.databaseOf(index.path());
+    Attributes database = path == null ? null : tree.find(Flags.AT_FDCWD, path);
+    return database == null ? null : database.id();
+  }
+
+  /** Returns whether a refused lock is LMDB's, or is on a file that LMDB may be initializing. */
+  boolean isLmdbBusy(OpenFiles.Handle handle, Request request) {
+    if (!mayBeLmdb(handle, request)) {
+      return false;
+    }
+    long ageMillis = System.currentTimeMillis() - handle.id().birthNanos() / 1_000_000;
+    return startsWith(handle, SharedMemoryFiles.LMDB_MAGIC)
+        || Math.abs(ageMillis) < LMDB_START_MILLIS;
+  }
+
+  /** Returns whether this session excludes all other machines from the file. */
+  boolean hasStandIn(OpenFiles.Handle handle) {
+    return standIns.containsKey(handle.id());
+  }
+
+  /** Returns whether a granted lock is SQLite's, which protects only its database. */
+  boolean isSqlite(OpenFiles.Handle handle, Request request) {
+    StandIn standIn = standIns.get(handle.id());
+    return standIn == null
+        ? SharedMemoryFiles.mayBeSqliteLock(request.start(), request.length())
+        : holders.containsKey(new Owner(standIn.database(), LockKind.RANGE, request.owner()));
   }
 
   /** Like {@link #set}, but returns whether it succeeded. */
@@ -123,7 +194,8 @@ final class LockTable {
       OpenFiles.Handle handle, long attempt, long owner, LockKind kind, Descriptor descriptor) {
     Owner key = new Owner(handle.id(), kind, owner);
     release(key);
-    holders.put(key, new Holder(descriptor, handle.number(), attempt));
+    holders.put(
+        key, new Holder(descriptor, handle.number(), attempt, /* wasEmptyLockFile= */ false));
   }
 
   void releaseHandle(long handle) {
@@ -161,24 +233,25 @@ final class LockTable {
     if (request.kind() == LockKind.WHOLE_FILE && !ChangeFeed.isRemote(tree, handle.descriptor())) {
       return reopen(handle.descriptor(), Flags.O_RDONLY, Flags.O_WRONLY);
     }
-    if (request.kind() == LockKind.RANGE
-        && (standIns.containsKey(handle.id())
-            || SharedMemoryFiles.isSqlite(handle.path())
-            || SharedMemoryFiles.isLmdb(handle.path(), request.start(), request.length()))) {
-      StandIn standIn = standIns.computeIfAbsent(handle.id(), unused -> lockForSession(handle));
-      return tree.reopen(standIn.memoryFile(), Flags.O_RDWR);
+    if (request.kind() == LockKind.RANGE && hasStandIn(handle)) {
+      return tree.reopen(standIns.get(handle.id()).memoryFile(), Flags.O_RDWR);
     }
     return reopen(handle.descriptor(), Flags.O_RDWR, Flags.O_RDONLY, Flags.O_WRONLY);
   }
 
-  private StandIn lockForSession(OpenFiles.Handle handle) {
-    Descriptor realFile = tree.reopen(handle.descriptor(), Flags.O_RDWR);
+  /** Takes over the descriptor that already holds a lock on the file, unless that is null. */
+  private StandIn lockForSession(OpenFiles.Handle handle, Descriptor held) {
+    Descriptor realFile = held != null ? held : tree.reopen(handle.descriptor(), Flags.O_RDWR);
     try {
       fcntl(realFile, F_OFD_SETLK, Flags.F_WRLCK, 0, 0);
       return new StandIn(
-          realFile, new Descriptor((int) Libc.MEMFD_CREATE.call(tree.name("locks"), 0)));
+          realFile,
+          new Descriptor((int) Libc.MEMFD_CREATE.call(tree.name("locks"), 0)),
+          databaseOf(handle));
     } catch (Errno inUseElsewhere) {
-      realFile.close();
+      if (held == null) {
+        realFile.close();
+      }
       throw inUseElsewhere;
     }
   }

@@ -62,10 +62,14 @@ final class OpenFileChanges {
   private void report(boolean includesMapped) {
     Map<Long, Attributes> earlier = new HashMap<>(versions);
     versions.clear();
+    Map<FileId, Attributes> current = new HashMap<>();
     for (OpenFiles.Handle handle : files.all()) {
-      // A program can have hundreds of libraries open, and none of them holds shared data.
-      boolean isLibrary = handle.path().endsWith(".so") || handle.path().contains(".so.");
-      Attributes version = isLibrary ? null : tree.find(handle.descriptor().number(), "");
+      // Each task of an array has the same hundreds of libraries open.
+      Attributes version = current.get(handle.id());
+      if (version == null || handle.id().equals(FileId.ANY)) {
+        version = tree.find(handle.descriptor().number(), "");
+        current.put(handle.id(), version);
+      }
       if (version == null || version.isDirectory()) {
         continue;
       }

@@ -18,7 +18,6 @@ import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
 import dev.mosey.policy.files.ExportScope;
 import dev.mosey.policy.files.FileVersions;
-import dev.mosey.policy.files.SharedMemoryFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -191,17 +190,26 @@ final class RequestHandler {
         Frame failure = reply(call, e.number());
         if (e.number() == Errno.ESTALE) {
           feed.flush();
-          failure.put(namesRemovedDirectory(request.reread()));
+          failure.put(namesRemovedDirectory(op, fieldsOf(request)));
+        } else if (op == Op.LOCK && e.number() == Errno.EAGAIN) {
+          Frame fields = fieldsOf(request);
+          failure.put(
+              locks.isLmdbBusy(files.get(fields.readLong()), LockTable.Request.read(fields)));
         }
         mount.accept(failure);
       }
     }
   }
 
-  private boolean namesRemovedDirectory(Frame request) {
-    Op op = request.readEnum(Op.ALL);
-    request.readLong(); // call
-    request.readLong(); // attempt
+  private static Frame fieldsOf(Frame request) {
+    Frame fields = request.reread();
+    fields.readEnum(Op.ALL);
+    fields.readLong(); // call
+    fields.readLong(); // attempt
+    return fields;
+  }
+
+  private boolean namesRemovedDirectory(Op op, Frame request) {
     return switch (op) {
       case LIST, LOOKUP, STAT, CREATE, MKNOD, SYMLINK, LINK, REMOVE, RENAME ->
           feed.wasRemoved(Target.read(request));
@@ -338,11 +346,13 @@ final class RequestHandler {
                 handle, attempt, lock.withRange(request.readLong(), request.readLong()));
     if (lock.type() != Flags.F_UNLCK) {
       feed.flush();
-      if (!SharedMemoryFiles.mayBeSqliteLock(handle.path(), lock.start(), lock.length())) {
+      if (!locks.isSqlite(handle, lock)) {
         openFileChanges.reportAll();
       }
     }
-    Attributes.write(reply, tree.describe(handle.descriptor())).put(hasSecondRange);
+    Attributes.write(reply, tree.describe(handle.descriptor()))
+        .put(hasSecondRange)
+        .put(locks.hasStandIn(handle));
   }
 
   private void reclaimLock(long attempt, Frame request) {

@@ -42,7 +42,8 @@ public enum Op {
   TEST_LOCK(false),
   /**
    * Handle, owner, kind, type, start, length, optionally a second start and length → attributes,
-   * whether the second range was locked too; {@code EAGAIN} if the first is taken.
+   * whether the second range was locked too, whether other machines are excluded from the whole
+   * file. If the first is taken, {@code EAGAIN} and whether the caller must wait as a user of LMDB.
    */
   LOCK(true),
   /** Handle, owner, kind, label, ranges → nothing. Keeps a lock for the task's next host. */

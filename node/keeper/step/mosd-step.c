@@ -341,9 +341,11 @@ int main(int argc, char **argv) {
   signal(SIGCHLD, SIG_DFL);
   bool is_agent = argc == 2 && !strcmp(argv[1], "--mosey-agent");
   plan = is_agent ? agent_serve(&step) : plan_fetch(argc, argv);
+  if (plan.directory) mount_notify("step-start");
   if (plan.directory) enter_directory(plan.directory);
   beside_join_job();
   if (!is_agent) step = queue_wait(&plan);
+  mount_notify("step-start"); /* after the wait for earlier steps */
   step_assign_ranks(&plan, &step);
   if (plan.is_verbose) step_announce(&step);
   prctl(PR_SET_NAME, format(STEP_NAME_PREFIX "%ld", step.id));
@@ -369,5 +371,6 @@ int main(int argc, char **argv) {
   kill_leftovers();
   relay_finish();
   await_helper(RELAY);
+  if (!is_agent) mount_notify("step-end");
   _exit(is_agent ? report_to_srun() : report_tasks());
 }

@@ -190,6 +190,9 @@ pid_t relay_start(const struct plan *plan); /* returns 0 if no stream needs a re
 void relay_close_task_ends(void);
 void relay_finish(void);
 
+/* mount.c */
+void mount_notify(const char *event);
+
 /* beside.c */
 void beside_join_job(void);
 bool beside_is_watching(void);

@@ -4,7 +4,7 @@
  * Joins the namespaces of a mount, waits until the mount shows everything that was written on the home before, and
  * execs the program. ENTRY is PID:USER:MOUNT, the mount's process and its two namespace descriptors. EXPORT is any
  * exported directory. INPUT, unless it is empty, is reopened as standard input. ENTRY is empty for a task without a
- * mount. names.c and snapshot.c describe the options.
+ * mount. names.c and snapshot.c describe the first options. The last ones, -mCOMMAND, declare stable trees to the mount.
  *
  * Descriptor 4 takes one line, like those of mosd-live. In the mode "live" the program is mosd-live, which reports the
  * start itself.
@@ -78,7 +78,7 @@ static void replace_runtime_directory(void) {
   else unsetenv("XDG_RUNTIME_DIR");
 }
 
-static void enter_mount(const char *entry, const char *attempt, const char *export) {
+static void enter_mount(const char *entry, const char *attempt, const char *export, char **declarations, int count) {
   char command[COMMAND_BYTES] = "";
   if (!join(entry)) refuse("files", strerror(errno));
   snprintf(command, sizeof command, "enter %s", attempt);
@@ -86,6 +86,11 @@ static void enter_mount(const char *entry, const char *attempt, const char *expo
   int root = open(export, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_DSYNC);
   if (root < 0 || ioctl(root, MOUNT_COMMAND, command) < 0) refuse("files", strerror(errno));
   if (*command) refuse("files", command);
+  /* The mount of an older version rejects these commands, and keeps asking the home. */
+  for (int i = 0; i < count; i++) {
+    snprintf(command, sizeof command, "%s", declarations[i] + 2);
+    ioctl(root, MOUNT_COMMAND, command);
+  }
   cover_ssh_config("/tmp"); /* files may have been added or replaced since the mount was created */
 }
 
@@ -93,9 +98,11 @@ _Noreturn void enter(char **options, int option_count, char **arguments) {
   const char *entry = arguments[0], *directory = arguments[3], *input = arguments[4];
   char **program = arguments + 6, number[16], found[PATH_MAX] = "";
   redirect_failures(REPLY_FD, "snapshot ");
+  int declaration_count = 0;
+  for (; option_count > 0 && options[option_count - 1][1] == 'm'; option_count--) declaration_count++;
   const char *names = option_count > 0 && options[0][1] == 'n' ? options[0] : NULL;
   bool has_snapshot = option_count > !!names, has_namespace = *entry || has_snapshot || (names && can_unshare());
-  if (*entry) enter_mount(entry, arguments[1], arguments[2]);
+  if (*entry) enter_mount(entry, arguments[1], arguments[2], options + option_count, declaration_count);
   else if (has_namespace) unshare_as(getuid(), getgid());
   if (*entry && option_count > 0 && unshare(CLONE_NEWNS) < 0) fail("cannot create a namespace", NULL);
   if (has_snapshot) enter_snapshot(options + !!names, option_count - !!names);

@@ -1,14 +1,11 @@
-/* Shared declarations of mosd-view, and the ioctl that mosd-live sends to a mount. mosd-view.c describes the program. */
+/* Shared declarations of mosd-view. mosd-view.c describes the program. */
 #ifndef MOSEY_VIEW_H
 #define MOSEY_VIEW_H
 
-#include <stdbool.h>
-#include <sys/ioctl.h>
-#include <sys/types.h>
+#include "command.h"
 
-/* A command to the mount, sent with an ioctl on an exported directory. The reply replaces it, and is empty on success. */
-enum { COMMAND_BYTES = 4096 };
-#define MOUNT_COMMAND _IOWR('M', 1, char[COMMAND_BYTES])
+#include <stdbool.h>
+#include <sys/types.h>
 
 /* How to allow user namespaces permanently. */
 #define NAMESPACE_FIX                                                                                                  \

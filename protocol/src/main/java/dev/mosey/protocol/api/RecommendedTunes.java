@@ -6,7 +6,7 @@ import java.util.Map;
 public final class RecommendedTunes {
   /** The values by name. They are not the defaults, which stay as released. */
   public static final Map<String, String> VALUES =
-      Map.of("move", "live", "system", "home", "gpu-names", "index");
+      Map.of("move", "live", "system", "home", "gpu-names", "index", "stable", "packages");
 
   private RecommendedTunes() {}
 }

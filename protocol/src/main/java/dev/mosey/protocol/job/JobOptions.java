@@ -24,6 +24,12 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** The option that selects whose installed software a job sees: {@code home} or {@code host}. */
   public static final String SYSTEM = "system";
 
+  /** The option that lists a job's stable trees, separated by colons. */
+  public static final String STABLE = "stable";
+
+  /** In {@link #STABLE}, stands for the directories of installed packages. */
+  public static final String STABLE_PACKAGES = "packages";
+
   /** The key of {@link #programs}. */
   public static final String PROGRAMS = "programs";
 
@@ -50,7 +56,13 @@ public record JobOptions(@JsonValue Map<String, String> values) {
    * returns.
    */
   private static final Map<String, Consumer<String>> CHECKS =
-      Map.of(SYSTEM, JobOptions::checkSystem, MAX_FAILURES, JobOptions::checkFailures);
+      Map.of(
+          SYSTEM,
+          JobOptions::checkSystem,
+          MAX_FAILURES,
+          JobOptions::checkFailures,
+          STABLE,
+          _ -> {});
 
   private static final String CHECKPOINT_LEASE = "checkpoint_lease_ms";
   private static final String UNEXPORTED = "unexported";
@@ -65,6 +77,7 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   private static final String THREADS = "threads";
   private static final String GPU_NAMES = "gpu_names";
   private static final String CHARGED_GPUS = "charged_gpus";
+  private static final String STABLE_TREES = "stable_trees";
   private static final String LAYOUT = "layout";
   private static final String SECONDARY = "secondary";
 
@@ -206,6 +219,25 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** Returns a copy with these {@link #chargedGpus}, which only nodes set. */
   public JobOptions withChargedGpus(long count) {
     return with(CHARGED_GPUS, count == 0 ? null : Long.toString(count));
+  }
+
+  /** Returns the real paths of the directories that the submitter has declared stable. */
+  public List<String> stableDirectories() {
+    return stableTrees().stream().filter(tree -> tree.startsWith("/")).toList();
+  }
+
+  /** True if the directories of installed packages are stable. */
+  public boolean hasStablePackages() {
+    return stableTrees().contains(STABLE_PACKAGES);
+  }
+
+  private List<String> stableTrees() {
+    return List.of(values.getOrDefault(STABLE_TREES, "").split(":"));
+  }
+
+  /** Returns a copy with the resolved values of {@link #STABLE}, which only nodes set. */
+  public JobOptions withStableTrees(List<String> trees) {
+    return with(STABLE_TREES, trees.isEmpty() ? null : String.join(":", trees));
   }
 
   /** Returns a copy with the other's values added. */
@@ -350,7 +382,8 @@ public record JobOptions(@JsonValue Map<String, String> values) {
             UNEXPORTED,
             THREADS,
             GPU_NAMES,
-            CHARGED_GPUS)) {
+            CHARGED_GPUS,
+            STABLE_TREES)) {
       result = result.with(name, other.values.get(name));
     }
     return result;

@@ -4,6 +4,7 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.submit.StableOption;
 import dev.mosey.tools.submit.SubmitOptions;
 import dev.mosey.tools.submit.SystemOption;
 import dev.mosey.tools.submit.WorkingDirectory;
@@ -197,6 +198,7 @@ final class RunOptions {
                 ARGUMENT_0,
                 CWD,
                 WorkingDirectory.FILES,
+                StableOption.STABLE,
                 SystemOption.SYSTEM,
                 MOVE,
                 NO_STDIN,

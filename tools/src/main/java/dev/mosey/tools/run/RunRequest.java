@@ -17,6 +17,7 @@ import dev.mosey.tools.json.NodeKey;
 import dev.mosey.tools.output.Units;
 import dev.mosey.tools.submit.ExportedEnvironment;
 import dev.mosey.tools.submit.ShellSyntaxCheck;
+import dev.mosey.tools.submit.StableOption;
 import dev.mosey.tools.submit.SubmitCommand;
 import dev.mosey.tools.submit.SubmitOptions;
 import dev.mosey.tools.submit.SystemOption;
@@ -110,6 +111,7 @@ final class RunRequest {
     String targetTaskId =
         arguments.has(BESIDE) ? JobIds.resolveOne(context, arguments.text(BESIDE)) : null;
     body.put("env", targetTaskId == null ? environment() : terminalEnvironment());
+    StableOption.describe(body, context);
     SystemOption.describe(body, context, targetTaskId == null);
     if (targetTaskId == null) {
       WorkingDirectory.describe(

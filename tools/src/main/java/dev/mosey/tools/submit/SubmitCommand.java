@@ -369,6 +369,7 @@ public final class SubmitCommand {
     body.put("out", arguments.has(OUT) ? arguments.all(OUT) : null);
     body.put("require_out", arguments.has(REQUIRE_OUT) ? true : null);
     body.put("notify", arguments.text(NOTIFY));
+    StableOption.describe(body, context);
     SystemOption.describe(body, context, !arguments.has(JAR));
     return body;
   }

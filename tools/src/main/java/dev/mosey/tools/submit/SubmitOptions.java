@@ -264,6 +264,7 @@ public final class SubmitOptions {
             EXPORT,
             CWD,
             WorkingDirectory.FILES,
+            StableOption.STABLE,
             SystemOption.SYSTEM,
             STDIN,
             STDOUT,

@@ -383,10 +383,14 @@ class NodeToolsTest extends ToolTestBase {
         """);
     assertThat(cli.run("tune --recommended -o quiet").out()).isEqualTo("move=live\nsystem=home\n");
     assertThat(node.requests().getLast().body())
-        .isEqualTo("{\"gpu-names\":\"index\",\"move\":\"live\",\"system\":\"home\"}");
+        .isEqualTo(
+            "{\"gpu-names\":\"index\",\"move\":\"live\","
+                + "\"stable\":\"packages\",\"system\":\"home\"}");
     cli.run("tune --set system=host --recommended -o quiet");
     assertThat(node.requests().getLast().body())
-        .isEqualTo("{\"gpu-names\":\"index\",\"move\":\"live\",\"system\":\"host\"}");
+        .isEqualTo(
+            "{\"gpu-names\":\"index\",\"move\":\"live\","
+                + "\"stable\":\"packages\",\"system\":\"host\"}");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.mosey.policy.files;
 
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -62,7 +63,7 @@ public final class ExportScope {
     return hidden;
   }
 
-  static boolean isWithinAny(String path, List<String> roots) {
+  static boolean isWithinAny(String path, Collection<String> roots) {
     for (String root : roots) {
       if (isWithin(path, root)) {
         return true;

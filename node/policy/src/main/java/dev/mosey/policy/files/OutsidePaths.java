@@ -134,7 +134,8 @@ public final class OutsidePaths {
         : "add --files " + String.join(" --files ", quoted);
   }
 
-  private static String quote(String path) {
+  /** Quotes a path for a shell, if it needs that. */
+  public static String quote(String path) {
     return path.matches("[\\w/.+-]+") ? path : "'" + path.replace("'", "'\\''") + "'";
   }
 }

@@ -143,6 +143,12 @@ public enum Tune {
       "name",
       List.of("uuid", "index"),
       "how CUDA_VISIBLE_DEVICES names the GPUs of new jobs; Slurm's commands use indices"),
+  STABLE(
+      "stable",
+      "name",
+      List.of("none", "packages"),
+      "whether new jobs read the packages of conda, Python and R without asking their home at each"
+          + " open"),
   POLICY(
       "policy",
       "name",

@@ -6,6 +6,7 @@ import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Outcome;
+import dev.mosey.policy.files.ReadWaits;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -21,6 +22,9 @@ final class Attempt {
   final Map<Inode, OpenDirectory> openDirectories = new LinkedHashMap<>();
   final Set<Handle> openFiles = new LinkedHashSet<>();
 
+  final StableCache.Trust trust = new StableCache.Trust();
+  final ReadWaits readWaits = new ReadWaits();
+  final long startMillis = Mount.now();
   Outcome outcome = Outcome.DELIVERED;
 
   /** Explains an outcome other than {@code DELIVERED}. */
@@ -46,6 +50,7 @@ final class Attempt {
   long bytesInFlight;
   long transferredBytes;
   long waitedMillis;
+  long waits;
 
   Attempt(long number, AttemptKey key) {
     this.number = number;

@@ -65,6 +65,16 @@ final class AttemptLifecycle {
     switch (arguments[0]) {
       case "enter", "refresh" ->
           attach(request.attempt, /* hasUnknownChanges= */ false, () -> start(request));
+      case "stable" -> {
+        request.attempt.trust.trees.declare(arguments[1]);
+        reply(request, "");
+      }
+      case "packages" -> {
+        request.attempt.trust.trees.includePackages(arguments[1]);
+        reply(request, "");
+      }
+      case "step-start" -> onStep(request, Operation.STEP_START);
+      case "step-end" -> onStep(request, Operation.STEP_END);
       case "checkpoint" -> checkpoint(request, request.attempt, /* carriesLocks= */ false);
       case "migrate" -> checkpoint(request, request.attempt, /* carriesLocks= */ true);
       case "parked" -> reply(request, handover.checkParked(request.attempt));
@@ -75,6 +85,15 @@ final class AttemptLifecycle {
       case "adopted", "stay" -> handover.complete(request.attempt, text -> reply(request, text));
       case "mark" -> mark(request, arguments[1]);
       default -> throw new Errno(Errno.EINVAL);
+    }
+  }
+
+  /** Without stable trees, each open acquires anyway. */
+  private void onStep(FuseRequest request, Operation operation) {
+    if (request.attempt.trust.trees.isEmpty()) {
+      reply(request, "");
+    } else {
+      consistency.acquire(operation, request, /* file= */ null, () -> reply(request, ""));
     }
   }
 
@@ -116,7 +135,8 @@ final class AttemptLifecycle {
           for (int i = 0; errno == 0 && i < exports.size(); i++) {
             updateExport(exports.get(i), Attributes.read(reply));
           }
-          attempt.hasCurrentServer = reply.hasMore();
+          attempt.hasCurrentServer = reply.hasMore() && reply.readBoolean();
+          home.readRemovals(reply);
           callback.run();
         });
   }

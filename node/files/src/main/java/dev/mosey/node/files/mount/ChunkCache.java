@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Holds file data from its arrival until the kernel has read it. The real cache is the kernel's.
@@ -37,6 +38,13 @@ final class ChunkCache {
 
   private final Map<Inode, Map<Long, Chunk>> byInode = new HashMap<>();
   private final LinkedHashSet<Chunk> byAge = new LinkedHashSet<>();
+
+  private Consumer<Inode> onDrop = inode -> {};
+
+  /** Sets the listener for files whose fetched data must not be used any more. */
+  void onDrop(Consumer<Inode> listener) {
+    onDrop = listener;
+  }
 
   /** Returns null if the chunk is neither cached nor requested. */
   Chunk find(Inode inode, long index) {
@@ -70,6 +78,7 @@ final class ChunkCache {
 
   /** Reads that already wait for a dropped chunk still get it. */
   void drop(Inode inode) {
+    onDrop.accept(inode);
     Map<Long, Chunk> chunks = byInode.remove(inode);
     if (chunks != null) {
       chunks.values().forEach(byAge::remove);

@@ -9,6 +9,7 @@ import static dev.mosey.node.files.mount.Consistency.Step.DROP_MAPPINGS;
 import static dev.mosey.node.files.mount.Consistency.Step.DROP_SHARED_FILE;
 import static dev.mosey.node.files.mount.Consistency.Step.DROP_WRITABLE;
 import static dev.mosey.node.files.mount.Consistency.Step.EXPIRE;
+import static dev.mosey.node.files.mount.Consistency.Step.EXPIRE_STABLE;
 import static dev.mosey.node.files.mount.Consistency.Step.FETCH_CHANGES;
 import static dev.mosey.node.files.mount.Consistency.Step.GROW;
 import static dev.mosey.node.files.mount.Consistency.Step.SHRINK;
@@ -28,8 +29,10 @@ final class Consistency {
   enum Step {
     /** Asks the home for its unreported changes. */
     FETCH_CHANGES,
-    /** Stops trusting cached data whose changes the home does not report. */
+    /** Stops trusting the directories that the home does not watch. */
     EXPIRE,
+    /** Stops trusting the task's stable trees until they have been verified. */
+    EXPIRE_STABLE,
     DROP_FILE,
     /** Drops the file if it is open for reading, and another machine may have written it. */
     DROP_SHARED_FILE,
@@ -58,7 +61,10 @@ final class Consistency {
    */
   @SuppressWarnings("ImmutableEnumChecker") // The lists are unmodifiable.
   enum Operation {
-    START(List.of(), List.of(EXPIRE, AWAIT_LISTINGS, AWAIT_NAMES)),
+    START(List.of(), List.of(EXPIRE, EXPIRE_STABLE, AWAIT_LISTINGS, AWAIT_NAMES)),
+    STEP_START(List.of(), List.of(FETCH_CHANGES, EXPIRE_STABLE, AWAIT_LISTINGS, AWAIT_NAMES)),
+    /** The step's other nodes may have written. This must not wait for an absent home. */
+    STEP_END(List.of(), List.of(EXPIRE_STABLE)),
     CHECKPOINT(List.of(DROP_WRITABLE, EXPIRE, AWAIT_LISTINGS, AWAIT_NAMES), List.of()),
     LOOKUP(List.of(), List.of(FETCH_CHANGES, AWAIT_LISTINGS)),
     STAT(List.of(), List.of(GROW)),
@@ -71,13 +77,23 @@ final class Consistency {
     /** An unlock, a downgrade and a close all release a lock. */
     LOCK(
         List.of(DROP_MAPPINGS),
-        List.of(EXPIRE, DROP_FILE, DROP_MAPPINGS, GROW, AWAIT_LISTINGS, AWAIT_NAMES, SHRINK)),
+        List.of(
+            EXPIRE,
+            EXPIRE_STABLE,
+            DROP_FILE,
+            DROP_MAPPINGS,
+            GROW,
+            AWAIT_LISTINGS,
+            AWAIT_NAMES,
+            SHRINK)),
     /** SQLite's locks protect only their database, which it never writes through a mapping. */
     SQLITE_LOCK(List.of(), List.of(EXPIRE, DROP_FILE, GROW, AWAIT_LISTINGS, AWAIT_NAMES, SHRINK)),
     /** The same, if no other machine can have written the file unnoticed. */
     CACHED_SQLITE_LOCK(List.of(), List.of(EXPIRE, GROW, AWAIT_LISTINGS, AWAIT_NAMES, SHRINK)),
     /** Creating a name exclusively acquires, removing one releases, and a rename does both. */
-    NAME(List.of(DROP_MAPPINGS), List.of(FETCH_CHANGES, DROP_MAPPINGS, AWAIT_FILES, SHRINK)),
+    NAME(
+        List.of(DROP_MAPPINGS),
+        List.of(FETCH_CHANGES, EXPIRE_STABLE, DROP_MAPPINGS, AWAIT_FILES, SHRINK)),
     /** A directory's names can be dropped only after {@code chmod} has returned. */
     DENY_SEARCH(List.of(), List.of(AWAIT_FILES));
 
@@ -140,6 +156,10 @@ final class Consistency {
         listings.expireUnwatched();
         next.run();
       }
+      case EXPIRE_STABLE -> {
+        barrier.attempt().trust.expire();
+        next.run();
+      }
       case DROP_FILE -> drop(List.of(file), inodes::invalidateContent, next);
       case DROP_SHARED_FILE ->
           drop(mayBeShared(file) ? List.of(file) : List.of(), inodes::invalidateContent, next);
@@ -166,6 +186,7 @@ final class Consistency {
         home.begin(Op.BARRIER),
         (errno, reply) -> {
           request.fetchError = errno;
+          home.readRemovals(reply);
           next.run();
         });
   }

@@ -117,6 +117,7 @@ final class FuseDevice {
     if (request.blockedSinceMillis != 0) {
       blockedRequests.remove(request.unique);
       if (request.attempt != null && !request.isWaitingForLock) {
+        request.attempt.waits += request.opcode == FuseRequest.LOOKUP && request.skipsFetch ? 0 : 1;
         request.attempt.waitedMillis += Mount.now() - request.blockedSinceMillis;
       }
     }

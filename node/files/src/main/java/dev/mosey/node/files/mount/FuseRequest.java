@@ -1,5 +1,7 @@
 package dev.mosey.node.files.mount;
 
+import dev.mosey.node.files.wire.Op;
+
 /** A request of the kernel. It is answered once; later answers are ignored. */
 final class FuseRequest {
   static final int LOOKUP = 1;
@@ -75,6 +77,9 @@ final class FuseRequest {
 
   /** The error with which the home has answered that question, or 0. */
   int fetchError;
+
+  /** The home's count of removals on which the lookup before this CREATE has relied. */
+  long assumedRemovals = Op.UNKNOWN_REMOVALS;
 
   /** Whether the thread's previous request has found a name that its retry had missed. */
   boolean followsSecondLookup;

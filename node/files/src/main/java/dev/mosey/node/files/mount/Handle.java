@@ -20,8 +20,11 @@ final class Handle {
   /** The error of a rejected write, which every later write and close reports. */
   int error;
 
-  /** True if the file could not be opened again in a new session of the server. */
+  /** True if the file could not be opened late, or again in a new session of the server. */
   boolean isStale;
+
+  /** False for a stable file that has been opened from the cache, until the home has opened it. */
+  boolean isOpenOnHome = true;
 
   /** The attempt that last read through this handle, or null. */
   Attempt reader;
@@ -61,7 +64,10 @@ final class Handle {
 
   /** Restarts an attempt that uses a stale handle, because the program may ignore the error. */
   void loseIfStale(Attempt user) {
-    if (isStale && user != null) {
+    if (isStale && user != null && !isOpenOnHome) {
+      user.markLost(
+          "another machine deleted or replaced the stable file that the task was opening");
+    } else if (isStale && user != null) {
       user.markLost(
           "the home node's file server was restarted, and a file that the task has open was deleted"
               + " or replaced");

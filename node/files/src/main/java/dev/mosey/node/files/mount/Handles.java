@@ -2,13 +2,18 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
+import dev.mosey.policy.files.CachePolicy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The files that the mount holds open on the home. */
 final class Handles {
@@ -18,15 +23,20 @@ final class Handles {
   private static final int FOPEN_NOFLUSH = 1 << 5;
 
   private final FuseDevice device;
+  private final InodeTable inodes;
 
   private final HomeLink home;
 
   private final ChunkCache chunks;
   private final Map<Long, Handle> byNumber = new HashMap<>();
 
+  /** The handles of which the home does not know. */
+  private final Set<Handle> unregistered = new LinkedHashSet<>();
+
   private long lastNumber;
 
-  Handles(FuseDevice device, HomeLink home, ChunkCache chunks) {
+  Handles(FuseDevice device, HomeLink home, ChunkCache chunks, InodeTable inodes) {
+    this.inodes = inodes;
     this.device = device;
 
     this.home = home;
@@ -67,6 +77,46 @@ final class Handles {
     }
     inode.handles.add(handle);
     return handle;
+  }
+
+  /** Opens a file from the cache. Most small files are closed before {@link #register} runs. */
+  Handle addCached(Inode inode, int flags) {
+    Handle handle = add(nextNumber(), inode, flags, /* writer= */ null);
+    handle.isOpenOnHome = false;
+    unregistered.add(handle);
+    if (inode.attributes.size() > CachePolicy.CHUNK_BYTES) {
+      register();
+    }
+    return handle;
+  }
+
+  boolean hasUnregistered() {
+    return !unregistered.isEmpty();
+  }
+
+  /**
+   * Has the home open those files too, so that they survive their deletion. Called before any other
+   * request, and on each tick.
+   */
+  void register() {
+    if (unregistered.isEmpty()) {
+      return;
+    }
+    List<Handle> pending = List.copyOf(unregistered);
+    unregistered.clear();
+    for (Handle handle : pending) {
+      HomeLink.Call call = home.begin(Op.OPEN);
+      handle.inode.target().write(call.frame).put(handle.number).put(handle.flags).put(0);
+      home.send(
+          call,
+          (errno, reply) -> {
+            handle.isOpenOnHome = errno == 0;
+            handle.isStale = errno != 0;
+            if (errno == 0) {
+              inodes.onOpened(handle.inode, Attributes.read(reply));
+            }
+          });
+    }
   }
 
   /** Completes a reply with the handle, or releases the handle if its caller has been killed. */
@@ -116,11 +166,17 @@ final class Handles {
       chunks.drop(inode);
     }
 
-    HomeLink.Call call = home.begin(Op.RELEASE);
-    call.frame.put(handle.number);
-    home.defer(call);
+    if (!unregistered.remove(handle)) {
+      releaseOnHome(handle.number);
+    }
     if (handle.isWritable() || handle.hasLocked) {
       home.sendDeferred();
     }
+  }
+
+  void releaseOnHome(long number) {
+    HomeLink.Call call = home.begin(Op.RELEASE);
+    call.frame.put(number);
+    home.defer(call);
   }
 }

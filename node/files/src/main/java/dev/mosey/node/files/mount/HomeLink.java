@@ -43,7 +43,7 @@ final class HomeLink {
   interface Listener {
     void onNotice(Notice kind, Frame fields);
 
-    /** A request is about to be sent, which must not overtake a buffered write. */
+    /** A request is about to be sent, which must not overtake a buffered write or open. */
     void beforeRequest();
 
     /**
@@ -115,6 +115,7 @@ final class HomeLink {
   private String bootId;
   private long bootNanos;
   private List<String> hiddenPaths = List.of();
+  private long removals = Op.UNKNOWN_REMOVALS;
   private long lastCall;
   private long lastSequence;
   private long reconnectMillis = RECONNECT_MILLIS_MIN;
@@ -143,6 +144,18 @@ final class HomeLink {
   /** Returns the time at which the home's machine started, by the home's clock. */
   long bootNanos() {
     return bootNanos;
+  }
+
+  /** Returns how many removals the home has reported. An older server never sends the count. */
+  long removals() {
+    return removals;
+  }
+
+  /** Reads the count at the end of a reply. */
+  void readRemovals(Frame reply) {
+    if (reply.hasMore()) {
+      removals = reply.readLong();
+    }
   }
 
   boolean isUnreachable() {
@@ -333,6 +346,7 @@ final class HomeLink {
     List<Call> pendingCalls = List.copyOf(unanswered.values());
     unanswered.clear();
     deferredFrames.clear();
+    removals = Op.UNKNOWN_REMOVALS;
     stream = new ReliableStream();
     listener.onSessionLost(pendingCalls, end);
     for (Call call : pendingCalls) {

@@ -77,6 +77,9 @@ final class Inode {
   /** Whether the pages in the kernel may be kept when the file is opened. */
   boolean isCacheCurrent;
 
+  /** Whether the home compares this file with its cached version at a verification. */
+  boolean isTracked;
+
   /** The {@link InodeTable#generation} in which another machine last removed a name of the file. */
   long movedGeneration;
 

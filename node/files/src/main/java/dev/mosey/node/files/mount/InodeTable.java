@@ -87,6 +87,17 @@ final class InodeTable {
 
   void onSessionLost() {
     byNumber.values().forEach(inode -> inode.presence = Inode.Presence.UNTRACKED);
+    untrackAll();
+  }
+
+  void untrackAll() {
+    byNumber.values().forEach(inode -> inode.isTracked = false);
+  }
+
+  /** Applies the attributes of a file that the home has opened for reading. */
+  void onOpened(Inode file, Attributes attributes) {
+    update(file, attributes);
+    file.isTracked = true;
   }
 
   Listing listingOf(Inode directory) {
@@ -209,9 +220,7 @@ final class InodeTable {
     if (oldInode != null) {
       removeEntry(directory, name);
       if (!isLocal) {
-        oldInode.fetchedMillis = 0; // The old inode's link count has changed.
-        kernel.invalidate(oldInode);
-        onChange.accept(oldInode);
+        onLinkRemoved(oldInode);
       }
     }
     if (inode != null) {
@@ -225,6 +234,18 @@ final class InodeTable {
       discardIfUnused(oldInode);
     }
     return inode;
+  }
+
+  /** If the home has not opened the file yet, the cache may have the only copy of its data. */
+  private void onLinkRemoved(Inode inode) {
+    inode.fetchedMillis = 0;
+    if (inode.openHandles().stream().allMatch(handle -> handle.isOpenOnHome)) {
+      kernel.invalidate(inode);
+      onChange.accept(inode);
+    } else {
+      inode.isCacheCurrent = false;
+      kernel.invalidateAttributes(inode);
+    }
   }
 
   /** Drops a name from the kernel's cache. The inode to which it led is null if that is unknown. */
@@ -343,6 +364,7 @@ final class InodeTable {
 
     listing.isComplete = false;
     listing.page = null;
+    listing.unfetchedNames.clear();
     cachedDirectories.remove(directory);
   }
 

@@ -3,6 +3,8 @@ package dev.mosey.node.files.mount;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.function.IntConsumer;
 
 /** The mount's cached entries of one directory. */
@@ -38,6 +40,15 @@ final class Listing {
   boolean isWatched;
 
   long fetchedMillis;
+
+  /** Where the part of a huge directory begins that has never been listed, or 0. */
+  long unlistedCookie;
+
+  int nameMisses;
+  int dataMisses;
+
+  /** The files that the {@link Prefetcher} has yet to consider. */
+  final NavigableSet<String> unfetchedNames = new TreeSet<>();
 
   /** The most recently fetched page, or null. A scan in progress may keep using it. */
   Page page;

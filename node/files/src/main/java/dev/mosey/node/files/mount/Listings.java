@@ -18,6 +18,8 @@ import java.util.function.IntConsumer;
 /** Fetches directory listings from the home and keeps them current. */
 final class Listings {
   private static final int UNKNOWN_TYPE = 0;
+  private static final int MISSES_PER_PAGE = 16;
+  private static final int LISTED_AHEAD_NAMES_MAX = 100_000;
 
   private final InodeTable inodes;
   private final HomeLink home;
@@ -87,6 +89,16 @@ final class Listings {
           }
           callback.accept(errno == 0 && directory.listing == null ? Errno.ESTALE : errno);
         });
+  }
+
+  /** Lists a further page of a huge directory in which tasks keep missing the cache. */
+  void listAhead(Inode directory) {
+    Listing listing = directory.listing;
+    if (listing.unlistedCookie != 0
+        && listing.entries.size() < LISTED_AHEAD_NAMES_MAX
+        && ++listing.nameMisses % MISSES_PER_PAGE == 0) {
+      fetchPage(directory, listing.unlistedCookie, errno -> {});
+    }
   }
 
   /** Fetches a single entry. */
@@ -162,6 +174,9 @@ final class Listings {
       listing.isComplete = isLast && !hasDeniedEntries;
       listing.isLookedUpByName = !listing.isComplete;
       listing.fetchedMillis = Mount.now();
+    }
+    if (start == 0 || start == listing.unlistedCookie) {
+      listing.unlistedCookie = isLast ? 0 : items.getLast().cookie();
     }
     if (wasComplete && !listing.isPageCurrent) {
       kernel.invalidate(directory);

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /** Serves the kernel's requests for names and attributes, from the cache where possible. */
@@ -32,6 +33,8 @@ final class Lookups {
   private final PathRetries retries;
   private final Locks locks;
   private final Consistency consistency;
+  private final StableCache stable;
+  private final CreationProbe creations;
   private final Map<Long, Usage> usageByDevice = new HashMap<>();
 
   Lookups(
@@ -44,7 +47,11 @@ final class Lookups {
       Opens opens,
       PathRetries retries,
       Locks locks,
-      Consistency consistency) {
+      Consistency consistency,
+      StableCache stable,
+      CreationProbe creations) {
+    this.creations = creations;
+    this.stable = stable;
     this.consistency = consistency;
     this.opens = opens;
     this.retries = retries;
@@ -67,19 +74,12 @@ final class Lookups {
     } else if (isCached(request, listing, cachedInode, name)) {
       sendReply.accept(0);
     } else if (listing.isWatched && (listing.isComplete || cachedInode != null)) {
-      consistency.acquire(
-          Operation.LOOKUP,
-          request,
-          directory,
-          () -> {
-            if (request.fetchError == 0 && !isKnown(directory, name)) {
-              lookup(request, directory, name);
-            } else {
-              sendReply.accept(request.fetchError);
-            }
-          });
+      confirm(request, directory, name, cachedInode);
     } else if (listing.isLookedUpByName || (cachedInode == null && listing.isComplete)) {
       listings.lookUp(directory, name, sendReply);
+      if (stable.trusts(request, directory)) {
+        listings.listAhead(directory);
+      }
     } else {
       listings.list(
           directory,
@@ -94,7 +94,49 @@ final class Lookups {
     }
   }
 
-  /** Returns whether a lookup can do without the home. A missing name never can. */
+  /**
+   * Asks the home whether a cached entry is current, unless the directory is stable, or the home
+   * will check the name when it creates the file. The inode is null for a missing name.
+   */
+  private void confirm(FuseRequest request, Inode directory, String name, Inode inode) {
+    boolean mayCreate =
+        inode == null
+            && home.removals() != Op.UNKNOWN_REMOVALS
+            && retries.canRetryCreation(request);
+    Consumer<Boolean> acquire =
+        skipsFetch -> {
+          long removals = home.removals();
+          request.skipsFetch = skipsFetch && removals != Op.UNKNOWN_REMOVALS;
+          if (request.skipsFetch && mayCreate) {
+            retries.onUncheckedMiss(request, removals);
+          }
+          consistency.acquire(
+              Operation.LOOKUP, request, directory, () -> replyConfirmed(request, directory, name));
+        };
+    if ((inode == null || inode.lookups == 0) && stable.trusts(request, directory)) {
+      acquire.accept(true);
+    } else if (mayCreate) {
+      // A name that has appeared meanwhile may be gone again.
+      creations.test(
+          request.pid,
+          directory,
+          name,
+          creates ->
+              acquire.accept(creates && !inodes.listingOf(directory).entries.containsKey(name)));
+    } else {
+      acquire.accept(false);
+    }
+  }
+
+  private void replyConfirmed(FuseRequest request, Inode directory, String name) {
+    if (request.fetchError == 0 && !isKnown(directory, name)) {
+      lookup(request, directory, name);
+    } else {
+      replyLookup(request, directory, name, request.fetchError);
+    }
+  }
+
+  /** Returns whether the cached result of a lookup needs no confirmation. */
   private boolean isCached(FuseRequest request, Listing listing, Inode inode, String name) {
     if (inode == null) {
       return listing.isWatched

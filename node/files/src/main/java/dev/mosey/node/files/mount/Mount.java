@@ -8,6 +8,7 @@ import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.linux.Poller;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Control;
+import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.FrameSocket;
 import dev.mosey.node.files.wire.MountLayout;
@@ -61,7 +62,7 @@ public final class Mount {
     poller.set(DAEMON_SLOT, (int) Libc.SYSCALL.call(Flags.SYS_PIDFD_OPEN, daemonPid, 0), false);
     this.home = new HomeLink(id);
     KernelCache kernel = new FuseKernelCache(device, poller, viewSocket, home, attempts);
-    this.dispatcher = new RequestDispatcher(device, kernel, home, attempts, layout);
+    this.dispatcher = new RequestDispatcher(device, kernel, home, attempts, layout, poller::post);
     this.commits = new Commits(home, attempts);
     this.hello = layout.write(Frame.of(Control.MOUNT_HELLO).put(id).put(entry));
   }
@@ -194,6 +195,13 @@ public final class Mount {
     }
     Frame status = Frame.of(Control.STATUS).put(dispatcher.isSaturated());
     for (Attempt attempt : attempts.all()) {
+      String slowDirectory = attempt.readWaits.slowDirectory(now - attempt.startMillis);
+      control.queue(
+          Frame.of(Control.WAITS)
+              .put(attempt.key.toString())
+              .put(attempt.waits)
+              .put(FileNames.displayName(slowDirectory)),
+          0);
       status.put(attempt.key.toString()).put(attempt.isLost()).put(attempt.transferredBytes);
       status.put(attempt.waitedMillis).put(blockedMillis.getOrDefault(attempt, 0L));
     }

@@ -73,6 +73,9 @@ final class Mutations {
         name,
         call -> {
           call.frame.put(mode).put(umask).put(flags).put(number);
+          if (request.assumedRemovals != Op.UNKNOWN_REMOVALS) {
+            call.frame.put(request.assumedRemovals);
+          }
           call.isRepeatable = (flags & Flags.O_EXCL) == 0;
         },
         (file, reply) -> {
@@ -104,6 +107,24 @@ final class Mutations {
           }
           Inode inode = inodes.add(Attributes.read(reply));
           replyCreated(request, handles.add(number, inode, flags, request.attempt), directory);
+        });
+  }
+
+  /** Makes the checks that the lookup has skipped, now that the home's changes have arrived. */
+  private void recheckCreation(FuseRequest request, Inode directory, String name, Runnable create) {
+    request.assumedRemovals = Op.UNKNOWN_REMOVALS;
+    request.skipsFetch = true;
+    consistency.acquire(
+        Operation.LOOKUP,
+        request,
+        directory,
+        () -> {
+          if (retries.isOutdated(request, directory)
+              || inodes.listingOf(directory).entries.containsKey(name)) {
+            retries.retry(request);
+          } else if (!request.isAnswered && !request.attempt.isLost()) {
+            create.run();
+          }
         });
   }
 
@@ -199,6 +220,13 @@ final class Mutations {
           if (errno == 0) {
             onDirectoryChanged(request, directory, Attributes.read(reply));
             onSuccess.accept(Attributes.read(reply), reply);
+          } else if (errno == Op.OUTDATED) {
+            home.readRemovals(reply);
+            recheckCreation(
+                request,
+                directory,
+                name,
+                () -> changeEntry(request, op, directory, name, prepare, onSuccess));
           } else if (op == Op.CREATE && directory.isRemoved()) {
             // The preceding lookup has checked the path, and may have used up the kernel's retry.
             device.reply(request, Errno.ENOENT);

@@ -8,11 +8,12 @@ import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
 import dev.mosey.policy.files.CachePolicy;
+import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
  * Opens files and directories with close-to-open consistency: each open asks the home, and waits
- * until the home's earlier changes have reached the kernel.
+ * until the home's earlier changes have reached the kernel. Stable trees are read from the cache.
  */
 final class Opens {
   private static final long COARSE_TIMESTAMP_NANOS = 2_000_000_000;
@@ -27,6 +28,9 @@ final class Opens {
   private final PathRetries retries;
   private final DirectoryLocks directoryLocks;
   private final Consistency consistency;
+  private final Listings listings;
+  private final StableCache stable;
+  private final Prefetcher prefetcher;
 
   Opens(
       FuseDevice device,
@@ -36,7 +40,13 @@ final class Opens {
       ChunkCache chunks,
       PathRetries retries,
       DirectoryLocks directoryLocks,
-      Consistency consistency) {
+      Consistency consistency,
+      Listings listings,
+      StableCache stable,
+      Prefetcher prefetcher) {
+    this.prefetcher = prefetcher;
+    this.stable = stable;
+    this.listings = listings;
     this.consistency = consistency;
     this.directoryLocks = directoryLocks;
     this.device = device;
@@ -49,6 +59,26 @@ final class Opens {
 
   void open(FuseRequest request, Inode inode, int flags) {
     Attempt writer = (flags & Flags.O_ACCMODE) == Flags.O_RDONLY ? null : request.attempt;
+    ByteBuffer prefetched = prefetcher.take(inode);
+    boolean isStable = writer == null && !inode.hasWriter() && stable.trusts(request, inode);
+    if (isStable
+        && inode.isTracked
+        && (inode.isCacheCurrent || prefetched != null)
+        && (inode.attributes.access() & Flags.R_OK) != 0) {
+      Handle handle = handles.addCached(inode, flags);
+      if (prefetched != null) {
+        chunks.putFirst(inode, prefetched);
+      }
+      consistency.acquire(Operation.OPEN, request, inode, () -> complete(request, handle));
+      return;
+    }
+    openOnHome(request, inode, flags, writer);
+    if (isStable) {
+      prefetcher.onMiss(inode, /* wasEvicted= */ false);
+    }
+  }
+
+  private void openOnHome(FuseRequest request, Inode inode, int flags, Attempt writer) {
     int length = writer != null || inode.isCacheCurrent ? 0 : CachePolicy.CHUNK_BYTES;
     long number = handles.nextNumber();
     // No notice reports that an unwatched file was replaced, so the home must check its path.
@@ -66,13 +96,29 @@ final class Opens {
             fail(request, inode, errno);
             return;
           }
-          inodes.update(inode, Attributes.read(reply));
+          if (writer == null) {
+            inodes.onOpened(inode, Attributes.read(reply));
+            recordWait(request, inode);
+          } else {
+            inodes.update(inode, Attributes.read(reply));
+          }
           Handle handle = handles.add(number, inode, flags, writer);
           if (length > 0 && inode.lastWrite == null) {
             chunks.putFirst(inode, reply.remainingBytes());
           }
           consistency.acquire(Operation.OPEN, request, inode, () -> complete(request, handle));
         });
+  }
+
+  /** Records a wait that declaring the file's directory stable would have avoided. */
+  private static void recordWait(FuseRequest request, Inode file) {
+    long millis = Mount.now() - request.blockedSinceMillis;
+    if (millis > 0
+        && request.attempt != null
+        && file.isWatched()
+        && !StableCache.isStable(request.attempt, file)) {
+      request.attempt.readWaits.add(file.path(), millis);
+    }
   }
 
   private void fail(FuseRequest request, Inode inode, int errno) {
@@ -136,6 +182,10 @@ final class Opens {
     if (request.attempt == null) {
       replyDirectory(request, directory);
       return;
+    }
+    request.skipsFetch = stable.trusts(request, directory);
+    if (directory.listing == null && StableCache.isStable(request.attempt, directory)) {
+      listings.list(directory, errno -> {}); // The reply precedes that of the acquire.
     }
     consistency.acquire(
         Operation.OPEN_DIRECTORY,

@@ -2,6 +2,7 @@ package dev.mosey.node.files.mount;
 
 import dev.mosey.node.files.linux.Errno;
 import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.wire.Op;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -59,6 +60,9 @@ final class PathRetries {
     /** Whether the last request has found the {@link #missingEntry} after all. */
     boolean hasFoundMissing;
 
+    /** Becomes the {@link FuseRequest#assumedRemovals} of the next request. */
+    long assumedRemovals = Op.UNKNOWN_REMOVALS;
+
     /** The name whose change the kernel is repeating, or null. */
     String repeatedChange;
   }
@@ -85,6 +89,10 @@ final class PathRetries {
     }
     request.followsSecondLookup = thread.hasFoundMissing;
     thread.hasFoundMissing = false;
+    if (request.usesPath()) {
+      request.assumedRemovals = thread.assumedRemovals;
+      thread.assumedRemovals = Op.UNKNOWN_REMOVALS;
+    }
     if (!thread.isRetrying) {
       return;
     }
@@ -99,6 +107,19 @@ final class PathRetries {
         thread.isRetrying = false;
       }
     }
+  }
+
+  /** Returns whether the kernel would repeat the system call of this lookup after an ESTALE. */
+  boolean canRetryCreation(FuseRequest lookup) {
+    ThreadState thread = threads.get(lookup.pid);
+    return lookup.attempt != null
+        && !lookup.isRetry
+        && (thread == null || (thread.missingEntry == null && thread.repeatedChange == null));
+  }
+
+  /** Records that a name is reported as missing without asking the home. */
+  void onUncheckedMiss(FuseRequest lookup, long removals) {
+    stateOf(lookup).assumedRemovals = removals;
   }
 
   void retryChange(FuseRequest request, String name) {

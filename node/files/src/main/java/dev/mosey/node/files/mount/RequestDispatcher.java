@@ -14,10 +14,11 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /** Decodes the kernel's requests and passes each to the class that answers it. */
 final class RequestDispatcher {
-  /** The size of the text in the ioctl of {@code view.h}. */
+  /** The size of the text in the ioctl of {@code view/command.h}. */
   static final int COMMAND_BYTES = 4096;
 
   private static final int COMMAND_IOCTL = 0xd0004d01;
@@ -35,6 +36,7 @@ final class RequestDispatcher {
   private final PathRetries retries;
   private final Consistency consistency;
   private final Opens opens;
+  private final Prefetcher prefetcher;
   private final HiddenWrites hiddenWrites;
   private final Reads reads;
   private final Writes writes;
@@ -52,7 +54,12 @@ final class RequestDispatcher {
    * mosd-view} binds these to their paths.
    */
   RequestDispatcher(
-      FuseDevice device, KernelCache kernel, HomeLink home, Attempts attempts, MountLayout layout) {
+      FuseDevice device,
+      KernelCache kernel,
+      HomeLink home,
+      Attempts attempts,
+      MountLayout layout,
+      Executor mainThread) {
     this.device = device;
     this.home = home;
     this.kernel = kernel;
@@ -66,26 +73,52 @@ final class RequestDispatcher {
     ChunkCache chunks = new ChunkCache();
     hiddenWrites = new HiddenWrites(inodes);
     listings = new Listings(inodes, home, kernel, hiddenWrites);
-    handles = new Handles(device, home, chunks);
+    handles = new Handles(device, home, chunks, inodes);
+    StableCache stable = new StableCache(inodes, home);
+    prefetcher = new Prefetcher(inodes, home, handles);
     retries = new PathRetries(device, inodes, listings, handles);
     writes = new Writes(device, inodes, home, chunks, originals);
     consistency = new Consistency(inodes, listings, home, writes, kernel, this::protectsItself);
     locks = new Locks(device, inodes, home, handles, consistency);
     directoryLocks = new DirectoryLocks(home, handles, locks);
-    opens = new Opens(device, inodes, home, handles, chunks, retries, directoryLocks, consistency);
+    opens =
+        new Opens(
+            device,
+            inodes,
+            home,
+            handles,
+            chunks,
+            retries,
+            directoryLocks,
+            consistency,
+            listings,
+            stable,
+            prefetcher);
     reads = new Reads(device, inodes, kernel, home, chunks, attempts, originals);
     hidden =
         new HiddenNames(inodes, home, path -> FileNames.of(layout.hostPath(FileNames.text(path))));
 
     lookups =
         new Lookups(
-            device, inodes, listings, home, writes, hidden, opens, retries, locks, consistency);
+            device,
+            inodes,
+            listings,
+            home,
+            writes,
+            hidden,
+            opens,
+            retries,
+            locks,
+            consistency,
+            stable,
+            new CreationProbe(mainThread));
     mutations = new Mutations(device, inodes, home, handles, chunks, retries, consistency);
     xattrs = new ExtendedAttributes(device, inodes, home, attempts, retries);
     lifecycle =
         new AttemptLifecycle(
             device, inodes, listings, home, handles, locks, attempts, exports, consistency);
     inodes.onChange(chunks::drop);
+    chunks.onDrop(prefetcher::take);
     home.listen(new HomeListener());
   }
 
@@ -119,6 +152,7 @@ final class RequestDispatcher {
   boolean hasTimedWork() {
     return writes.hasBuffered()
         || home.hasDeferred()
+        || handles.hasUnregistered()
         || locks.hasTimedWork()
         || hiddenWrites.hasTimedWork()
         || directoryLocks.hasTimedWork();
@@ -128,6 +162,7 @@ final class RequestDispatcher {
   void tick(long nowMillis) {
     hiddenWrites.tick(nowMillis);
     writes.sendBuffered();
+    handles.register();
     home.sendDeferred();
 
     locks.tick();
@@ -137,6 +172,7 @@ final class RequestDispatcher {
 
   void tickEverySecond() {
     retries.expire();
+    prefetcher.expire(attempts.all().isEmpty());
     if (attempts.all().isEmpty()) {
       originals.clear();
     }
@@ -159,7 +195,7 @@ final class RequestDispatcher {
       }
       case FuseRequest.INIT -> device.replyInit(request);
       default -> {
-        // mosd-view marks the directory through which it announces a new attempt.
+        // mosd-view and mosd-step mark the directory through which they send a command.
         boolean isEntering =
             request.opcode == FuseRequest.OPENDIR
                 && (in.getInt(in.position()) & Flags.O_DSYNC) != 0;
@@ -233,7 +269,7 @@ final class RequestDispatcher {
           opens.open(request, inode, flags);
         }
       }
-      case FuseRequest.READ -> reads.read(request, handles.get(in.getLong()), in);
+      case FuseRequest.READ -> read(request, handles.get(in.getLong()), in);
       case FuseRequest.WRITE -> {
         Handle handle = handles.get(in.getLong());
         directoryLocks.onWrite(request, handle);
@@ -252,6 +288,14 @@ final class RequestDispatcher {
         lifecycle.executeCommand(request, device.readName());
       }
       default -> routeChange(request, inode, in);
+    }
+  }
+
+  private void read(FuseRequest request, Handle handle, ByteBuffer in) {
+    boolean wasOpenedFromCache = !handle.isOpenOnHome && handle.nextReadOffset == 0;
+    reads.read(request, handle, in);
+    if (wasOpenedFromCache && !request.isAnswered) {
+      prefetcher.onMiss(handle.inode, /* wasEvicted= */ true);
     }
   }
 
@@ -398,6 +442,7 @@ final class RequestDispatcher {
     @Override
     public void beforeRequest() {
       writes.sendBuffered();
+      handles.register();
     }
 
     @Override

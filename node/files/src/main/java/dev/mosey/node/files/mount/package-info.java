@@ -21,6 +21,9 @@
  *       repeat a system call that used an outdated name.
  * </ul>
  *
+ * <p>In a job's stable trees, a read-only open and a lookup do not acquire ({@link StableCache}).
+ * All other operations acquire there too.
+ *
  * <h2>Threads and kernel locks</h2>
  *
  * <p>All state belongs to one thread. It never waits for the home or for a kernel lock, and answers

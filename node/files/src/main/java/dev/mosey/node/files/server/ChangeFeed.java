@@ -10,6 +10,7 @@ import dev.mosey.node.files.wire.EntryChange;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Notice;
+import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -18,6 +19,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -61,6 +64,10 @@ final class ChangeFeed implements Watches.Listener {
 
   private Set<Integer> pendingDirectories = new LinkedHashSet<>();
   private int pendingCount;
+
+  /** Counts the events that may have removed a name. Each session starts at another number. */
+  private final AtomicLong removals =
+      new AtomicLong(ThreadLocalRandom.current().nextLong(Long.MAX_VALUE / 2));
 
   /** Returns a feed that watches nothing, for a file system that other machines can change. */
   static ChangeFeed withoutWatches(ExportTree tree, Consumer<Frame> mount) {
@@ -171,6 +178,12 @@ final class ChangeFeed implements Watches.Listener {
   public synchronized void onDirectoryChanged(int watch) {
     wakeIfFirst();
     pendingDirectories.add(watch);
+    onNameRemoved();
+  }
+
+  @Override
+  public void onNameRemoved() {
+    removals.incrementAndGet();
   }
 
   private void wakeIfFirst() {
@@ -205,15 +218,16 @@ final class ChangeFeed implements Watches.Listener {
     }
   }
 
-  /** Reports every change that was complete before this call. */
-  void flush() {
+  /** Reports every change that was complete before this call, and returns the count of removals. */
+  long flush() {
     if (watches == null) {
-      return;
+      return Op.UNKNOWN_REMOVALS;
     }
     watches.drain();
     for (String path : mounts.update()) {
       int slash = path.lastIndexOf('/');
       moves.onMoved(path.substring(slash + 1));
+      onNameRemoved();
       directories.forEach(
           (watch, directory) -> {
             if (directory.path().equals(path.substring(0, slash))) {
@@ -221,9 +235,11 @@ final class ChangeFeed implements Watches.Listener {
             }
           });
     }
+    long reportedRemovals = removals.get();
     if (hasPending()) {
       report();
     }
+    return reportedRemovals;
   }
 
   /** Reports the events that have been read so far. */

@@ -133,13 +133,18 @@ final class DirectoryOperations {
   void change(Op op, long attempt, Frame request, Frame reply) {
     Target target = Target.read(request);
     String name = request.readString();
+    Creation creation = op == Op.CREATE ? Creation.read(name, request) : null;
+    // Any removed name may have been on the path that led the host's kernel to the directory.
+    if (creation != null && creation.isUnchecked() && creation.assumedRemovals() != feed.flush()) {
+      throw new Errno(Op.OUTDATED);
+    }
     if (!tree.allows(target, name)) {
       throw new Errno(Errno.EACCES);
     }
     try (Descriptor directory = tree.open(target, DIRECTORY)) {
       Attributes file =
           switch (op) {
-            case CREATE -> create(attempt, directory, target.path(), name, request);
+            case CREATE -> create(attempt, directory, target.path(), creation);
             case REMOVE -> remove(directory, target.path(), name, request.readBoolean());
             default -> add(op, directory, target.path(), name, request);
           };
@@ -161,28 +166,29 @@ final class DirectoryOperations {
     Attributes.write(reply, file);
   }
 
-  private Attributes create(
-      long attempt, Descriptor directory, String path, String name, Frame request) {
-    int mode = request.readInt() & 07777;
-    int umask = request.readInt();
-    int flags = request.readInt() & (Flags.O_ACCMODE | Flags.O_EXCL | Flags.O_TRUNC);
+  private Attributes create(long attempt, Descriptor directory, String path, Creation creation) {
+    String name = creation.name();
+    int flags = creation.flags();
     files.checkCapacity();
     try (Descriptor old = openIfPresent(directory, name)) {
       if (old == null) {
         undo.beforeCreation(path + "/" + name, /* isDirectory= */ false);
+      } else if (creation.isUnchecked()) {
+        throw new Errno(Op.OUTDATED);
       } else if (!hasType(tree.find(old.number(), ""), Flags.S_IFREG)) {
         throw new Errno(Errno.EEXIST);
       } else if ((flags & Flags.O_TRUNC) != 0) {
         undo.beforeChange(old, 0, Long.MAX_VALUE);
       }
     }
-    Descriptor file = openWithUmask(directory, name, flags | Flags.O_CREAT, mode, umask);
+    Descriptor file =
+        openWithUmask(directory, name, flags | Flags.O_CREAT, creation.mode(), creation.umask());
     Attributes created = tree.describe(file);
     if ((flags & Flags.O_EXCL) != 0) {
       openFileChanges.reportAll();
     }
     files.add(
-        new OpenFiles.Handle(request.readLong(), file, created.id(), path + "/" + name, attempt));
+        new OpenFiles.Handle(creation.handle(), file, created.id(), path + "/" + name, attempt));
     return created;
   }
 

@@ -83,7 +83,11 @@ final class FileOperations {
     try {
       // The attributes are older than the data, so a concurrent write always looks like a change.
       Attributes version = tree.describe(file);
-      openFileChanges.onOpen(files.get(number), version);
+      if (openFileChanges.onOpen(files.get(number), version)
+          || attempt != 0
+          || target.path().isEmpty()) {
+        silentChanges.untrack(version.id()); // Its time may not show the next change.
+      }
       read(file, 0, request.readInt(), Attributes.write(reply, version));
       if (access != Flags.O_WRONLY && !target.path().isEmpty()) {
         silentChanges.remember(target.path(), version);

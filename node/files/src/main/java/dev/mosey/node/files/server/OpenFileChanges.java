@@ -42,11 +42,16 @@ final class OpenFileChanges {
     this.mount = mount;
   }
 
-  /** Makes the mount drop its cache of a file that it opens, if a mapping may have changed it. */
-  void onOpen(OpenFiles.Handle handle, Attributes version) {
-    if (mayBeMapped(handle, version)) {
+  /**
+   * Makes the mount drop its cache of a file that it opens, and returns true, if a mapping may have
+   * changed it.
+   */
+  boolean onOpen(OpenFiles.Handle handle, Attributes version) {
+    boolean mayBeMapped = mayBeMapped(handle, version);
+    if (mayBeMapped) {
       send(handle, version, /* mayBeMapped= */ true);
     }
+    return mayBeMapped;
   }
 
   /** Reports the files whose size or time has changed. */

@@ -191,6 +191,8 @@ final class RequestHandler {
         if (e.number() == Errno.ESTALE) {
           feed.flush();
           failure.put(namesRemovedDirectory(op, fieldsOf(request)));
+        } else if (e.number() == Op.OUTDATED) {
+          failure.put(feed.flush());
         } else if (op == Op.LOCK && e.number() == Errno.EAGAIN) {
           Frame fields = fieldsOf(request);
           failure.put(
@@ -278,7 +280,11 @@ final class RequestHandler {
     switch (op) {
       case ATTACH -> attach(attempt, request, reply);
       case DETACH -> detach(attempt);
-      case BARRIER -> feed.flush();
+      case BARRIER -> reply.put(feed.flush());
+      case VERIFY -> {
+        feed.flush();
+        silentChanges.verify(mount, reply);
+      }
       case LIST -> directoryOperations.list(request, reply);
       case LOOKUP -> directoryOperations.lookup(request, reply);
       case LOCATE -> reply.put(feed.locate(Target.read(request)));
@@ -320,12 +326,12 @@ final class RequestHandler {
       dirtyFiles.addUnknown(attempt);
     }
     tree.refreshHiddenLinks();
-    feed.flush();
+    long removals = feed.flush();
     silentChanges.report(mount);
     for (String directory : tree.scope().directories()) {
       Attributes.write(reply, tree.find(Flags.AT_FDCWD, directory));
     }
-    reply.put(true);
+    reply.put(true).put(removals);
   }
 
   void detach(long attempt) {

@@ -6,7 +6,6 @@ import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +54,7 @@ final class RequestRouter {
     fields.readLong();
     long attempt = fields.readLong();
     switch (op) {
-      case ATTACH, LOCATE, UNWATCH, UNPARK_LOCKS -> local.handle(request);
+      case ATTACH, LOCATE, VERIFY, UNWATCH, UNPARK_LOCKS -> local.handle(request);
       case COMMIT, DETACH, BARRIER, MARK -> afterRemoteDisks(op, attempt, request);
       case READ, WRITE, MERGE, RELEASE, LOCK, TEST_LOCK, PARK_LOCK, ADOPT_LOCK, RECLAIM_LOCK -> {
         if (op == Op.RECLAIM_LOCK) {
@@ -77,8 +76,8 @@ final class RequestRouter {
     }
     execute(disk, attempt, request);
     if (disk != null && (op == Op.OPEN || op == Op.CREATE || op == Op.TMPFILE)) {
-      ByteBuffer rest = fields.remainingBytes();
-      long handle = rest.getLong(op == Op.CREATE ? rest.limit() - Long.BYTES : 0);
+      long handle =
+          op == Op.CREATE ? Creation.read(fields.readString(), fields).handle() : fields.readLong();
       byHandle.put(handle, disk);
       disk.submit(
           handler -> {

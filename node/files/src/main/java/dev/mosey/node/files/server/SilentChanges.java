@@ -6,8 +6,10 @@ import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Notice;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -28,6 +30,10 @@ final class SilentChanges {
   private final LinkedHashMap<FileId, CachedVersion> recentFiles = new LinkedHashMap<>();
 
   private final LinkedHashMap<FileId, CachedVersion> olderFiles = new LinkedHashMap<>();
+
+  /** The files that the next verification cannot vouch for. A full set stands for all files. */
+  private final Set<FileId> untracked = new HashSet<>();
+
   private long olderDueMillis = Long.MIN_VALUE;
 
   SilentChanges(ExportTree tree) {
@@ -45,8 +51,23 @@ final class SilentChanges {
       olderFiles.putLast(oldest.getKey(), oldest.getValue());
     }
     if (olderFiles.size() > OLDER_MAX) {
-      olderFiles.pollFirstEntry();
+      untrack(olderFiles.pollFirstEntry().getKey());
     }
+  }
+
+  void untrack(FileId file) {
+    if (untracked.size() < OLDER_MAX) {
+      untracked.add(file);
+    }
+  }
+
+  /** Compares all files, and appends the reply to {@link Op#VERIFY}. */
+  void verify(Consumer<Frame> mount, Frame reply) {
+    olderDueMillis = Long.MIN_VALUE;
+    report(mount);
+    reply.put((long) recentFiles.size() + olderFiles.size()).put(untracked.size() >= OLDER_MAX);
+    untracked.forEach(file -> file.write(reply));
+    untracked.clear();
   }
 
   /** Reports the files that have changed. The host will open those again, so they are dropped. */
@@ -61,10 +82,12 @@ final class SilentChanges {
   private boolean hasChanged(CachedVersion version, Consumer<Frame> mount) {
     Attributes currentAttributes = tree.find(Flags.AT_FDCWD, version.path());
     if (currentAttributes == null || !currentAttributes.isSameFile(version.attributes())) {
+      untrack(version.attributes().id());
       return true;
     }
     boolean hasChanged = !currentAttributes.isSameVersion(version.attributes());
     if (hasChanged) {
+      untrack(currentAttributes.id());
       mount.accept(Attributes.write(Frame.of(Notice.FILE_CHANGED), currentAttributes));
     }
     return hasChanged;

@@ -41,6 +41,9 @@ final class Watches {
     /** Events were lost, the directory has moved, or the watch has ended. */
     void onDirectoryChanged(int watch);
 
+    /** Follows the {@link #onEntryChanged} of a name that may have been removed or replaced. */
+    void onNameRemoved();
+
     DirectoryMoves moves();
   }
 
@@ -132,6 +135,9 @@ final class Watches {
         listener.onDirectoryChanged(watch);
       } else {
         listener.onEntryChanged(watch, name, changeOf(mask));
+      }
+      if ((mask & (IN_MOVE | IN_DELETE)) != 0) {
+        listener.onNameRemoved();
       }
     }
     if ((mask & IN_IGNORED) != 0) {

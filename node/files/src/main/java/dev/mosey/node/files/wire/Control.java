@@ -43,7 +43,11 @@ public enum Control {
   /**
    * From a mount, before a {@link #STATUS}: attempt key, the path of a long wait, is for a lock.
    */
-  WAITING;
+  WAITING,
+  /**
+   * From a mount, before a {@link #STATUS}: attempt key, number of waits, a slow directory or "".
+   */
+  WAITS;
 
   /** Helpers run in the directory of this socket, on which their daemon listens. */
   public static final String SOCKET = "files.socket";

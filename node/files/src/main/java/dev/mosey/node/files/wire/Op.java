@@ -11,13 +11,16 @@ import java.util.List;
 public enum Op {
   /**
    * Attempt key, whether an earlier server left its changes uncommitted → attributes of each
-   * export, and true if the server knows {@link #MERGE} and the later requests. Registers the
-   * attempt's number, and is a barrier.
+   * export, and true if the server knows {@link #MERGE} and the later requests; the count of
+   * removals if it also knows {@link #VERIFY}. Registers the attempt's number, and is a barrier.
    */
   ATTACH(false),
   /** Nothing → nothing. Closes the attempt's files and releases its locks. */
   DETACH(false),
-  /** Nothing → nothing. All changes on the home are reported before the reply. */
+  /**
+   * Nothing → the count of reported removals and renames. All changes on the home are reported
+   * before the reply.
+   */
   BARRIER(false),
   /**
    * Target, cookie → attributes, is watched, then (name, cookie, attributes)…, "", is last. The dot
@@ -66,8 +69,9 @@ public enum Op {
   /** Target, mode, offset, length → attributes before and after. */
   FALLOCATE(true),
   /**
-   * Target, name, mode, umask, flags, handle → attributes of the directory and of the entry,
-   * whether other changes are unreported.
+   * Target, name, mode, umask, flags, handle, optionally a count of removals (see {@link
+   * #OUTDATED}) → attributes of the directory and of the entry, whether other changes are
+   * unreported.
    */
   CREATE(true),
   /** Target, name, mode, umask → as for {@code CREATE}. Makes directories too. */
@@ -119,7 +123,12 @@ public enum Op {
   SET_XATTR(true),
 
   /** The former target of a directory → the path to which it has moved, or "". */
-  LOCATE(false);
+  LOCATE(false),
+  /**
+   * Nothing → the number of tracked files, whether any file may be untracked, the ids of those that
+   * are not tracked any more. Reports the changes of all files that the mount has read.
+   */
+  VERIFY(false);
 
   /** Nodes whose versions differ do not mount each other's files. */
   public static final int PROTOCOL_VERSION = 2;
@@ -135,6 +144,15 @@ public enum Op {
 
   /** In place of an {@code errno}: another machine has changed the bytes of a {@link #MERGE}. */
   public static final int CONFLICT = 1001;
+
+  /**
+   * In place of an {@code errno}, before the current count of removals: a {@link #CREATE} has
+   * assumed another count, or its name exists.
+   */
+  public static final int OUTDATED = 1002;
+
+  /** In place of a count of removals. */
+  public static final long UNKNOWN_REMOVALS = -1;
 
   public static final List<Op> ALL = List.of(values());
 

@@ -5,7 +5,9 @@ import dev.mosey.node.files.wire.Control;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.MountLayout;
 import dev.mosey.node.files.wire.Outcome;
+import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -77,11 +79,17 @@ public final class HostMount {
   /**
    * Returns the command that runs a program in the mount as a part of an attempt.
    *
+   * @param options the job's options, for its stable trees
    * @param input a file to reopen as standard input, or null
    * @param isLive whether the program is {@code mosd-live}
    */
   public synchronized List<String> command(
-      AttemptKey attempt, Path directory, Path input, boolean isLive, List<String> program) {
+      AttemptKey attempt,
+      JobOptions options,
+      Path directory,
+      Path input,
+      boolean isLive,
+      List<String> program) {
     List<String> arguments =
         new ArrayList<>(
             List.of(
@@ -91,7 +99,12 @@ public final class HostMount {
     arguments.addAll(0, List.of(entry, attempt.toString()));
     arguments.add(isLive ? "live" : "plain");
     arguments.addAll(program);
-    return HelperPrograms.viewCommand("enter", arguments);
+    List<String> command = new ArrayList<>(HelperPrograms.viewCommand("enter", arguments));
+    options.stableDirectories().forEach(path -> command.add(1, "-mstable " + path));
+    if (options.hasStablePackages()) {
+      command.add(1, "-mpackages " + directory);
+    }
+    return command;
   }
 
   public static boolean isHelperInstalled() {
@@ -173,6 +186,7 @@ public final class HostMount {
     }
     ready.complete(this);
     Map<String, TaskMount.Wait> waits = new HashMap<>();
+    Map<String, TaskMount.Waits> totals = new HashMap<>();
     try {
       while (!expireIfIdle(idleLifetime.get())) {
         Frame frame = connection.read();
@@ -180,8 +194,11 @@ public final class HostMount {
         if (kind == Control.WAITING) {
           waits.put(
               frame.readString(), new TaskMount.Wait(frame.readString(), frame.readBoolean()));
+        } else if (kind == Control.WAITS) {
+          totals.put(frame.readString(), readWaits(frame));
         } else if (kind == Control.STATUS) {
-          readStatus(frame, waits);
+          readStatus(frame, waits, totals);
+          totals.clear();
           waits.clear();
         } else {
           TaskMount task = task(frame.readString());
@@ -198,18 +215,33 @@ public final class HostMount {
     }
   }
 
+  /** A whole home directory also holds the files that jobs exchange, so it is never suggested. */
+  private TaskMount.Waits readWaits(Frame frame) {
+    long count = frame.readLong();
+    String directory = frame.readString();
+    boolean isSuitable =
+        ExportRules.isWithinAny(directory, layout().directories())
+            && !directory.equals(spec.exports().home());
+    return new TaskMount.Waits(count, isSuitable ? directory : "");
+  }
+
   private synchronized TaskMount task(String key) {
     return tasks.get(key);
   }
 
-  private synchronized void readStatus(Frame status, Map<String, TaskMount.Wait> waits) {
+  private synchronized void readStatus(
+      Frame status, Map<String, TaskMount.Wait> waits, Map<String, TaskMount.Waits> totals) {
     isSaturated = status.readBoolean();
     while (status.hasMore()) {
       String key = status.readString();
       boolean isLost = status.readBoolean();
       TaskMount.Usage usage =
           new TaskMount.Usage(
-              status.readLong(), status.readLong(), status.readLong(), waits.get(key));
+              status.readLong(),
+              status.readLong(),
+              status.readLong(),
+              waits.get(key),
+              totals.get(key));
       TaskMount task = tasks.get(key);
       if (task != null) {
         task.onStatus(usage, isLost);

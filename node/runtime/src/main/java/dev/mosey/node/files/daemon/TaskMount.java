@@ -25,8 +25,17 @@ public final class TaskMount {
    * @param waitedMillis the time of all requests that had to wait for the home
    * @param blockedMillis the age of its oldest unanswered request, or 0
    * @param longWait null unless a request has waited for a second
+   * @param waits null for a mount of an older version
    */
-  public record Usage(long bytes, long waitedMillis, long blockedMillis, Wait longWait) {}
+  public record Usage(
+      long bytes, long waitedMillis, long blockedMillis, Wait longWait, Waits waits) {}
+
+  /**
+   * The requests that had to wait for the home.
+   *
+   * @param slowDirectory a directory that {@code --stable} would make much faster, or ""
+   */
+  public record Waits(long count, String slowDirectory) {}
 
   /** The file or directory for which an attempt waits. */
   public record Wait(String path, boolean forLock) {}
@@ -39,7 +48,7 @@ public final class TaskMount {
   private final WaitShare waits = new WaitShare();
   private volatile boolean isMostlyWaiting;
   private volatile Result loss;
-  private volatile Usage usage = new Usage(0, 0, 0, /* longWait= */ null);
+  private volatile Usage usage = new Usage(0, 0, 0, /* longWait= */ null, /* waits= */ null);
 
   TaskMount(HostMount mount, AttemptKey key, Runnable onLost) {
     this.mount = mount;

@@ -7,6 +7,7 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
+import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -56,7 +57,7 @@ public final class FileAccessExplainer {
     if (clusterQueries.isSelf(NodeName.of(job.host()))) {
       ProcessId id = ProcessId.parse(job.id());
       return CompletableFuture.completedFuture(
-          localUsage(id).stream().findAny().map(usage -> describeUsage(usage, id.home())));
+          localUsage(id).stream().findAny().map(usage -> describeUsage(usage, job)));
     }
     ApiRequest request = ApiRequest.get("/local/mounts/" + job.id());
     return CompletableFuture.completedFuture(NodeName.of(job.host()))
@@ -65,11 +66,12 @@ public final class FileAccessExplainer {
             response ->
                 Stream.of(Json.parse(response.body(), TaskMount.Usage[].class))
                     .findAny()
-                    .map(usage -> describeUsage(usage, ProcessId.parse(job.id()).home())))
+                    .map(usage -> describeUsage(usage, job)))
         .exceptionally(failure -> Optional.empty());
   }
 
-  private static String describeUsage(TaskMount.Usage usage, NodeName home) {
+  private static String describeUsage(TaskMount.Usage usage, JobView job) {
+    NodeName home = ProcessId.parse(job.id()).home();
     TaskMount.Wait wait = usage.longWait();
     if (wait != null && wait.forLock()) {
       return "waits for a lock on " + wait.path() + ", which another process holds";
@@ -83,10 +85,28 @@ public final class FileAccessExplainer {
           + (wait == null ? "" : ": " + wait.path());
     }
     return String.format(
-        Locale.ROOT,
-        "uses files from %s: %d MiB transferred, %.1f s waited",
-        home,
-        usage.bytes() / BYTES_PER_MIB,
-        usage.waitedMillis() / 1000.0);
+            Locale.ROOT,
+            "uses files from %s: %d MiB transferred, %.1f s waited",
+            home,
+            usage.bytes() / BYTES_PER_MIB,
+            usage.waitedMillis() / 1000.0)
+        + describeWaits(usage.waits(), job);
+  }
+
+  private static String describeWaits(TaskMount.Waits waits, JobView job) {
+    if (waits == null) {
+      return "";
+    }
+    String text = " in " + waits.count() + " requests";
+    String directory = waits.slowDirectory();
+    if (directory.isEmpty()) {
+      return text;
+    }
+    return text
+        + "; reading "
+        + directory
+        + " is slow; if no other machine writes there during the job, submit with "
+        + (job.slurm() == null ? "--stable " : "MOSEY_STABLE=")
+        + OutsidePaths.quote(directory);
   }
 }

@@ -239,7 +239,9 @@ public final class SubmitApi {
                 Objects.requireNonNullElse(submission.env(), Map.of()),
                 request.flag("dry_run"))
             : new SoftwareChoice.Result(spec, /* warning= */ null);
-    spec = threadDefault.apply(submission, chosen.spec());
+    SubmitDirectoryCheck.Result stable =
+        StableChoice.apply(chosen.spec(), submission.env(), currentTunes, directoryCheck.users());
+    spec = threadDefault.apply(submission, stable.spec());
     String outsidePaths =
         result.warning() == null
             ? outsidePathCheck.warning(
@@ -255,6 +257,7 @@ public final class SubmitApi {
                 nodeCounts.notice(spec),
                 result.warning(),
                 chosen.warning(),
+                stable.warning(),
                 outsidePaths,
                 isLocalJob ? identityCheck.warning(submission, spec) : null,
                 isLocalJob

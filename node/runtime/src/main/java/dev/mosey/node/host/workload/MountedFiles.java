@@ -8,6 +8,7 @@ import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Exports;
+import dev.mosey.protocol.job.JobOptions;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -55,7 +56,13 @@ public final class MountedFiles {
     Path workingDirectory = isExported ? Path.of(exports.workingDirectory()) : directory;
     return taskMount
         .mount()
-        .command(taskMount.key(), workingDirectory, isLive ? input : null, isLive, program);
+        .command(
+            taskMount.key(),
+            ownsTaskMount ? request.spec().options() : JobOptions.NONE,
+            workingDirectory,
+            isLive ? input : null,
+            isLive,
+            program);
   }
 
   public String mountId() {

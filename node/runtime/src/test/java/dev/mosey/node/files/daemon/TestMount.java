@@ -12,6 +12,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.Exports;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.json.Json;
 import java.io.BufferedReader;
@@ -59,6 +60,7 @@ final class TestMount implements AutoCloseable {
   private final List<Task> tasks = new ArrayList<>();
   private final List<Process> homeProcesses = new ArrayList<>();
   private JobSpec spec;
+  private JobOptions options = JobOptions.NONE;
   private volatile FileService home;
   private volatile UnaryOperator<BlobConnectionPool.Duplex> wrapper = UnaryOperator.identity();
   private volatile boolean isReachable = true;
@@ -95,6 +97,11 @@ final class TestMount implements AutoCloseable {
     spec =
         baseSpec.withOrigin(
             new DirectoryOrigin(HOME, directory.toString(), "", null, null, exports, 1));
+  }
+
+  /** Sets the stable trees of later tasks. */
+  void setStable(String... trees) {
+    options = JobOptions.NONE.withStableTrees(List.of(trees));
   }
 
   private FileService service(NodeName name) {
@@ -277,7 +284,8 @@ final class TestMount implements AutoCloseable {
       List<String> command =
           new ArrayList<>(List.of("sh", "-c", "\"$@\" 4>/dev/null; exit $?", "warden"));
       command.addAll(
-          mount.command(taskMount.key(), directory, null, false, List.of("bash", "-c", script)));
+          mount.command(
+              taskMount.key(), options, directory, null, false, List.of("bash", "-c", script)));
       warden = new ProcessBuilder(command).redirectErrorStream(true).start();
       output = warden.inputReader(StandardCharsets.UTF_8);
     }

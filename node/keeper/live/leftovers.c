@@ -123,6 +123,7 @@ static bool has_nonempty_files(const char *directory) {
 bool leftovers_has_runtime_files(void) { return has_nonempty_files(format("%s/run", layout.task_dir)); }
 
 static void discard_runtime_directory(const char *directory, bool reports) {
+  if (rmdir(directory) == 0) return;
   if (reports && has_nonempty_files(directory))
     printf("discarded %s, because each task has its own runtime directory\n",
            describe_files(format("$XDG_RUNTIME_DIR%s", first_file + strlen(directory)), file_count));

@@ -165,6 +165,8 @@ const char *pids_check_limit(pid_t needed);
 
 /* Mounts the layout's directories, and reopens the streams in them. A restore also gets the image's files in /tmp. */
 const char *namespace_set_up(const struct options *options, bool is_restore, const int streams[3]);
+/* Adds the directories that a new job needs only for a checkpoint. */
+const char *namespace_prepare_checkpoint(const struct options *options);
 /* After the job's exit: saves or notes the files in a private /dev/shm. */
 void namespace_finish(const struct options *options);
 

@@ -101,16 +101,39 @@ static const char *restore_task_directory(const struct options *options) {
   return copy_into(saved, layout.task_dir, NULL, options) ? NULL : "cannot restore the job's files in " TMP_DIR "; it may be full";
 }
 
-static const char *mount_root(const struct options *options, int cache) {
+static bool has_private_dir, has_criu_cache;
+
+static void bind_criu_cache(int cache) {
+  has_criu_cache = true;
+  if (cache >= 0) bind_directory(format("/proc/self/fd/%d", cache), layout.criu_cache);
+}
+
+static const char *bind_private_dir(const struct options *options) {
+  if (!options->private_dir || has_private_dir) return NULL;
+  mkdir(options->private_dir, 0700);
+  has_private_dir = bind_directory(options->private_dir, layout.private_dir);
+  return has_private_dir ? NULL : format("cannot bind-mount the job's directory %s: %s", options->private_dir, strerror(errno));
+}
+
+const char *namespace_prepare_checkpoint(const struct options *options) {
+  if (mkdir(options->images, 0700) < 0 && errno != EEXIST) return errno_message("cannot create the checkpoint's directory", errno);
+  if (!has_criu_cache) {
+    int cache = open_criu_cache(options);
+    bind_criu_cache(cache);
+    if (cache >= 0) close(cache);
+  }
+  return bind_private_dir(options);
+}
+
+static const char *mount_root(const struct options *options, bool defers, int cache) {
   mkdir(layout.root, 0700);
   const char *reason = mount_tmpfs(layout.root);
   if (reason) return reason;
   if (mkdir(layout.internal_dir, 0700) < 0) return format("cannot create %s", layout.internal_dir);
   cover_ssh_config(layout.internal_dir);
-  if (cache >= 0) bind_directory(format("/proc/self/fd/%d", cache), layout.criu_cache);
-  if (options->private_dir) mkdir(options->private_dir, 0700);
-  if (options->private_dir && !bind_directory(options->private_dir, layout.private_dir))
-    return format("cannot bind-mount the job's directory %s", options->private_dir);
+  if (!defers) bind_criu_cache(cache);
+  if (options->private_dir && (!defers || access(options->private_dir, F_OK) == 0)) reason = bind_private_dir(options);
+  if (reason) return reason;
   if (options->input_file && !bind_file(options->input_file, layout.input))
     return format("cannot bind-mount the job's stdin file %s", options->input_file);
   return NULL;
@@ -123,12 +146,13 @@ const char *namespace_set_up(const struct options *options, bool is_restore, con
   /* The host's terminals belong to a group that is not mapped here. On failure the job can still run without any. */
   if (has_pid_namespace() && mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, "newinstance,ptmxmode=0666,mode=0620") == 0)
     bind_file("/dev/pts/ptmx", "/dev/ptmx");
+  bool defers = layout.kind == PLAIN && !is_restore; /* most tasks end before their first checkpoint */
   /* The cache is opened first, because a private /dev/shm hides it. */
-  int cache = open_criu_cache(options);
+  int cache = defers ? -1 : open_criu_cache(options);
   const char *reason = layout.kind == MIGRATED ? cover_host_directories(options) : NULL;
   if (layout.kind == PLAIN && is_restore) reason = restore_task_directory(options);
   if (layout.kind == PLAIN && !reason) reason = segments_prepare();
-  if (!reason) reason = mount_root(options, cache);
+  if (!reason) reason = mount_root(options, defers, cache);
   if (cache >= 0) close(cache);
   for (int i = 0; i < 3 && !reason; i++)
     if (!reopen_stream(streams[i], i == 0 && options->input_file)) reason = "cannot reopen the job's stdin, stdout or stderr";

@@ -355,7 +355,9 @@ static void handle_commands(void) {
                                     .includes_locks = saves && includes_locks,
                                     .base_image = command[4] == ' ' ? command + 5 : NULL,
                                     .is_chained = keeps};
-    checkpoint_job(request, conditions);
+    const char *reason = namespace_prepare_checkpoint(options);
+    if (reason) reply("unable %s", reason);
+    else checkpoint_job(request, conditions);
     conditions = (struct conditions){.bytes_max = INT64_MAX};
     includes_libraries = includes_locks = false;
   }

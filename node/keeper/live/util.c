@@ -140,6 +140,7 @@ void remove_contents(const char *path) {
 }
 
 void remove_tree(const char *path) {
+  if (rmdir(path) == 0 || errno == ENOENT) return;
   remove_contents(path);
   remove(path);
 }

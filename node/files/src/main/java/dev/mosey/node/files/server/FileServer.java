@@ -61,7 +61,8 @@ public final class FileServer {
 
   private FileServer(String name, int watchesMax, long undoBytesMax, Path sessionsDirectory) {
     this.savedSessions = new SavedSessions(sessionsDirectory);
-    this.undoLogs = new UndoLogs(Path.of(UndoLogs.DIRECTORY), undoBytesMax);
+    this.undoLogs =
+        new UndoLogs(Path.of(UndoLogs.DIRECTORY), undoBytesMax, this::requestUndoDirectory);
     this.name = name;
     this.watches = new Watches(watchesMax);
   }
@@ -98,8 +99,8 @@ public final class FileServer {
       heap.maintain(sessions.values().stream().anyMatch(MountSession::hasAttempts), now());
       if (!FrameSocket.isOpen(control) && now() >= connectDueMillis) {
         connectDueMillis = now() + RECONNECT_MILLIS;
-        // The flag announces support for the grants of staged attempts.
-        control = FrameSocket.connect(Frame.of(Control.SERVER_HELLO).put(name).put(true));
+        // The flags announce support for the grants of staged attempts, and for UNDO_NEEDED.
+        control = FrameSocket.connect(Frame.of(Control.SERVER_HELLO).put(name).put(true).put(true));
       }
       FrameSocket.register(control, poller, CONTROL_SLOT);
       poller.set(WATCHES_SLOT, hasDrained ? -1 : watches.descriptor(), false);
@@ -158,6 +159,15 @@ public final class FileServer {
         control.close();
       }
     }
+  }
+
+  private void requestUndoDirectory(String task) {
+    poller.post(
+        () -> {
+          if (FrameSocket.isOpen(control)) {
+            control.send(Frame.of(Control.UNDO_NEEDED).put(task));
+          }
+        });
   }
 
   private void onExit() {

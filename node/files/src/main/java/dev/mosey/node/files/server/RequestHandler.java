@@ -255,6 +255,7 @@ final class RequestHandler {
     synchronized (log) {
       authorize(op, attempt);
       if (op == Op.MARK) {
+        undoLogs.awaitDirectory(keyOf(attempt).task());
         mark(log, request.readString());
       } else {
         undo.record(log, () -> execute(op, attempt, request, reply));

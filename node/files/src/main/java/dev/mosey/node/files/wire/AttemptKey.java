@@ -26,4 +26,9 @@ public record AttemptKey(String task, int incarnation) {
   public static String secondaryName(String task, String host) {
     return task + "@" + host;
   }
+
+  /** Returns false for a {@link #stagedName} or a {@link #secondaryName}. */
+  public static boolean isTaskName(String name) {
+    return !name.endsWith("+") && !name.contains("@");
+  }
 }

@@ -47,7 +47,9 @@ public enum Control {
   /**
    * From a mount, before a {@link #STATUS}: attempt key, number of waits, a slow directory or "".
    */
-  WAITS;
+  WAITS,
+  /** From a server: a task whose undo log needs its directory, which only the daemon can create. */
+  UNDO_NEEDED;
 
   /** Helpers run in the directory of this socket, on which their daemon listens. */
   public static final String SOCKET = "files.socket";

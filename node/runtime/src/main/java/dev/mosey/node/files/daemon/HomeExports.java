@@ -69,6 +69,9 @@ public final class HomeExports implements Home.PlacementListener {
   /** The file servers that have outlived an upgrade, and ignore such placements. */
   private final Set<String> olderServers = ConcurrentHashMap.newKeySet();
 
+  /** The servers up to version 0.3.0, which never ask for an undo directory. */
+  private final Set<String> eagerUndoServers = new HashSet<>();
+
   private final Map<String, CompletableFuture<HelperConnection>> servers = new HashMap<>();
   private final Map<String, Ticket> tickets = new ConcurrentHashMap<>();
   private final CompletableFuture<Void> recordsOpen = new CompletableFuture<>();
@@ -99,11 +102,12 @@ public final class HomeExports implements Home.PlacementListener {
   @Override
   public synchronized void onPlaced(
       ProcessId task, int incarnation, List<String> hosts, JobSpec spec, Image image) {
-    if (spec.movesAsItIs()) {
-      blockingExecutor.execute(() -> prepareUndoLog(task, spec.user()));
-    }
+
     for (String host : hosts) {
       grant(grantName(task, hosts, host), new Placement(incarnation, host, spec, stateOf(image)));
+    }
+    if (eagerUndoServers.contains(ExportKeys.serverName(spec))) {
+      prepareUndoLog(task.toString(), ExportKeys.serverName(spec));
     }
   }
 
@@ -162,7 +166,25 @@ public final class HomeExports implements Home.PlacementListener {
     grant(name, new Placement(request.incarnation(), request.stagingHost(), spec, ""));
   }
 
-  private void prepareUndoLog(ProcessId task, String user) {
+  /** Creates the undo directory of one of a server's live tasks, in the background. */
+  private void prepareUndoLog(String task, String serverName) {
+    Placement placement = placementOf(task);
+    if (placement != null
+        && placement.spec().movesAsItIs()
+        && ExportKeys.serverName(placement.spec()).equals(serverName)) {
+      blockingExecutor.execute(
+          () -> createUndoDirectory(ProcessId.parse(task), placement.spec().user()));
+    }
+  }
+
+  private synchronized void prepareAllUndoLogs(String serverName) {
+    eagerUndoServers.add(serverName);
+    placements.keySet().stream()
+        .filter(AttemptKey::isTaskName)
+        .forEach(task -> prepareUndoLog(task, serverName));
+  }
+
+  private void createUndoDirectory(ProcessId task, String user) {
     try {
       undoDirectories.create(task, user);
     } catch (IOException e) {
@@ -352,13 +374,19 @@ public final class HomeExports implements Home.PlacementListener {
       connection.send(Frame.of(Control.EXIT).put(true));
       return;
     }
-    if (!hello.hasMore()) {
+    if (!hello.hasMore() || !hello.readBoolean()) {
       olderServers.add(serverName);
+    }
+    if (!hello.hasMore()) {
+      prepareAllUndoLogs(serverName);
     }
     try {
       while (true) {
         Frame frame = connection.read();
-        frame.readEnum(Control.ALL);
+        if (frame.readEnum(Control.ALL) == Control.UNDO_NEEDED) {
+          prepareUndoLog(frame.readString(), serverName);
+          continue;
+        }
         PendingRollback rollback = resumptions.get(frame.readString());
         String failureReason = frame.readString();
         if (rollback != null) {
@@ -370,6 +398,7 @@ public final class HomeExports implements Home.PlacementListener {
     } finally {
       synchronized (this) {
         olderServers.remove(serverName);
+        eagerUndoServers.remove(serverName);
         servers.remove(serverName, server);
         notifyAll();
       }

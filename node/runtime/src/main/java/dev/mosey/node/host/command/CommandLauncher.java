@@ -119,7 +119,7 @@ final class CommandLauncher {
           checkpointer != null && checkpointer.includesWorkDirectory() && image != null;
       if (checkpointer != null) {
         checkpointer.prepareDirectory(image);
-        streams.restoreDetachedState(checkpointer.takeStreamState());
+        streams.restoreDetachedState(image == null ? null : checkpointer.takeStreamState());
         WorkloadEvent.Refused refusal = checkpointer.prepareFiles(image);
         if (refusal != null) {
           return refusal;

@@ -32,6 +32,7 @@ import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.option.TimeFactor;
+import dev.mosey.protocol.text.ProgressPattern;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -390,8 +391,7 @@ public final class CriuCheckpointer extends Checkpointer {
   @Override
   public void prepareDirectory(Blob image) throws IOException {
     if (image == null) {
-      super.prepareDirectory(/* image= */ null);
-      users().callAs(user(), () -> Files.createDirectories(privateDirectory));
+      users().runAs(user(), this::prepareFirstStart);
     } else {
       // The private directory is restored from the image.
       users().runAs(user(), () -> Trees.delete(privateDirectory));
@@ -409,6 +409,17 @@ public final class CriuCheckpointer extends Checkpointer {
   @Override
   public WorkloadEvent.Refused prepareFiles(Blob image) throws IOException {
     return exportedFiles.prepare(image, isStaged);
+  }
+
+  /** {@code mosd-live} creates the other directories for the first checkpoint. */
+  private void prepareFirstStart() throws IOException {
+    if (Files.exists(checkpoints.path())) {
+      Trees.delete(checkpoints.path());
+    }
+    boolean hasPrivateFiles =
+        request.spec().slurm() != null
+            || request.environment().containsKey(ProgressPattern.VARIABLE);
+    Files.createDirectories(hasPrivateFiles ? privateDirectory : request.directory());
   }
 
   private Users users() {

@@ -150,6 +150,9 @@ public final class GuestFiles {
 
   /** Deletes the directory recursively, with any {@link Leftovers}, and only logs a failure. */
   public void delete(Path directory) {
+    if (directory.toFile().delete()) {
+      return; // Most tasks leave their directory empty.
+    }
     new Leftovers(users, directory).delete();
     try {
       users.deleteDirectory(directory);

@@ -56,7 +56,8 @@ public record Leftovers(Users users, Path guestDirectory) {
   }
 
   private String release(String option) {
-    if (!Files.isRegularFile(list(), NOFOLLOW_LINKS)) {
+    // The list is usually gone, and only the second test would throw an exception internally.
+    if (!Files.exists(list()) || !Files.isRegularFile(list(), NOFOLLOW_LINKS)) {
       return "";
     }
     try {

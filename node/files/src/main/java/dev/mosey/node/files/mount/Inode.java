@@ -80,6 +80,9 @@ final class Inode {
   /** Whether the home compares this file with its cached version at a verification. */
   boolean isTracked;
 
+  /** When the home last reported a change of this file or its name, or 0. */
+  long noticedMillis;
+
   /** The {@link InodeTable#generation} in which another machine last removed a name of the file. */
   long movedGeneration;
 

@@ -224,6 +224,9 @@ final class InodeTable {
       }
     }
     if (inode != null) {
+      if (oldInode != null && !isLocal) {
+        inode.noticedMillis = Mount.now();
+      }
       listing.entries.put(name, inode);
       inode.links.add(new Inode.Link(directory, name));
       nameCount++;

@@ -217,6 +217,7 @@ final class Listings {
     Inode inode = inodes.setEntry(directory, name, file, /* isLocal= */ false);
     if (inode != null) {
       inode.versionWithoutXattrs = null;
+      inode.noticedMillis = Mount.now();
     }
     if (inode != null && inode == oldInode && change == EntryChange.WRITTEN) {
       inode.onOverwritten();

@@ -61,10 +61,7 @@ final class Opens {
     Attempt writer = (flags & Flags.O_ACCMODE) == Flags.O_RDONLY ? null : request.attempt;
     ByteBuffer prefetched = prefetcher.take(inode);
     boolean isStable = writer == null && !inode.hasWriter() && stable.trusts(request, inode);
-    if (isStable
-        && inode.isTracked
-        && (inode.isCacheCurrent || prefetched != null)
-        && (inode.attributes.access() & Flags.R_OK) != 0) {
+    if (isStable && StableCache.canOpen(inode) && (inode.isCacheCurrent || prefetched != null)) {
       Handle handle = handles.addCached(inode, flags);
       if (prefetched != null) {
         chunks.putFirst(inode, prefetched);

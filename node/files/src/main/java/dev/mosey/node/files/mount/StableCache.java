@@ -1,5 +1,6 @@
 package dev.mosey.node.files.mount;
 
+import dev.mosey.node.files.linux.Flags;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
@@ -11,6 +12,9 @@ import dev.mosey.policy.files.StableTrees;
  * therefore asks as usual, until one request has verified all cached files.
  */
 final class StableCache {
+
+  /** A file that has just changed may change again, and vanish before the home has opened it. */
+  private static final long SETTLING_MILLIS = 1_000;
 
   /** The state of one attempt. */
   static final class Trust {
@@ -90,6 +94,13 @@ final class StableCache {
       verify(trust);
     }
     return false;
+  }
+
+  /** Returns whether a trusted file with cached data can be opened without the home. */
+  static boolean canOpen(Inode file) {
+    return file.isTracked
+        && (file.attributes.access() & Flags.R_OK) != 0
+        && Mount.now() - file.noticedMillis >= SETTLING_MILLIS;
   }
 
   private void verify(Trust trust) {

@@ -504,4 +504,30 @@ class HomeFilesIT {
             .formatted(SeparateMachines.DISTRIBUTION);
     assertThat(runInProject(script).ok().out()).endsWith("2 gamma\n");
   }
+
+  @Test
+  void whySuggestsStableDirectoryWhichRemovesTheWaits() {
+    String script =
+"""
+mkdir -p data/a; echo 1 >data/a/f; ln -s data link
+id=$(mosq submit --on beta -- sh -c 'while read x <data/a/f; do :; done')
+until mosq why $id | grep -- --stable; do sleep 0.5; done; mosq cancel $id
+id=$(mosq submit --on beta --stable link -- bash -c \\
+  'for i in {1..5000}; do read <data/a/f; done; sleep 1.5; touch done; sleep 60')
+until [ -e done ]; do sleep 0.1; done; mosq why $id; mosq cancel $id
+""";
+    assertThat(runInProject(script).ok().out())
+        .containsPattern("--stable '.*/" + project + "/data/a'")
+        .containsPattern("waited in \\d\\d? requests");
+  }
+
+  @Test
+  void unusableStableDirectoryIsReported() {
+    assertThat(runInProject("! mosrun --stable missing true").ok().err())
+        .contains("no such directory");
+    assertThat(runInProject("! mosrun --stable none --stable . true").ok().err())
+        .contains("cannot be combined");
+    assertThat(runInProject("MOSEY_STABLE=missing:/var mosq submit --wait -- true").ok().err())
+        .contains("'missing' is ignored", "/var is ignored, because it is not exported");
+  }
 }

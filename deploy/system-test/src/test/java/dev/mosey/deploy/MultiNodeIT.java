@@ -305,4 +305,23 @@ class MultiNodeIT {
       asRoot("gamma", "nft delete table inet ranks");
     }
   }
+
+  /** No notice reports a write through a hard link that the reading host has not listed. */
+  @Test
+  void stepsSeeEarlierChangesOfStableTrees() {
+    String script =
+"""
+srun -N1 -n1 -w gamma sh -c 'mkdir a b; echo 0 >a/f; ln a/f b/f'
+show='for i in {1..50}; do read x <$0/f; done; echo $x'
+bash -c "$show" a
+srun -N1 -n1 -w gamma sh -c 'echo 11 >b/f'
+bash -c "$show" a
+mkdir c d; echo 2 >c/f; ln c/f d/f
+srun -N1 -n1 -w gamma bash -c "$show" c
+echo 33 >d/f
+srun -N1 -n1 -w gamma bash -c "$show" c
+""";
+    assertThat(runJob("-N2 -x alpha --export=ALL,MOSEY_STABLE=.", script))
+        .containsExactly("0", "11", "2", "33");
+  }
 }

@@ -9,7 +9,8 @@ import java.util.List;
 
 /**
  * Measures arrays of short tasks as users submit them: with {@code mosq}, from a home directory, on
- * three separate machines. Each sample is followed by one of {@code xargs -P2}.
+ * three separate machines with the recommended tunes. Each sample is followed by one of {@code
+ * xargs -P2}.
  */
 final class HomeThroughputBench {
   private static final String NAME = "throughput";
@@ -38,36 +39,61 @@ final class HomeThroughputBench {
       }
       testbed.useSmallSnapshots();
       testbed.start();
-      Shell shell = testbed.shell("alpha");
-      measure("from home: first array", array(shell, "-- true"), 1, "> 0.3");
-      measureWarm("from home: warm array", array(shell, "-- true"), "> 0.6");
-      measureWarm(
-          "from home: --files local",
-          array(shell, "--files local --cwd / -- true"),
-          /* target= */ null);
-      measureWarm(
-          "from home: one file each",
-          array(shell, "--not alpha -- sh -c 'echo 1 >$MOSEY_TASK'"),
-          "> 0.3");
-      if (shell.run("features", "alpha", "-o", "json").contains("any program moves here")) {
-        measureWarm("from home: --move live", array(shell, "--move live -- true"), "> 0.3");
-      } else {
-        report.add(BenchResult.absent(NAME, "from home: --move live (needs CRIU)"));
-      }
       testbed.setRecommendedTunes();
       testbed.awaitSnapshots();
-      measureWarm("from home: recommended tunes", array(shell, "-- true"), /* target= */ null);
+      Shell shell = testbed.shell("alpha");
+      measure("recommended: first array", array(shell, "-- true"), 1);
+      if (shell.run("features", "alpha", "-o", "json").contains("any program moves here")) {
+        measureCostOfLive(shell);
+      } else {
+        report.add(BenchResult.absent(NAME, "recommended: live tasks (needs CRIU)"));
+      }
+      measureWarm(
+          "recommended: one file each", array(shell, "--not alpha -- sh -c 'echo 1 >$MOSEY_TASK'"));
+      measureWarm(
+          "default tunes", array(shell, "--move never --system host --stable none -- true"));
     }
     measurePeer("Ray", "ray");
     measurePeer("Dask", "distributed");
   }
 
+  private void measureCostOfLive(Shell shell) throws IOException, InterruptedException {
+    measureWarm("recommended: warm array", array(shell, "-- true"));
+    compareWithNever("no-op tasks", shell, taskCount, "-- true", "> 80");
+    compareWithNever("one-second tasks", shell, isQuick ? 2 : 20, "--on beta -- sleep 1", "> 98");
+  }
+
+  private void compareWithNever(
+      String name, Shell shell, int count, String arguments, String target)
+      throws IOException, InterruptedException {
+    Measurements ratios = new Measurements();
+    int rounds = isQuick ? 1 : 5;
+    for (int round = 1; round <= rounds; round++) {
+      report.step(name + ", round", round, rounds);
+      ratios.add(
+          rateOf(array(shell, count, arguments))
+              / rateOf(array(shell, count, "--move never " + arguments)));
+    }
+    report.add(
+        new BenchResult(
+            NAME,
+            "recommended: " + name + " / --move never",
+            100 * ratios.median(),
+            "%",
+            target,
+            rounds));
+  }
+
   private Runner array(Shell shell, String arguments) {
+    return array(shell, taskCount, arguments);
+  }
+
+  private static Runner array(Shell shell, int count, String arguments) {
     return () ->
         shell.run(
             "sh",
             "-c",
-            "cd $(mktemp -d -p ~) && mosq submit --wait -a 1-" + taskCount + " " + arguments);
+            "cd $(mktemp -d -p ~) && mosq submit --wait -a 1-" + count + " " + arguments);
   }
 
   private void measurePeer(String name, String module) throws IOException, InterruptedException {
@@ -76,19 +102,18 @@ final class HomeThroughputBench {
       return;
     }
     try (PythonPeer peer = new PythonPeer(module)) {
-      measureWarm("baseline: " + name, () -> peer.run(taskCount), /* target= */ null);
+      measureWarm("baseline: " + name, () -> peer.run(taskCount));
     }
   }
 
-  private void measureWarm(String name, Runner runner, String target)
-      throws IOException, InterruptedException {
+  private void measureWarm(String name, Runner runner) throws IOException, InterruptedException {
     for (int round = 0; !isQuick && round < WARMUP_ROUNDS; round++) {
       runner.run();
     }
-    measure(name, runner, isQuick ? 1 : 5, target);
+    measure(name, runner, isQuick ? 1 : 5);
   }
 
-  private void measure(String name, Runner runner, int rounds, String target)
+  private void measure(String name, Runner runner, int rounds)
       throws IOException, InterruptedException {
     Measurements rates = new Measurements();
     Measurements xargsRates = new Measurements();
@@ -102,7 +127,7 @@ final class HomeThroughputBench {
     report.add(new BenchResult(NAME, name, rates.median(), "/s", rounds));
     report.add(
         new BenchResult(
-            NAME, name + " / xargs", rates.median() / xargsRates.median(), "x", target, rounds));
+            NAME, name + " / xargs", rates.median() / xargsRates.median(), "x", rounds));
   }
 
   private double rateOf(Runner runner) throws IOException, InterruptedException {

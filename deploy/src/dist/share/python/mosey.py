@@ -1017,6 +1017,22 @@ def _exports_directory(directory: str = ".") -> bool:
     return home not in ("/", "/tmp") and (os.path.realpath(directory) + "/").startswith(home + "/")
 
 
+def _stable_trees(stable: Iterable[str]) -> str:
+    """Returns the job option for these directories, or else for those of $MOSEY_STABLE."""
+    values = [stable] if isinstance(stable, (str, os.PathLike)) else list(stable)
+    trees = []
+    for value in values or filter(None, os.environ.get("MOSEY_STABLE", "").split(":")):
+        if value in ("packages", "none"):
+            trees.append(value)
+        elif os.path.isdir(value) and ":" not in os.path.abspath(value):
+            trees.append(os.path.abspath(value))
+        elif values:
+            raise ValueError(f"stable: {value!r} is not a directory, or its path contains ':'")
+        else:
+            warnings.warn(f"MOSEY_STABLE: ignoring {value!r}, not a usable directory", stacklevel=3)
+    return ":".join(trees)
+
+
 class Executor(concurrent.futures.Executor):
     """Runs calls on the cluster; a drop-in for concurrent.futures.ProcessPoolExecutor.
 
@@ -1046,6 +1062,7 @@ class Executor(concurrent.futures.Executor):
         python: str = sys.executable,
         node: str | None = None,
         system: str | None = None,
+        stable: Iterable[str] = (),
         **submit: Any,
     ) -> None:
         if max_workers is not None and max_workers <= 0:
@@ -1070,6 +1087,9 @@ class Executor(concurrent.futures.Executor):
             if system not in ("home", "host"):
                 raise ValueError(f"system must be 'home' or 'host', not {system!r}")
             self._fields["options"] = {"system": system, **submit.get("options", {})}
+        trees = _stable_trees(stable)
+        if trees:
+            self._fields["options"] = {"stable": trees, **self._fields.get("options", {})}
         files = [files] if isinstance(files, (str, os.PathLike)) else list(files)
         if cwd is None and not files and node is None and _exports_directory():
             cwd = "."

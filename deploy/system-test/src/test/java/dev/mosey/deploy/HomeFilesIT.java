@@ -510,7 +510,7 @@ class HomeFilesIT {
     String script =
 """
 mkdir -p data/a; echo 1 >data/a/f; ln -s data link
-id=$(mosq submit --on beta -- sh -c 'while read x <data/a/f; do :; done')
+id=$(mosq submit --on beta -a 7 -- sh -c 'while read x <data/a/f; do :; done')
 until mosq why $id | grep -- --stable; do sleep 0.5; done; mosq cancel $id
 id=$(mosq submit --on beta --stable link -- bash -c \\
   'for i in {1..5000}; do read <data/a/f; done; sleep 1.5; touch done; sleep 60')
@@ -524,10 +524,26 @@ until [ -e done ]; do sleep 0.1; done; mosq why $id; mosq cancel $id
   @Test
   void unusableStableDirectoryIsReported() {
     assertThat(runInProject("! mosrun --stable missing true").ok().err())
-        .contains("no such directory");
+        .contains("not a directory");
     assertThat(runInProject("! mosrun --stable none --stable . true").ok().err())
         .contains("cannot be combined");
-    assertThat(runInProject("MOSEY_STABLE=missing:/var mosq submit --wait -- true").ok().err())
-        .contains("'missing' is ignored", "/var is ignored, because it is not exported");
+    assertThat(
+            runInProject("MOSEY_STABLE=missing:/usr/share mosq submit --wait -- true").ok().err())
+        .contains("'missing' is ignored", "/usr/share is ignored, because it is not exported");
+  }
+
+  @Test
+  void pythonExecutorDeclaresRelativeStableDirectories() {
+    Prerequisites.assumeInstalled("python3");
+    String script =
+"""
+mkdir a b; MOSEY_STABLE=a PYTHONPATH=%s/share/python python3 -c 'import mosey, subprocess
+for stable in (), "b":
+  with mosey.Executor(stable=stable) as pool:
+    print(pool.submit(subprocess.getoutput, "mosq show $MOSEY_ID | grep ^stable").result())'
+"""
+            .formatted(SeparateMachines.DISTRIBUTION);
+    assertThat(runInProject(script).ok().out())
+        .containsSubsequence(project + "/a\n", project + "/b\n");
   }
 }

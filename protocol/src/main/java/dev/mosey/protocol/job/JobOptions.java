@@ -27,6 +27,9 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** The option that lists a job's stable trees, separated by colons. */
   public static final String STABLE = "stable";
 
+  /** The key of the stable trees that are in effect. */
+  public static final String STABLE_TREES = "stable_trees";
+
   /** In {@link #STABLE}, stands for the directories of installed packages. */
   public static final String STABLE_PACKAGES = "packages";
 
@@ -77,7 +80,6 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   private static final String THREADS = "threads";
   private static final String GPU_NAMES = "gpu_names";
   private static final String CHARGED_GPUS = "charged_gpus";
-  private static final String STABLE_TREES = "stable_trees";
   private static final String LAYOUT = "layout";
   private static final String SECONDARY = "secondary";
 

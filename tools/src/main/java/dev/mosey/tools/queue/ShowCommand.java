@@ -148,7 +148,9 @@ final class ShowCommand {
                         + ", while there is a recent checkpoint");
               } else if (name.equals(JobOptions.GPUS)) {
                 printField(context, "gpus", describeGpus(context, new JobText(json)));
-              } else if (!name.equals(JobOptions.PROGRAMS)) {
+              } else if (name.equals(JobOptions.STABLE_TREES)) {
+                printField(context, "stable", value.asText());
+              } else if (!name.equals(JobOptions.PROGRAMS) && !name.equals(JobOptions.STABLE)) {
                 printField(context, Table.printable(name.replace('_', ' ')), value.asText());
               }
             });

@@ -43,7 +43,7 @@ public final class StableOption {
   private static String resolve(String value, Caller caller) {
     if (value.isEmpty() || !Files.isDirectory(caller.resolveDirectory(value))) {
       throw Failure.refused(
-          "--stable: no such directory: '" + value + "'",
+          "--stable: not a directory: '" + value + "'",
           "give one directory, 'packages' or 'none' with each --stable");
     }
     String path = caller.resolveDirectory(value).toString();

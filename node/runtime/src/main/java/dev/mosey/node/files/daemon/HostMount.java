@@ -7,6 +7,7 @@ import dev.mosey.node.files.wire.MountLayout;
 import dev.mosey.node.files.wire.Outcome;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Exports;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import java.io.IOException;
@@ -79,13 +80,13 @@ public final class HostMount {
   /**
    * Returns the command that runs a program in the mount as a part of an attempt.
    *
-   * @param options the job's options, for its stable trees
+   * @param declarations the result of {@link #stableDeclarations}
    * @param input a file to reopen as standard input, or null
    * @param isLive whether the program is {@code mosd-live}
    */
   public synchronized List<String> command(
       AttemptKey attempt,
-      JobOptions options,
+      List<String> declarations,
       Path directory,
       Path input,
       boolean isLive,
@@ -100,11 +101,18 @@ public final class HostMount {
     arguments.add(isLive ? "live" : "plain");
     arguments.addAll(program);
     List<String> command = new ArrayList<>(HelperPrograms.viewCommand("enter", arguments));
-    options.stableDirectories().forEach(path -> command.add(1, "-mstable " + path));
-    if (options.hasStablePackages()) {
-      command.add(1, "-mpackages " + directory);
-    }
+    declarations.forEach(declaration -> command.add(1, "-m" + declaration));
     return command;
+  }
+
+  /** Returns the commands that declare a job's stable trees to its mount. */
+  public static List<String> stableDeclarations(JobOptions options, Exports exports) {
+    List<String> commands = new ArrayList<>();
+    options.stableDirectories().forEach(path -> commands.add("stable " + path));
+    if (options.hasStablePackages()) {
+      commands.add("packages " + Objects.requireNonNullElse(exports.workingDirectory(), "/"));
+    }
+    return commands;
   }
 
   public static boolean isHelperInstalled() {

@@ -3,20 +3,26 @@ package dev.mosey.node.gateway.jobs;
 import dev.mosey.node.files.daemon.HostMounts;
 import dev.mosey.node.files.daemon.TaskMount;
 import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.JobReader;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.policy.files.OutsidePaths;
+import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.json.Json;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -26,6 +32,7 @@ import java.util.stream.Stream;
 public final class FileAccessExplainer {
   private static final long BLOCKED_MILLIS = 1_000;
   private static final long BYTES_PER_MIB = 1 << 20;
+  private static final int SAMPLED_TASKS_MAX = 64;
 
   private final ClusterQueries clusterQueries;
   private final HostMounts mounts;
@@ -47,6 +54,48 @@ public final class FileAccessExplainer {
   private List<TaskMount.Usage> localUsage(ProcessId id) {
     TaskMount mount = mounts.find(id);
     return mount == null ? List.of() : List.of(mount.usage());
+  }
+
+  /** Like {@link #remark(JobView)}, but also describes an array. */
+  CompletableFuture<Optional<String>> remark(JobView job, JobReader reader) {
+    if (job.exports() == null
+        || job.array() == null
+        || job.tasks() == null
+        || job.ended() != null) {
+      return remark(job);
+    }
+    ArraySpec array = ArraySpec.parse(job.array());
+    return reader
+        .tasksByState(job)
+        .thenCompose(
+            tasks ->
+                remarkOnRemoteTask(
+                    JobId.parse(job.id()),
+                    reader,
+                    tasks.getOrDefault(JobView.State.RUNNING, new TaskRangeSet()).ranges().stream()
+                        .flatMapToInt(range -> IntStream.rangeClosed(range.from(), range.to()))
+                        .limit(SAMPLED_TASKS_MAX)
+                        .map(array::indexAt)
+                        .iterator()));
+  }
+
+  /** The first running task outside the home stands for its array. */
+  private CompletableFuture<Optional<String>> remarkOnRemoteTask(
+      JobId array, JobReader reader, Iterator<Integer> indices) {
+    if (!indices.hasNext()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return reader
+        .find(array, indices.next())
+        .thenCompose(
+            found ->
+                found
+                    .filter(task -> !array.home().value().equals(task.host()))
+                    .map(
+                        task ->
+                            remark(task)
+                                .thenApply(remark -> remark.map(text -> task.id() + ": " + text)))
+                    .orElseGet(() -> remarkOnRemoteTask(array, reader, indices)));
   }
 
   /** Returns no remark if the task uses no mount, or if its host does not answer. */

@@ -444,7 +444,8 @@ public final class JobsApi {
                         explanation.orElseThrow(() -> noSuchJob(id)),
                         job.orElseThrow(() -> noSuchJob(id)))
                     .thenCombine(
-                        fileAccessExplainer.remark(job.orElseThrow()), TaskExplainer::withRemark)
+                        fileAccessExplainer.remark(job.orElseThrow(), reader),
+                        TaskExplainer::withRemark)
                     .thenCombine(failedTasksRemark(job.orElseThrow()), TaskExplainer::withRemark))
         .thenCompose(future -> future)
         .thenApply(ApiResponse::ok);

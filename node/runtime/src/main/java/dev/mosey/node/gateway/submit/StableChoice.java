@@ -64,6 +64,8 @@ final class StableChoice {
         warnings.add(source + ": '" + value + "' is ignored, because it is not a usable directory");
       } else if (ExportRules.isWithinAny(path, spec.exports().directories())) {
         trees.add(path);
+      } else if (ExportRules.isSystemDirectory(path)) {
+        warnings.add(source + ": " + path + " is ignored, because each node has its own");
       } else {
         warnings.add(
             source
@@ -74,7 +76,9 @@ final class StableChoice {
       }
     }
     return new SubmitDirectoryCheck.Result(
-        spec.toBuilder().options(spec.options().withStableTrees(trees)).build(),
+        spec.toBuilder()
+            .options(spec.options().withStableTrees(trees.stream().distinct().toList()))
+            .build(),
         warnings.isEmpty() ? null : String.join("; ", warnings));
   }
 

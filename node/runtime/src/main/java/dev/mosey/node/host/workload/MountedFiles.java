@@ -8,7 +8,6 @@ import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Exports;
-import dev.mosey.protocol.job.JobOptions;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -58,7 +57,9 @@ public final class MountedFiles {
         .mount()
         .command(
             taskMount.key(),
-            ownsTaskMount ? request.spec().options() : JobOptions.NONE,
+            exports == null
+                ? List.of()
+                : HostMount.stableDeclarations(request.spec().options(), exports),
             workingDirectory,
             isLive ? input : null,
             isLive,

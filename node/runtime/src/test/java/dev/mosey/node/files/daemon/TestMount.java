@@ -285,7 +285,12 @@ final class TestMount implements AutoCloseable {
           new ArrayList<>(List.of("sh", "-c", "\"$@\" 4>/dev/null; exit $?", "warden"));
       command.addAll(
           mount.command(
-              taskMount.key(), options, directory, null, false, List.of("bash", "-c", script)));
+              taskMount.key(),
+              HostMount.stableDeclarations(options, spec.exports()),
+              directory,
+              null,
+              false,
+              List.of("bash", "-c", script)));
       warden = new ProcessBuilder(command).redirectErrorStream(true).start();
       output = warden.inputReader(StandardCharsets.UTF_8);
     }

@@ -20,7 +20,16 @@ final class FuseKernelCache implements KernelCache {
   /** The path is empty unless the {@link KernelRefresher} must take the directory's lock. */
   private record Directory(long number, String path) {
     Directory(Inode inode) {
-      this(inode.number, SKIPS_DIRECTORY_LOCK ? inode.watchedPath() : "");
+      this(inode.number, SKIPS_DIRECTORY_LOCK && inode.mayBeLocked ? inode.watchedPath() : "");
+    }
+
+    /**
+     * One wait covers all earlier requests, so a burst of notices needs the refresher only once.
+     */
+    static Directory toAwait(Inode inode) {
+      Directory directory = new Directory(inode);
+      inode.mayBeLocked &= directory.path().isEmpty();
+      return directory;
     }
   }
 
@@ -53,7 +62,7 @@ final class FuseKernelCache implements KernelCache {
       return;
     }
     long number = inode.number;
-    Directory self = isDirectory ? new Directory(inode) : null;
+    Directory self = isDirectory ? Directory.toAwait(inode) : null;
     Directory parent = inode.links.isEmpty() ? null : new Directory(inode.links.getLast().parent());
     Runnable invalidation =
         () -> {
@@ -86,7 +95,7 @@ final class FuseKernelCache implements KernelCache {
   @Override
   public void invalidateName(Inode directory, String name) {
     if (directory.wasWatched) {
-      Directory parent = new Directory(directory);
+      Directory parent = Directory.toAwait(directory);
       names.submit(() -> sendEntry(parent, name));
     }
   }

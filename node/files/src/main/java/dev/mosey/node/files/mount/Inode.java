@@ -90,6 +90,11 @@ final class Inode {
   boolean wasWatched;
 
   /**
+   * Whether a request has arrived since the {@link KernelCache} last queued a wait for this lock.
+   */
+  boolean mayBeLocked;
+
+  /**
    * An editor such as {@code sed -i} tries to copy the group of the file that it replaces, but sees
    * only its own. The home copies the real one at the rename.
    */

@@ -209,6 +209,7 @@ final class RequestDispatcher {
   private void handle(FuseRequest request, ByteBuffer in) {
     try {
       Inode inode = inodes.get(request.node);
+      inode.mayBeLocked = true;
       if (inode == root) {
         handleRootRequest(request);
       } else if (request.attempt != null && !directoryLocks.areGranted(request)) {
@@ -379,6 +380,7 @@ final class RequestDispatcher {
 
   private void rename(FuseRequest request, Inode from, ByteBuffer in) {
     Inode to = inodes.get(in.getLong());
+    to.mayBeLocked = true;
     int flags = request.opcode == FuseRequest.RENAME2 ? in.getInt() : 0;
     skip(in, request.opcode == FuseRequest.RENAME2 ? 4 : 0);
     String name = readName();

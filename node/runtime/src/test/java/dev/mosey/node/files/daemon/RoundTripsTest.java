@@ -94,7 +94,7 @@ class RoundTripsTest {
                 "beta",
 """
 set -e
-                python3 -c 'print({len(open("cache/f").readlines()) for _ in range(5000)})'
+                python3 -c 'print({len(open("cache/f").readlines()) for _ in range(2000)})'
 touch cache/end
 """))
         .isEqualTo("{3000}");

@@ -81,7 +81,7 @@ class NamesTest {
   @CsvSource({
     "x, true",
     "./x, true",
-    "/home/d/x, true",
+    "/data/d/x, true",
     "x/y, false",
     "x/d/x, false",
     "link/x, false",
@@ -89,7 +89,7 @@ class NamesTest {
     "'', false"
   })
   void onlyTheLastComponentIsCreated(String path, boolean isCreated) {
-    assertThat(CreationProbe.endsAt(path, "/home/d", "x")).isEqualTo(isCreated);
+    assertThat(CreationProbe.endsAt(path, "/data/d", "x")).isEqualTo(isCreated);
   }
 
   @ParameterizedTest

@@ -14,6 +14,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -123,12 +124,13 @@ class ReleaseConsistencyTest {
         } else {
           data.write(round);
         }
+        Future<Long> seenByNextHolder = host.atNextLockChange(() -> home.read(name));
         switch (release) {
           case UNLOCK -> kind.set(lock, Flags.F_UNLCK);
           case DOWNGRADE -> kind.set(lock, Flags.F_RDLCK);
           case CLOSE -> lock.close();
         }
-        assertThat(home.read(name)).as(names).isEqualTo(round);
+        assertThat(seenByNextHolder.resultNow()).as(names).isEqualTo(round);
         lock = release == Release.CLOSE ? host.open(lockName, Flags.O_RDWR) : lock;
       }
       lock.close();

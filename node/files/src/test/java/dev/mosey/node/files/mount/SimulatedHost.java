@@ -10,6 +10,7 @@ import dev.mosey.node.files.server.TestSession;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.LockKind;
 import dev.mosey.node.files.wire.MountLayout;
+import dev.mosey.node.files.wire.Op;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +19,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -44,6 +48,7 @@ final class SimulatedHost implements AutoCloseable {
   private final FuseDevice device;
   private final RequestDispatcher dispatcher;
   private final int kernelSocket;
+  private Runnable beforeLockChange = () -> {};
   private long lastUnique;
   private int homeRequests;
   private int askingCalls;
@@ -68,8 +73,23 @@ final class SimulatedHost implements AutoCloseable {
   private void toHome(Frame frame, long unused) {
     if (frame.size() > 0) {
       homeRequests++;
-      work.add(() -> session.handle(TestSession.received(frame)));
+      work.add(() -> executeOnHome(TestSession.received(frame)));
     }
+  }
+
+  private void executeOnHome(Frame request) {
+    Op op = request.reread().readEnum(Op.ALL);
+    if (op == Op.LOCK || op == Op.RELEASE) {
+      beforeLockChange.run();
+    }
+    session.handle(request);
+  }
+
+  /** Returns the observer's result at the moment when the home next changes a lock. */
+  Future<Long> atNextLockChange(Callable<Long> observer) {
+    FutureTask<Long> result = new FutureTask<>(observer);
+    beforeLockChange = result;
+    return result;
   }
 
   /** Returns how many of an action's FUSE requests have contacted the home. */

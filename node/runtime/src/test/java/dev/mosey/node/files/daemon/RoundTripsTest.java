@@ -104,20 +104,21 @@ touch cache/end
   @ParameterizedTest
   @CsvSource({"lockf, a-shm", "lockf, b-lock", "flock, c.so"})
   void downgradeWritesMappedPages(String call, String lock) throws IOException {
-    Path data = Files.write(mount.file(lock + ".data"), new byte[1]);
-    TestMount.Task task =
-        mount.start(
-            "beta",
+    Files.write(mount.file(lock + ".data"), new byte[1]);
+    String script =
 """
-exec python3 -uc 'import mmap, sys; from fcntl import *
-data = mmap.mmap(4, 1)
-for line in sys.stdin:
-  %1$s(3, LOCK_EX); data[0] = int(line); %1$s(3, LOCK_SH); print()' 3<>%2$s 4<>%2$s.data
+exec python3 -uc 'import mmap, sys, time; from fcntl import *
+lock = %1$s; data = mmap.mmap(4, 1)
+for line in sys.stdin: exec(line)' 3<>%2$s 4<>%2$s.data
 """
-                .formatted(call, lock));
+            .formatted(call, lock);
+    TestMount.Task task = mount.start("beta", script);
+    Process reader = mount.startAtHome(script);
     for (int round = 1; round <= 20; round++) {
-      assertThat(task.ask("" + round)).isEmpty();
-      assertThat(Files.readAllBytes(data)).containsExactly(round);
+      assertThat(task.ask("lock(3, LOCK_EX); data[0] += 1; print()")).isEmpty();
+      reader.outputWriter().append("lock(3, LOCK_SH); print(data[0]); lock(3, LOCK_UN)\n").flush();
+      assertThat(task.ask("time.sleep(0.01); lock(3, LOCK_SH); print()")).isEmpty();
+      assertThat(reader.inputReader().readLine()).isEqualTo("" + round);
     }
   }
 }

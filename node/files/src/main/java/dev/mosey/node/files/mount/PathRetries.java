@@ -203,7 +203,12 @@ final class PathRetries {
       return false;
     }
     boolean isTargetOutdated = !request.isRetry && inodes.isPathOutdated(to, thread.generation);
-    if (isOutdated(request, from) || isTargetOutdated) {
+    // The kernel would lower the link count of the file that has lost the name already.
+    boolean unlinksOtherFile =
+        request.opcode == FuseRequest.UNLINK
+            && !request.isRetry
+            && inodes.isNameOutdated(from, name);
+    if (isOutdated(request, from) || isTargetOutdated || unlinksOtherFile) {
       retryChange(request, name);
     }
     return request.isAnswered;

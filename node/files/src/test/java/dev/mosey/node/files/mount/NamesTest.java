@@ -67,6 +67,22 @@ class NamesTest {
         .isEqualTo("target".length());
   }
 
+  @Test
+  void unlinkOfAnOutdatedNameIsRepeated() throws IOException {
+    home.write("f", 1);
+    host.read("f");
+    home.write("new", 2);
+    Files.move(home.path("new"), home.path("f"), StandardCopyOption.ATOMIC_MOVE);
+    assertThat(host.exists("new")).isFalse(); // fetches the notice
+    Runnable unlink =
+        () -> host.call(FuseRequest.UNLINK, host.export, out -> out.put(new byte[] {'f', 0}));
+    assertThatThrownBy(unlink::run)
+        .isInstanceOfSatisfying(Errno.class, e -> assertThat(e.number()).isEqualTo(Errno.ESTALE));
+    host.lookUp(host.export, "f");
+    unlink.run();
+    assertThat(home.path("f")).doesNotExist();
+  }
+
   private long addLink(String name) throws IOException {
     Files.createSymbolicLink(home.path(name), Path.of("target"));
     return host.lookUp(host.export, name);

@@ -64,7 +64,7 @@ class BenchIT {
           .containsEntry("start", new TreeSet<>(java.util.List.of("< 10")))
           .containsEntry(
               "throughput",
-              new TreeSet<>(java.util.List.of("< 1.3", "> 0.3", "> 0.6", "> 0.7", "> 0.85")))
+              new TreeSet<>(java.util.List.of("< 1.3", "> 0.7", "> 0.85", "> 80", "> 98")))
           .containsEntry("moves", new TreeSet<>(java.util.List.of("< 20", "< 50", "< 500")));
     }
   }

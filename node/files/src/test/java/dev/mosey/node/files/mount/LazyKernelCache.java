@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /** A kernel cache with one word per file. It drops nothing until the mount waits for that. */
@@ -24,9 +25,16 @@ final class LazyKernelCache implements KernelCache {
   private final Deque<Long> staleFiles = new ArrayDeque<>();
   private final Set<String> staleNames = new HashSet<>();
   private final Executor mountThread;
+  private CompletableFuture<Void> directoryLock = CompletableFuture.completedFuture(null);
 
   LazyKernelCache(Executor mountThread) {
     this.mountThread = mountThread;
+  }
+
+  /** Holds back the invalidation of names until the result is completed. */
+  CompletableFuture<Void> lockDirectory() {
+    directoryLock = new CompletableFuture<>();
+    return directoryLock;
   }
 
   void writeBack(long node) {
@@ -61,6 +69,10 @@ final class LazyKernelCache implements KernelCache {
 
   @Override
   public void afterFilesAndNames(Runnable callback) {
+    directoryLock.thenRun(() -> dropNames(callback));
+  }
+
+  private void dropNames(Runnable callback) {
     afterFiles(
         () -> {
           staleNames.forEach(names::remove);

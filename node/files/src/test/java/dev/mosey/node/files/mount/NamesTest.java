@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -71,6 +72,7 @@ class NamesTest {
   void unlinkOfAnOutdatedNameIsRepeated() throws IOException {
     home.write("f", 1);
     host.read("f");
+    CompletableFuture<Void> directoryLock = host.kernel.lockDirectory();
     home.write("new", 2);
     Files.move(home.path("new"), home.path("f"), StandardCopyOption.ATOMIC_MOVE);
     assertThat(host.exists("new")).isFalse(); // fetches the notice
@@ -78,6 +80,7 @@ class NamesTest {
         () -> host.call(FuseRequest.UNLINK, host.export, out -> out.put(new byte[] {'f', 0}));
     assertThatThrownBy(unlink::run)
         .isInstanceOfSatisfying(Errno.class, e -> assertThat(e.number()).isEqualTo(Errno.ESTALE));
+    directoryLock.complete(null);
     host.lookUp(host.export, "f");
     unlink.run();
     assertThat(home.path("f")).doesNotExist();

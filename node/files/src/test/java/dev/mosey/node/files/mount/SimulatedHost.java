@@ -40,7 +40,7 @@ final class SimulatedHost implements AutoCloseable {
 
   final long export;
   private final BlockingQueue<Runnable> work = new LinkedBlockingQueue<>();
-  private final LazyKernelCache kernel = new LazyKernelCache(work::add);
+  final LazyKernelCache kernel = new LazyKernelCache(work::add);
   private final NativeBuffer buffer = new NativeBuffer(8192);
   private final Map<Long, ByteBuffer> replies = new HashMap<>();
   private final HomeLink home = new HomeLink("test");

@@ -84,7 +84,7 @@ public final class StableTrees {
         && (CONDA_DIRECTORIES.contains(directory.name())
             || directory.name().contains("-conda-linux-"))
         && PROJECT_MARKERS.stream().noneMatch(prefix::has)
-        && !ExportScope.isWithin(workingDirectory, prefix.path());
+        && !ExportScope.isWithin(/* path= */ workingDirectory, /* directory= */ prefix.path());
   }
 
   private static boolean isRPackage(Directory directory) {

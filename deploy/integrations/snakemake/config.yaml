@@ -1,5 +1,5 @@
 # Mosey profile for Snakemake 7; later versions use config.v8+.yaml. Run
-# 'snakemake --profile DIRECTORY' with the directory of this file. See docs/recipes.md.
+# 'snakemake --profile DIRECTORY' with the directory of this file. See docs/users/recipes.md.
 #
 # The workflow's files must be available at the same path on every node. If a node is lost, Mosey
 # fails its jobs instead of restarting them, because only Snakemake knows which output files are

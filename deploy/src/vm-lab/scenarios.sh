@@ -30,7 +30,7 @@ check_count() {
   echo "$1: $(wc -l <"$work/output") lines equal a local run"
 }
 
-# Follows docs/install.md. Each machine has one core, so it gets more slots than the default.
+# Follows docs/administrators/install.md. Each machine has one core, so it gets more slots than the default.
 join_cluster() {
   local settings="MOSEY_TIME_FACTOR=$TIME_FACTOR MOSD_HOST=auto MOSD_SLOTS=4 MOSD_SPEED=1" invitation
   on root@deb12 'loginctl enable-linger ann'

@@ -5,7 +5,7 @@
     with mosey.Executor() as pool:
         print(sum(pool.map(pow, range(1000), range(1000))))
 
-One file without dependencies, for Python 3.9 and later. docs/python.md has the details.
+One file without dependencies, for Python 3.9 and later. docs/users/python.md has the details.
 """
 
 from __future__ import annotations

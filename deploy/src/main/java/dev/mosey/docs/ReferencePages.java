@@ -22,7 +22,7 @@ final class ReferencePages {
   private ReferencePages() {}
 
   /**
-   * Returns the Markdown of every page, by file name.
+   * Returns the Markdown of every page, by relative path.
    *
    * @param referenceConf the text of the node's {@code reference.conf}
    */
@@ -30,11 +30,11 @@ final class ReferencePages {
     Map<String, String> pages = new TreeMap<>();
     List<Command<?>> programs = GenerateDocs.programs();
     List<Command<?>> slurmPrograms = GenerateDocs.slurmPrograms();
-    programs.forEach(tool -> pages.put(tool.name() + ".md", commandPage(tool)));
-    slurmPrograms.forEach(tool -> pages.put(tool.name() + ".md", commandPage(tool)));
+    programs.forEach(tool -> pages.put("commands/" + tool.name() + ".md", commandPage(tool)));
+    slurmPrograms.forEach(tool -> pages.put("commands/" + tool.name() + ".md", commandPage(tool)));
     pages.put(
-        "README.md",
-        "# Reference\n\nSee also the [node settings](settings.md) and [tunes](tunes.md).\n"
+        "commands/README.md",
+        "# Commands\n\nSee also the [node settings](../settings.md) and [tunes](../tunes.md).\n"
             + commandTable("Mosey commands", programs)
             + commandTable("Slurm commands", slurmPrograms));
     pages.put("settings.md", settingsPage(referenceConf));
@@ -78,7 +78,8 @@ final class ReferencePages {
     String publicSettings = referenceConf.replaceAll("(?m)^include .*", "");
     StringBuilder page =
         new StringBuilder(
-            "# Node settings\n\nSee [how to change a setting](../configuration.md).\n");
+            "# Node settings\n\n"
+                + "See [how to change a setting](../administrators/configuration.md).\n");
     appendGroup(page, "mosd", ConfigFactory.parseString(publicSettings).getObject("mosd"));
     return page.toString();
   }
@@ -121,7 +122,8 @@ final class ReferencePages {
             """
             # Tunes
 
-            These cluster-wide parameters control [load balancing](../balancing.md#tuning).
+            These cluster-wide parameters control
+            [load balancing](../administrators/balancing.md#tuning).
 
             | tune | unit | range | default | meaning |
             |---|---|---|---|---|

@@ -17,7 +17,7 @@ class CauseCodesTest {
 
   @Test
   void httpApiPageListsExactlyAllCauseCodes() throws IOException {
-    String page = Files.readString(Path.of("../docs/http-api.md"));
+    String page = Files.readString(Path.of("../docs/reference/http-api.md"));
     String table = page.substring(page.indexOf("| why | codes |"), page.indexOf("## Events"));
     Set<String> documentedCodes =
         Pattern.compile("`([a-z_]+)`")

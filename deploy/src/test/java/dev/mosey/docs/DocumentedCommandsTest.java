@@ -66,7 +66,7 @@ class DocumentedCommandsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"docs/for-mosix-users.md", "docs/for-slurm-users.md"})
+  @ValueSource(strings = {"docs/users/for-mosix-users.md", "docs/users/for-slurm-users.md"})
   void commandsInComparisonTablesParse(String document) throws IOException {
     int commandCount = 0;
     for (String line : Files.readAllLines(ROOT.resolve(document))) {
@@ -83,7 +83,8 @@ class DocumentedCommandsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"docs/for-mosix-users.md", "docs/for-slurm-users.md", "README.md"})
+  @ValueSource(
+      strings = {"docs/users/for-mosix-users.md", "docs/users/for-slurm-users.md", "README.md"})
   void inlineCommandsParse(String document) throws IOException {
     Matcher span =
         CODE_SPAN.matcher(Files.readString(ROOT.resolve(document)).replaceAll("(?s)```.*?```", ""));
@@ -101,8 +102,12 @@ class DocumentedCommandsTest {
   @Test
   void commandsInShellBlocksParse() throws IOException {
     List<Path> pages;
-    try (Stream<Path> files = Files.list(ROOT.resolve("docs"))) {
-      pages = files.filter(file -> file.toString().endsWith(".md")).toList();
+    try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
+      pages =
+          files
+              .filter(file -> file.toString().endsWith(".md"))
+              .filter(file -> !file.startsWith(ROOT.resolve("docs/adr")))
+              .toList();
     }
     int commandCount = 0;
     for (Path page : pages) {
@@ -121,7 +126,7 @@ class DocumentedCommandsTest {
 
   @Test
   void mosixGuideMentionsEveryTool() throws IOException {
-    String document = Files.readString(ROOT.resolve("docs/for-mosix-users.md"));
+    String document = Files.readString(ROOT.resolve("docs/users/for-mosix-users.md"));
     for (String name : Tools.names()) {
       assertThat(document).containsPattern("`" + name + "[ `]");
     }

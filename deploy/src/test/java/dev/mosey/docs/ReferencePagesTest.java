@@ -25,7 +25,8 @@ class ReferencePagesTest {
       }
       assertThat(file).as("regenerate with -Dmosey.wording.write=true").hasContent(page.getValue());
     }
-    assertThat(directory.toFile().list()).containsExactlyInAnyOrderElementsOf(pages.keySet());
+    assertThat(directory.resolve("commands").toFile().list())
+        .allMatch(name -> pages.containsKey("commands/" + name));
   }
 
   @Test

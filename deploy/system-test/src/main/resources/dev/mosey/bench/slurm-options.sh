@@ -25,7 +25,7 @@ script() {
   printf '%s\n' '#!/bin/bash' "$@" >job.sh
 }
 
-# Compares every variable, including those that must be unset. docs/for-slurm-users.md lists the
+# Compares every variable, including those that must be unset. docs/users/for-slurm-users.md lists the
 # known differences.
 case_whole_environment() {
   local options known='CONF|WORKING_CLUSTER|NODE_ALIASES|PRIO_PROCESS|TASK_PID|TOPOLOGY_ADDR.*'

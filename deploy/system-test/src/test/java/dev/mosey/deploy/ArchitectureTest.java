@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Enforces the dependency rules of docs/architecture.md on the compiled classes. */
+/** Enforces the dependency rules of docs/developers/architecture.md on the compiled classes. */
 class ArchitectureTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter()

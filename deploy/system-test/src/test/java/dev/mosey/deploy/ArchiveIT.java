@@ -140,7 +140,7 @@ class ArchiveIT {
   @Test
   void shipsLicenceAndManualWithWorkingLinks() throws IOException {
     Path manual = original.resolve("share/doc");
-    for (String name : List.of("LICENSE", "README.md", "docs/reference/mosq.md")) {
+    for (String name : List.of("LICENSE", "README.md", "docs/reference/commands/mosq.md")) {
       assertThat(manual.resolve(name)).hasSameBinaryContentAs(installation.root().resolve(name));
     }
     String java = System.getProperty("java.home") + "/bin/java";

@@ -50,7 +50,7 @@ class ClientsIT {
     assumeTrue(
         Files.isDirectory(sources), "Debian's sources of Lua were not fetched (.ci/run does)");
     String build = "make -C lua-* -s -j8 posix";
-    assertThat(Files.readString(mosey.root().resolve("docs/recipes.md")))
+    assertThat(Files.readString(mosey.root().resolve("docs/users/recipes.md")))
         .contains(build + " SHELL=mosrun");
     build += " MYCFLAGS=-O0";
     CommandResult result =

@@ -45,8 +45,12 @@ class DocumentedNamesTest {
     Config reference = ConfigFactory.defaultReference();
     int settingCount = 0;
     List<Path> pages;
-    try (Stream<Path> files = Files.list(ROOT.resolve("docs"))) {
-      pages = files.filter(file -> file.toString().endsWith(".md")).toList();
+    try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
+      pages =
+          files
+              .filter(file -> file.toString().endsWith(".md"))
+              .filter(file -> !file.startsWith(ROOT.resolve("docs/adr")))
+              .toList();
     }
     for (Path page : pages) {
       List<String> settings = findNames(page, SETTING);
@@ -69,8 +73,9 @@ class DocumentedNamesTest {
             .forEach(name -> classes.add(name.substring(0, name.length() - ".java".length())));
       }
     }
-    Set<String> names = new HashSet<>(findNames(ROOT.resolve("docs/architecture.md"), CLASS));
-    names.addAll(findNames(ROOT.resolve("docs/guarantee-tests.md"), CLASS));
+    Set<String> names =
+        new HashSet<>(findNames(ROOT.resolve("docs/developers/architecture.md"), CLASS));
+    names.addAll(findNames(ROOT.resolve("docs/developers/guarantee-tests.md"), CLASS));
     assertThat(names).hasSizeGreaterThan(100).allMatch(classes::contains);
   }
 }

@@ -31,7 +31,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Runs real programs from a mounted home directory in three ways, and compares each with an
  * undisturbed run. Programs that are not installed are skipped. {@code -Dmosey.programs=REGEX}
- * selects by name. The outcomes are printed as a table, which docs/live-migration.md summarizes.
+ * selects by name. The outcomes are printed as a table, which docs/reference/live-migration.md
+ * summarizes.
  */
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)

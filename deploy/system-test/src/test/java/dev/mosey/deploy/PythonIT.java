@@ -56,7 +56,7 @@ class PythonIT {
 
   @Test
   void documentedExamplesRun() throws IOException {
-    String page = Files.readString(mosey.root().resolve("docs/python.md"));
+    String page = Files.readString(mosey.root().resolve("docs/users/python.md"));
     List<String> examples =
         CODE_BLOCK.matcher(page).results().map((MatchResult block) -> block.group(1)).toList();
     assertThat(examples).hasSize(2);

@@ -43,14 +43,14 @@ class ReadmeIT {
   private static final Map<String, List<String>> RESULTS =
       Map.of(
           "README.md", List.of("hello from alpha"),
-          "docs/jobs.md", List.of("hello from alpha", "49", "report for monday", "3"),
-          "docs/files.md", List.of("3 words.txt", "ONE TWO THREE"),
-          "docs/migration.md", List.of("1 on alpha", "8 on alpha"),
-          "docs/java-api.md", List.of("the sum is 4500000001500000000"),
-          "docs/recipes.md", List.of("0.5 20 3325.26"));
+          "docs/users/jobs.md", List.of("hello from alpha", "49", "report for monday", "3"),
+          "docs/users/files.md", List.of("3 words.txt", "ONE TWO THREE"),
+          "docs/users/migration.md", List.of("1 on alpha", "8 on alpha"),
+          "docs/users/java-api.md", List.of("the sum is 4500000001500000000"),
+          "docs/users/recipes.md", List.of("0.5 20 3325.26"));
 
   @ParameterizedTest
-  @ValueSource(strings = {"README.md", "docs/tutorial.md"})
+  @ValueSource(strings = {"README.md", "docs/users/tutorial.md"})
   void introductoryCommandsSucceed(String page) throws IOException {
     try (Installation mosey = new Installation()) {
       runCommands(mosey, page);
@@ -60,11 +60,11 @@ class ReadmeIT {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "docs/jobs.md",
-        "docs/files.md",
-        "docs/migration.md",
-        "docs/java-api.md",
-        "docs/recipes.md"
+        "docs/users/jobs.md",
+        "docs/users/files.md",
+        "docs/users/migration.md",
+        "docs/users/java-api.md",
+        "docs/users/recipes.md"
       })
   @ResourceLock(Installation.SHARED_CLUSTER_LOCK)
   void guideCommandsSucceed(String page) throws IOException {

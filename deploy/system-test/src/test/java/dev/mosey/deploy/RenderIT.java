@@ -32,7 +32,7 @@ class RenderIT {
       mosey.run("mosixd", "start", "--local", "3").ok();
       Path script = mosey.folder().resolve("film.sh");
       Files.writeString(
-          script, "set -eu\n" + ReadmeIT.codeBlocks(mosey, "docs/recipes.md").getFirst());
+          script, "set -eu\n" + ReadmeIT.codeBlocks(mosey, "docs/users/recipes.md").getFirst());
       CompletableFuture<CommandResult> rendering =
           CompletableFuture.supplyAsync(
               () -> mosey.run(Duration.ofMinutes(9), "sh", script.toString()));

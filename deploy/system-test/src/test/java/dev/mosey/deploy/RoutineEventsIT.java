@@ -74,7 +74,7 @@ class RoutineEventsIT {
     assertThat(mosey.json("mosq", "show", id).path("note").asText()).startsWith("restarted");
   }
 
-  /** Follows "Leave work with a machine that stays on" in docs/jobs.md. */
+  /** Follows "Leave work with a machine that stays on" in docs/users/jobs.md. */
   @Test
   void workLeftWithAnotherNodeFinishesWhileLaptopIsOff() {
     String id =

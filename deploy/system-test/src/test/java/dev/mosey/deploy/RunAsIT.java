@@ -23,7 +23,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests the identity and isolation of two local users' programs in a shared cluster, following the
- * list in docs/sharing.md. Needs root, as the daemon does.
+ * list in docs/administrators/sharing.md. Needs root, as the daemon does.
  */
 @ResourceLock(Installation.USERS_LOCK)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -30,8 +30,8 @@ import org.openqa.selenium.chrome.ChromeDriver;
 
 /**
  * Checks that users of a shared cluster cannot interfere with each other or with the daemon. A
- * second local user attempts each item of the list in docs/sharing.md. Needs root, as the daemon
- * does.
+ * second local user attempts each item of the list in docs/administrators/sharing.md. Needs root,
+ * as the daemon does.
  */
 @ResourceLock(Installation.USERS_LOCK)
 class SharingIT {

@@ -168,7 +168,8 @@ public final class AddCommand {
           "--shared needs the mosd service and root",
           SystemService.isInstalled() && SystemService.isRoot()
               ? "add --key-dir " + SystemService.KEY_DIRECTORY + " to select the service"
-              : "install the service (see docs/install.md), and run the command with sudo");
+              : "install the service (see docs/administrators/install.md), and run the command with"
+                  + " sudo");
     }
     if (isService && !context.arguments().has(DRY_RUN)) {
       // A separate context, because its client still has the address from before the restart.

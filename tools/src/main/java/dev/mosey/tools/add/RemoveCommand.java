@@ -85,7 +85,7 @@ public final class RemoveCommand {
       throw Failure.refused(
           "cannot remove the machine that this command is connected to",
           "run the command on another machine; for a trial cluster, run 'mosixd discard'; for the"
-              + " last node, see 'Uninstall' in docs/install.md");
+              + " last node, see 'Uninstall' in docs/administrators/install.md");
     }
     List<String> upNames =
         names.stream().filter(name -> ManagedCluster.isUp(nodes.get(name))).toList();

@@ -210,7 +210,7 @@ public final class SystemdService {
       if (context.client().execute(Request.get("/status")).json().texts("cluster").size() > 1) {
         throw Failure.refused(
             "this node belongs to a single-user cluster of several nodes",
-            "see 'Convert a cluster' in docs/sharing.md");
+            "see 'Convert a cluster' in docs/administrators/sharing.md");
       }
       checkIdle();
       values.put("mosd.users.shared", "on");

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs other projects' test suites from Debian's packages directly and as concurrent jobs with
- * forced migrations, and compares each test's outcome. docs/platforms.md has the results.
+ * forced migrations, and compares each test's outcome. docs/reference/platforms.md has the results.
  *
  * <p>{@code -Dmosey.suites=REGEX} selects suites, and {@code -Dmosey.suites.files=REGEX} replaces
  * their default selection of test files.

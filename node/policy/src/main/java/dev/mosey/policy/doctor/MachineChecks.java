@@ -48,7 +48,8 @@ final class MachineChecks {
               node.name(),
               "live migration is unavailable: " + features.live(),
               Objects.requireNonNullElse(
-                      features.liveCure(), "meet the node requirements in docs/live-migration.md")
+                      features.liveCure(),
+                      "meet the node requirements in docs/reference/live-migration.md")
                   + "; then run 'mosctl restart'"));
     }
     if (features.memoryWhy() != null) {
@@ -244,7 +245,7 @@ final class MachineChecks {
               node.name(),
               "the node and its jobs stop when its user logs out",
               "run 'loginctl enable-linger' as that user, and start the node with the user unit"
-                  + " (docs/install.md)"));
+                  + " (docs/administrators/install.md)"));
     }
   }
 }

@@ -26,7 +26,8 @@ public record MultiUserSettings(
     if (shared && !isRoot()) {
       problems.addError(
           "mosd.users.shared requires the daemon to run as root",
-          "run mosd as a system service (see docs/sharing.md), or turn mosd.users.shared off");
+          "run mosd as a system service (see docs/administrators/sharing.md), or turn"
+              + " mosd.users.shared off");
     }
   }
 

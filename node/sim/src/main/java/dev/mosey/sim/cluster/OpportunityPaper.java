@@ -9,8 +9,8 @@ import java.util.stream.LongStream;
 
 /**
  * Reproduces the experiment of Amir, Awerbuch, Barak, Borgstrom and Keren (2000): the mean slowdown
- * of heavy-tailed jobs on six heterogeneous machines. {@code docs/simulator.md} explains the
- * parameters that the papers do not specify.
+ * of heavy-tailed jobs on six heterogeneous machines. {@code docs/administrators/simulator.md}
+ * explains the parameters that the papers do not specify.
  */
 public final class OpportunityPaper {
   /** The paper's machines, with speeds relative to 200 MHz. */

@@ -21,7 +21,7 @@ public final class SlurmCommand {
   private static final String COMMON_HELP =
       "Long options may be abbreviated, and unknown options are rejected. Set"
           + " MOSEY_NODE to choose the node to connect to, and MOSEY_KEY_DIR to choose the cluster"
-          + " key. See docs/for-slurm-users.md for other differences from Slurm.";
+          + " key. See docs/users/for-slurm-users.md for other differences from Slurm.";
 
   private SlurmCommand() {}
 

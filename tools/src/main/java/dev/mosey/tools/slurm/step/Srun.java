@@ -38,7 +38,7 @@ public final class Srun {
                 + " scheduling, such as --dependency, are ignored there with a notice. Outside a"
                 + " job, srun first queues a job of the requested size.",
             "srun passes on stdin, stdout, stderr and signals. The tasks of an MPICH or Open MPI"
-                + " program form one MPI world. See docs/job-steps.md.")
+                + " program form one MPI world. See docs/users/job-steps.md.")
         .operands(Operand.any("COMMAND", Values.COMMAND, "The program to run and its arguments."))
         .exits(
             "0-255:the highest exit status of the tasks; 128+N for signal N",

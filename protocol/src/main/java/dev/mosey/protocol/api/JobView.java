@@ -6,6 +6,7 @@ import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobOptions;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.SlurmSpec;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
@@ -164,7 +165,7 @@ public record JobView(
   /** Derives the cause from the text if an older version wrote no code. */
   public JobView {
     cause = Cause.resolve(cause, reason);
-    options = options == null ? JobOptions.NONE : options;
+    options = options == null ? JobOptions.NONE : options.forOwner();
   }
 
   /** Creates an instance without {@link JobOptions}. */
@@ -593,7 +594,6 @@ public record JobView(
 
   /** Returns all nodes of a placed or finished task, starting with its host. */
   public List<String> allHosts() {
-    String names = options.values().getOrDefault(JobOptions.HOSTS, host);
-    return names == null ? List.of() : List.of(names.split(",", -1));
+    return options.get(OptionKey.HOSTS).orElse(host == null ? List.of() : List.of(host));
   }
 }

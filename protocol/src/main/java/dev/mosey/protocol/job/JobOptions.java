@@ -7,13 +7,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 
 /**
  * The options of a job beyond the components of {@link JobSpec}. The submission, the specification
  * and the view all carry this group, so a new option adds a constructor to none of them. A node
- * stores and shows the options of a newer version unchanged.
+ * stores and shows the options of a newer version unchanged. {@link OptionKey} declares the keys.
  *
  * @param values the options that are set, by name
  */
@@ -54,34 +54,11 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** A job without such options. */
   public static final JobOptions NONE = new JobOptions(Map.of());
 
-  /**
-   * The options that clients may set. Each check throws {@link IllegalArgumentException} or
-   * returns.
-   */
-  private static final Map<String, Consumer<String>> CHECKS =
-      Map.of(
-          SYSTEM,
-          JobOptions::checkSystem,
-          MAX_FAILURES,
-          JobOptions::checkFailures,
-          STABLE,
-          _ -> {});
-
-  private static final String CHECKPOINT_LEASE = "checkpoint_lease_ms";
-  private static final String UNEXPORTED = "unexported";
-  private static final String LIVE = "live";
-  private static final String LIVE_IF_POSSIBLE = "if possible";
-  private static final String LIVE_START = "live_start";
-  private static final String TIME_ZONE = "time_zone";
-  private static final String SYSTEM_OF = "system_of";
-  private static final String SNAPSHOT = "snapshot";
-  private static final String KEPT_HOME = "kept_home";
-  private static final String NOT_LIVE = "not_live";
-  private static final String THREADS = "threads";
-  private static final String GPU_NAMES = "gpu_names";
-  private static final String CHARGED_GPUS = "charged_gpus";
-  private static final String LAYOUT = "layout";
-  private static final String SECONDARY = "secondary";
+  private static final List<String> USER_NAMES = OptionKey.names(OptionKey::isSetByUser);
+  private static final List<String> FINDING_NAMES =
+      OptionKey.names(key -> key.setter() == OptionKey.Setter.ADMISSION);
+  private static final List<String> HIDDEN_NAMES =
+      OptionKey.names(key -> key.audience() == OptionKey.Audience.DAEMONS);
 
   /** Copies the values, and sorts them by name. */
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
@@ -97,14 +74,10 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   public void validate() {
     values.forEach(
         (name, value) -> {
-          if (NodeRequest.OPTIONS.contains(name)) {
-            NodeRequest.checkOption(name, Objects.requireNonNullElse(value, ""));
-            return;
-          }
-          if (!CHECKS.containsKey(name)) {
-            throw new IllegalArgumentException("unknown job option '" + name + "'");
-          }
-          CHECKS.get(name).accept(Objects.requireNonNullElse(value, ""));
+          OptionKey.find(name)
+              .filter(OptionKey::isSetByUser)
+              .orElseThrow(() -> new IllegalArgumentException("unknown job option '" + name + "'"))
+              .parse(Objects.requireNonNullElse(value, ""));
         });
   }
 
@@ -112,25 +85,24 @@ public record JobOptions(@JsonValue Map<String, String> values) {
    * Returns the lease that applies while the task has a recent checkpoint, or 0 if there is none.
    */
   public long checkpointLeaseMillis() {
-    String value = values.get(CHECKPOINT_LEASE);
-    return value == null ? 0 : Long.parseLong(value);
+    return get(OptionKey.CHECKPOINT_LEASE).orElse(0L);
   }
 
   /** Returns a copy with this {@link #checkpointLeaseMillis}, which only nodes set. */
   public JobOptions withCheckpointLease(long millis) {
-    return with(CHECKPOINT_LEASE, Long.toString(millis));
+    return with(OptionKey.CHECKPOINT_LEASE, millis);
   }
 
   /**
    * True if the job is live by default, and runs without migration on a node that lacks support.
    */
   public boolean liveIfPossible() {
-    return LIVE_IF_POSSIBLE.equals(values.get(LIVE));
+    return get(OptionKey.LIVE).orElse(false);
   }
 
   /** Returns a copy with {@link #liveIfPossible}, which only nodes set. */
   public JobOptions withLiveIfPossible() {
-    return with(LIVE, LIVE_IF_POSSIBLE);
+    return with(OptionKey.LIVE, true);
   }
 
   /**
@@ -138,89 +110,84 @@ public record JobOptions(@JsonValue Map<String, String> values) {
    * migrates. Only a home that can place the checkpoints of such a job requests this.
    */
   public boolean startsPlain() {
-    return values.containsKey(LIVE_START);
+    return has(OptionKey.LIVE_START);
   }
 
   /** Returns a copy with {@link #startsPlain}, which only nodes set. */
   public JobOptions withPlainStart() {
-    return with(LIVE_START, "plain");
+    return with(OptionKey.LIVE_START, true);
   }
 
   /** Returns a copy without the options that a node gives to live jobs. */
   public JobOptions withoutLive() {
-    return with(LIVE, null).with(LIVE_START, null).with(CHECKPOINT_LEASE, null);
+    return with(OptionKey.LIVE, null)
+        .with(OptionKey.LIVE_START, null)
+        .with(OptionKey.CHECKPOINT_LEASE, null);
   }
 
   /** Returns why the job is not live although that is the default, or null. */
   public String liveObstacle() {
-    return values.get(NOT_LIVE);
+    return get(OptionKey.NOT_LIVE).orElse(null);
   }
 
   /** Returns a copy with this {@link #liveObstacle}, which only nodes set. */
   public JobOptions withLiveObstacle(String reason) {
-    return with(NOT_LIVE, reason);
+    return with(OptionKey.NOT_LIVE, reason);
   }
 
   /** Returns the advice about paths that other nodes do not see, or null. */
   public String unexportedHint() {
-    return values.get(UNEXPORTED);
+    return get(OptionKey.UNEXPORTED).orElse(null);
   }
 
   /** Returns a copy with this {@link #unexportedHint}, which only nodes set. */
   public JobOptions withUnexportedHint(String hint) {
-    return with(UNEXPORTED, hint);
+    return with(OptionKey.UNEXPORTED, hint);
   }
 
   /** Returns how many running tasks are blocked on an absent home. Only views have this value. */
   public long blockedTasks() {
-    return Long.parseLong(values.getOrDefault(BLOCKED_TASKS, "0"));
+    return get(OptionKey.BLOCKED_TASKS).orElse(0L);
   }
 
   /** Returns a copy with this number of {@link #blockedTasks}. */
   public JobOptions withBlockedTasks(long count) {
-    return with(BLOCKED_TASKS, Long.toString(count));
+    return with(OptionKey.BLOCKED_TASKS, count);
   }
 
   /** Returns after how many failed tasks an array starts no more, or 0 for no limit. */
   public int failuresMax() {
-    return Integer.parseInt(values.getOrDefault(MAX_FAILURES, "0"));
+    return get(OptionKey.MAX_FAILURES).orElse(0);
   }
 
   /** Returns a copy with this {@link #failuresMax}. */
   public JobOptions withFailuresMax(int count) {
-    return with(MAX_FAILURES, count == 0 ? null : Integer.toString(count));
-  }
-
-  private static void checkFailures(String value) {
-    if (!value.matches("\\d{1,9}")) {
-      throw new IllegalArgumentException(
-          "invalid max_failures '" + value + "': expected a number of tasks");
-    }
+    return with(OptionKey.MAX_FAILURES, count == 0 ? null : count);
   }
 
   /** Returns a copy with these {@link #GPUS}. */
   public JobOptions withGpus(String indices) {
-    return with(GPUS, indices);
+    return with(OptionKey.GPUS, indices);
   }
 
   /** True if {@code CUDA_VISIBLE_DEVICES} holds indices, as it does for all Slurm jobs. */
   public boolean usesGpuIndices() {
-    return values.containsKey(GPU_NAMES);
+    return has(OptionKey.GPU_NAMES);
   }
 
   /** Returns a copy with {@link #usesGpuIndices}, which only nodes set. */
   public JobOptions withGpuIndices() {
-    return with(GPU_NAMES, "index");
+    return with(OptionKey.GPU_NAMES, true);
   }
 
   /** Returns the GPUs with which an exclusive job counts toward limits and fair share, or 0. */
   public long chargedGpus() {
-    return values.containsKey(CHARGED_GPUS) ? Long.parseLong(values.get(CHARGED_GPUS)) : 0;
+    return get(OptionKey.CHARGED_GPUS).orElse(0L);
   }
 
   /** Returns a copy with these {@link #chargedGpus}, which only nodes set. */
   public JobOptions withChargedGpus(long count) {
-    return with(CHARGED_GPUS, count == 0 ? null : Long.toString(count));
+    return with(OptionKey.CHARGED_GPUS, count == 0 ? null : count);
   }
 
   /** Returns the real paths of the directories that the submitter has declared stable. */
@@ -234,12 +201,12 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   }
 
   private List<String> stableTrees() {
-    return List.of(values.getOrDefault(STABLE_TREES, "").split(":"));
+    return get(OptionKey.STABLE_TREES).orElse(List.of());
   }
 
   /** Returns a copy with the resolved values of {@link #STABLE}, which only nodes set. */
   public JobOptions withStableTrees(List<String> trees) {
-    return with(STABLE_TREES, trees.isEmpty() ? null : String.join(":", trees));
+    return with(OptionKey.STABLE_TREES, trees);
   }
 
   /** Returns a copy with the other's values added. */
@@ -251,122 +218,112 @@ public record JobOptions(@JsonValue Map<String, String> values) {
 
   /** True if the job's tasks get {@link ThreadVariables}. */
   public boolean setsThreads() {
-    return values.containsKey(THREADS);
+    return has(OptionKey.THREADS);
   }
 
   /** Returns a copy with {@link #setsThreads}, which only nodes set. */
   public JobOptions withThreads(boolean isSet) {
-    return with(THREADS, isSet ? "one per core" : null);
+    return with(OptionKey.THREADS, isSet);
   }
 
   /** Returns a copy with this {@link #INPUT}. */
   public JobOptions withInput(String input) {
-    return with(INPUT, input);
+    return with(OptionKey.INPUT, input);
   }
 
   /** True if the job has a {@link NodeRequest}. A host's copy has a {@link #layout} instead. */
   public boolean isMultiNode() {
-    return values.containsKey(NodeRequest.NODES);
+    return has(OptionKey.NODES);
   }
 
   /** Returns the number of nodes of each task of an accepted job. */
   public int nodeCount() {
-    return isMultiNode() ? Integer.parseInt(values.get(NodeRequest.NODES)) : 1;
+    return get(OptionKey.NODES).orElse(NodeRange.ONE).min();
   }
 
   /** Returns a copy with this {@link #nodeCount}. For 1, the copy has no {@link NodeRequest}. */
   public JobOptions withNodeCount(int count) {
     if (count > 1) {
-      return with(NodeRequest.NODES, Integer.toString(count));
+      return with(OptionKey.NODES, new NodeRange(count, count));
     }
-    Map<String, String> others = new TreeMap<>(values);
-    NodeRequest.OPTIONS.forEach(others::remove);
-    return new JobOptions(others);
+    return without(NodeRequest.OPTIONS);
   }
 
   /** On a host, returns all nodes of a multi-node task; otherwise null. */
   public NodeLayout layout() {
-    return values.containsKey(LAYOUT) ? NodeLayout.parse(values.get(LAYOUT)) : null;
+    return get(OptionKey.LAYOUT).orElse(null);
   }
 
   /** True on the hosts of a multi-node task that run only its steps, and not its command. */
   public boolean isSecondary() {
-    return values.containsKey(SECONDARY);
+    return has(OptionKey.SECONDARY);
   }
 
   /** Returns a copy with this {@link #layout}, for the host with this index. */
   public JobOptions withLayout(NodeLayout layout, int index) {
-    return withHosts(layout)
-        .with(LAYOUT, layout.toString())
-        .with(SECONDARY, index > 0 ? "true" : null);
+    return withHosts(layout).with(OptionKey.LAYOUT, layout).with(OptionKey.SECONDARY, index > 0);
   }
 
   /** Returns a copy with these {@link #HOSTS}. */
   public JobOptions withHosts(NodeLayout layout) {
-    return with(HOSTS, String.join(",", layout.names()));
-  }
-
-  private static void checkSystem(String value) {
-    if (!value.equals("home") && !value.equals("host")) {
-      throw new IllegalArgumentException("invalid system '" + value + "': expected home or host");
-    }
+    return with(OptionKey.HOSTS, layout.names());
   }
 
   /** True if the job sees its home's installed software on every host. */
   public boolean usesHomeSystem() {
-    return "home".equals(values.get(SYSTEM));
+    return is(OptionKey.SYSTEM, OptionKey.Machine.HOME);
   }
 
   /** Returns a copy with {@link #usesHomeSystem}. */
   public JobOptions withHomeSystem() {
-    return with(SYSTEM, "home");
+    return with(OptionKey.SYSTEM, OptionKey.Machine.HOME);
   }
 
   /** Returns the node whose software the job sees, or null if that is each host. */
   public String systemOf() {
-    return values.get(SYSTEM_OF);
+    return get(OptionKey.SYSTEM_OF).orElse(null);
   }
 
   /** Returns the id of the snapshot of {@link #systemOf} that the job uses, or null. */
   public String snapshot() {
-    return values.get(SNAPSHOT);
+    return get(OptionKey.SNAPSHOT).orElse(null);
   }
 
   /** Returns a copy with this {@link #snapshot}, which only nodes set. */
   public JobOptions withSnapshot(NodeName home, String id) {
-    return with(SYSTEM_OF, home.value()).with(SNAPSHOT, id);
+    return with(OptionKey.SYSTEM_OF, home.value()).with(OptionKey.SNAPSHOT, id);
   }
 
   /** Returns why the job cannot use a snapshot, and so stays on {@link #systemOf}; or null. */
   public String keptHomeReason() {
-    return values.get(KEPT_HOME);
+    return get(OptionKey.KEPT_HOME).orElse(null);
   }
 
   /** Returns a copy with this {@link #keptHomeReason}, which only nodes set. */
   public JobOptions keptHome(NodeName home, String reason) {
-    return with(SYSTEM_OF, home.value()).with(KEPT_HOME, reason);
+    return with(OptionKey.SYSTEM_OF, home.value()).with(OptionKey.KEPT_HOME, reason);
   }
 
   /** True if a client has set one of the options. */
   public boolean hasClientOptions() {
-    return !Collections.disjoint(values.keySet(), CHECKS.keySet());
+    return !Collections.disjoint(withNodeCount(1).values.keySet(), USER_NAMES);
   }
 
   /** Returns the time zone of the node that accepted the job, or null. */
   public String timeZone() {
-    return values.get(TIME_ZONE);
+    return get(OptionKey.TIME_ZONE).orElse(null);
   }
 
   /** Returns the checksums and paths of the installed programs that the job names, or null. */
   public String programs() {
-    return values.get(PROGRAMS);
+    return get(OptionKey.PROGRAMS).orElse(null);
   }
 
   /**
    * Returns a copy with this {@link #timeZone} and these {@link #programs}, which only nodes set.
    */
   public JobOptions withSubmitterSoftware(String timeZone, String programs) {
-    return with(TIME_ZONE, timeZone).with(PROGRAMS, programs);
+    return with(OptionKey.TIME_ZONE, timeZone).with(OptionKey.PROGRAMS, programs);
   }
 
   /**
@@ -374,26 +331,72 @@ public record JobOptions(@JsonValue Map<String, String> values) {
    * equal submissions.
    */
   JobOptions withFindingsOf(JobOptions other) {
-    JobOptions result = this;
-    for (String name :
-        List.of(
-            TIME_ZONE,
-            PROGRAMS,
-            SNAPSHOT,
-            KEPT_HOME,
-            UNEXPORTED,
-            THREADS,
-            GPU_NAMES,
-            CHARGED_GPUS,
-            STABLE_TREES)) {
-      result = result.with(name, other.values.get(name));
-    }
-    return result;
+    return without(FINDING_NAMES).plus(other.only(FINDING_NAMES));
   }
 
-  private JobOptions with(String name, String value) {
+  /** Returns the options as the user gave them, without defaults and findings. */
+  public JobOptions requested() {
+    return get(OptionKey.REQUESTED).orElseGet(() -> only(USER_NAMES));
+  }
+
+  /** Returns a copy with these {@link #requested} options. */
+  public JobOptions withRequested(JobOptions requested) {
+    return with(OptionKey.REQUESTED, requested.equals(only(USER_NAMES)) ? null : requested);
+  }
+
+  /** Returns the options that the job's owner may see. */
+  public JobOptions forOwner() {
+    return without(HIDDEN_NAMES);
+  }
+
+  /** True if a home that publishes these resources obeys all options. */
+  public boolean areObeyedBy(Resources home) {
+    // These two values request the behavior of every version.
+    JobOptions effective =
+        withFailuresMax(failuresMax())
+            .with(OptionKey.SYSTEM, usesHomeSystem() ? OptionKey.Machine.HOME : null);
+    return Collections.disjoint(
+        effective.values.keySet(), OptionKey.names(key -> !key.version().isMetBy(home)));
+  }
+
+  /** True if the option is set. */
+  public boolean has(OptionKey<?> key) {
+    return values.containsKey(key.name());
+  }
+
+  /**
+   * Returns the option's value, if it is set.
+   *
+   * @throws IllegalArgumentException if the value does not have the key's type
+   */
+  public <T> Optional<T> get(OptionKey<T> key) {
+    return Optional.ofNullable(values.get(key.name())).map(key::parse);
+  }
+
+  /** Unlike {@link #get}, accepts the values of a newer version. */
+  private <T> boolean is(OptionKey<T> key, T value) {
+    return Objects.equals(values.get(key.name()), key.print(value));
+  }
+
+  /** Returns a copy with this value. Null, false and an empty list remove the option. */
+  public <T> JobOptions with(OptionKey<T> key, T value) {
     Map<String, String> changed = new TreeMap<>(values);
-    changed.compute(name, (_, _) -> value);
+    changed.compute(key.name(), (_, _) -> value == null ? null : key.print(value));
     return new JobOptions(changed);
+  }
+
+  private JobOptions only(List<String> names) {
+    Map<String, String> kept = new TreeMap<>(values);
+    kept.keySet().retainAll(names);
+    return new JobOptions(kept);
+  }
+
+  private JobOptions without(List<String> names) {
+    if (Collections.disjoint(values.keySet(), names)) {
+      return this;
+    }
+    Map<String, String> kept = new TreeMap<>(values);
+    names.forEach(kept::remove);
+    return new JobOptions(kept);
   }
 }

@@ -42,32 +42,14 @@ public record NodeRequest(
 
   /** Returns the shape that the options give on this many nodes. */
   public static NodeRequest of(JobOptions options, int nodes) {
-    Map<String, String> values = options.values();
-    int ranks = Integer.parseInt(values.getOrDefault(RANKS, Integer.toString(nodes)));
-    int perNode = Integer.parseInt(values.getOrDefault(RANKS_PER_NODE, Integer.toString(ranks)));
+    int ranks = options.get(OptionKey.RANKS).orElse(nodes);
+    int perNode = options.get(OptionKey.RANKS_PER_NODE).orElse(ranks);
     return new NodeRequest(
         nodes,
         ranks,
         Math.min(perNode, ranks - nodes + 1),
-        split(values.get(DIVIDED)),
-        split(values.get(REQUIRED)).stream().map(NodeName::of).distinct().toList());
-  }
-
-  private static List<String> split(String list) {
-    return list == null ? List.of() : List.of(list.split(",", -1));
-  }
-
-  static void checkOption(String name, String value) {
-    boolean isValid =
-        switch (name) {
-          case NODES -> value.matches("[1-9]\\d{0,8}(-[1-9]\\d{0,8})?");
-          case DIVIDED -> split(value).stream().allMatch(Resources::isName);
-          case REQUIRED -> split(value).stream().map(NodeName::of).toList().size() <= NODES_MAX;
-          default -> value.matches("[1-9]\\d{0,6}");
-        };
-    if (!isValid) {
-      throw new IllegalArgumentException("invalid " + name + " '" + value + "'");
-    }
+        options.get(OptionKey.DIVIDED).orElse(List.of()),
+        options.get(OptionKey.REQUIRED_NODES).orElse(List.of()).stream().distinct().toList());
   }
 
   /** Returns the job with the least that it needs on any one of its nodes. */

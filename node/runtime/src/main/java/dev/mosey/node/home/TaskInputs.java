@@ -4,8 +4,8 @@ import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobViewBuilder;
 import dev.mosey.protocol.id.ProcessId;
-import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.Placeholders;
 import dev.mosey.protocol.text.CommandTemplate;
 import java.util.List;
@@ -25,7 +25,7 @@ public final class TaskInputs {
 
   /** True for an array task whose view has no input yet. */
   public static boolean mayBeMissing(JobView view) {
-    return view.task() != null && !view.options().values().containsKey(JobOptions.INPUT);
+    return view.task() != null && !view.options().has(OptionKey.INPUT);
   }
 
   /** The specification may be null if the job has left the job records. */

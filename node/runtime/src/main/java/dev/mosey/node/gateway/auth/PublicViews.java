@@ -8,9 +8,9 @@ import dev.mosey.policy.right.PublicReasons;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.job.Cause;
-import dev.mosey.protocol.job.JobOptions;
-import dev.mosey.protocol.job.NodeRequest;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.json.Json;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -29,6 +29,8 @@ public final class PublicViews {
           job_number run_seconds slurm begin dependencies singleton exclusive gpu_type on not
           node_loss completing
           """);
+  private static final List<String> OPTIONS =
+      OptionKey.names(key -> key.audience() == OptionKey.Audience.EVERYONE);
   private static final Set<String> SLURM_FIELDS =
       words(
           """
@@ -51,15 +53,7 @@ public final class PublicViews {
     boolean hasProgram = !job.path("kind").asText().equals("java") && !job.has("class_name");
     JsonNode options = job.path("options");
     job.retain(JOB_FIELDS);
-    if (options instanceof ObjectNode fields
-        && !fields
-            .retain(
-                JobOptions.BLOCKED_TASKS,
-                JobOptions.CANCELLED,
-                JobOptions.GPUS,
-                JobOptions.HOSTS,
-                NodeRequest.NODES)
-            .isEmpty()) {
+    if (options instanceof ObjectNode fields && !fields.retain(OPTIONS).isEmpty()) {
       job.set("options", fields);
     }
     if (hasProgram && !program.isEmpty()) {

@@ -22,8 +22,8 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
-import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.load.LoadReport;
 import java.time.Instant;
@@ -88,7 +88,7 @@ public final class TaskExplainer {
         pendingReason
             .map(reason -> describePending(job, reason, nodes, statistics))
             .orElseGet(() -> describeTask(job, loss));
-    String input = job.options().values().get(JobOptions.INPUT);
+    String input = job.options().get(OptionKey.INPUT).orElse(null);
     summary += input == null ? "" : "; input: " + input;
     return new WhyView(
         job.id(),

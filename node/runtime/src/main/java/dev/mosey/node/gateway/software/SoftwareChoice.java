@@ -28,6 +28,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.job.OptionKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -97,7 +98,7 @@ public final class SoftwareChoice {
     boolean isHome =
         tunes.text(Tune.SYSTEM).equals("home")
             || (environment != null && environment.containsKey(JobSoftware.SNAPSHOT_VARIABLE));
-    return isHome && !spec.options().values().containsKey(JobOptions.SYSTEM)
+    return isHome && !spec.options().has(OptionKey.SYSTEM)
         ? spec.toBuilder().options(spec.options().withHomeSystem()).build()
         : spec;
   }

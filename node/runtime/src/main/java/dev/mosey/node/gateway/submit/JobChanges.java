@@ -7,9 +7,11 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.spec.SpecFields;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.JobSpecBuilder;
 import dev.mosey.protocol.job.NodeRequest;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.json.Json;
@@ -28,19 +30,22 @@ final class JobChanges {
 
   /** The fields that can change until the job finishes. */
   private static final List<String> ANYTIME_FIELDS =
-      List.of(
-          "name",
-          "priority",
-          "time_limit_seconds",
-          MAX_RUNNING,
-          "retries",
-          "node_loss",
-          "options.max_failures",
-          "slurm.comment",
-          "slurm.account",
-          "slurm.qos",
-          "slurm.wckey",
-          "slurm.nice");
+      Stream.concat(
+              Stream.of(
+                  "name",
+                  "priority",
+                  "time_limit_seconds",
+                  MAX_RUNNING,
+                  "retries",
+                  "node_loss",
+                  "slurm.comment",
+                  "slurm.account",
+                  "slurm.qos",
+                  "slurm.wckey",
+                  "slurm.nice"),
+              OptionKey.names(key -> key.setter() == OptionKey.Setter.SUBMITTER_OR_UPDATE).stream()
+                  .map(name -> "options." + name))
+          .toList();
 
   /** The fields that take effect only when a task starts. */
   private static final List<String> PENDING_FIELDS =
@@ -139,11 +144,10 @@ final class JobChanges {
     }
     JobSpecBuilder builder = SpecFields.update(spec, values, now).toBuilder();
     if (values.options().hasClientOptions()) {
-      builder.options(
-          spec.options()
-              .withFailuresMax(
-                  SubmitRules.validateOptions(values.options(), spec.array() != null)
-                      .failuresMax()));
+      JobOptions merged =
+          spec.options().plus(SubmitRules.validateOptions(values.options(), spec.array() != null));
+      // A limit of 0 is stored as no limit.
+      builder.options(merged.withFailuresMax(merged.failuresMax()));
     }
     if (maxRunning != null) {
       builder.array(withLimit(spec.array()));

@@ -95,10 +95,7 @@ final class NodeRequirements {
             || spec.after().stream().anyMatch(dependency -> dependency.task() != null);
     boolean isTooOld =
         (usesNewerFields && home.resources().get(Resources.PLACEHOLDER_SUPPORT) == 0)
-            || ((spec.options().usesHomeSystem()
-                    || spec.options().failuresMax() > 0
-                    || spec.options().isMultiNode())
-                && home.resources().get(Resources.VERSION_0_3) == 0);
+            || !spec.options().areObeyedBy(home.resources());
     if (home.member() && isTooOld) {
       throw ApiException.refused(
           "the home node "

@@ -23,6 +23,7 @@ import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.NodeLayout;
 import dev.mosey.protocol.job.NodeLoss;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.TaskNumber;
 import dev.mosey.protocol.text.CommandTemplate;
@@ -216,7 +217,7 @@ final class JobViewAssembler {
   void cancelled() {
     fields.options(
         Objects.requireNonNullElse(fields.options(), JobOptions.NONE)
-            .plus(new JobOptions(Map.of(JobOptions.CANCELLED, "waiting for the task to stop"))));
+            .with(OptionKey.CANCELLED, true));
   }
 
   JobViewAssembler completing(int count) {

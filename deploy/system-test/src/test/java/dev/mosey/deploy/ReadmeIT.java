@@ -45,7 +45,10 @@ class ReadmeIT {
           "README.md", List.of("hello from alpha"),
           "docs/users/jobs.md", List.of("hello from alpha", "49", "report for monday", "3"),
           "docs/users/files.md", List.of("3 words.txt", "ONE TWO THREE"),
-          "docs/users/migration.md", List.of("1 on alpha", "8 on alpha"),
+          "docs/users/migration.md",
+              List.of("e456499a1125e9c1001f6c0894665e78270ae069479dca42acacdad8badebd71  -"),
+          "docs/reference/jobs.md", List.of("step 4 of 4"),
+          "docs/reference/migration.md", List.of("1 on alpha", "8 on alpha"),
           "docs/users/java-api.md", List.of("the sum is 4500000001500000000"),
           "docs/users/recipes.md", List.of("0.5 20 3325.26"));
 
@@ -63,6 +66,8 @@ class ReadmeIT {
         "docs/users/jobs.md",
         "docs/users/files.md",
         "docs/users/migration.md",
+        "docs/reference/jobs.md",
+        "docs/reference/migration.md",
         "docs/users/java-api.md",
         "docs/users/recipes.md"
       })

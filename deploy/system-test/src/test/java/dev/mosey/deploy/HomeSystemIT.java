@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -247,5 +249,32 @@ class HomeSystemIT {
   @Test
   void workingDirectoryInsideSnapshotIsWritable() {
     assertThat(run("cd /opt/data; mosrun -r alpha touch made; ls made")).isEqualTo("made\n");
+  }
+
+  @Test
+  void onlyACertainCommandKeepsAJobAtHome() {
+    String submit =
+        "printf '#!/bin/sh\\n%s\\n' >scanned; mosq submit --dry-run --script scanned 2>&1";
+    assertThat(run(submit.formatted("cat <<END\nadmin = 1.5\nEND"))).doesNotContain("setuid");
+    assertThat(run(submit.formatted("env -u admin tool")))
+        .contains("is setuid")
+        .doesNotContain("runs only on");
+    String others =
+        IntStream.range(0, 50).mapToObj(i -> "typo" + i + "; ").collect(Collectors.joining());
+    assertThat(run(submit.formatted(others + "admin")))
+        .contains("runs only on alpha", "command not found", "'typo0'");
+  }
+
+  @Test
+  void retryReportsOutdatedSoftwareAndCanUseTheCurrent() throws IOException {
+    run("mosq submit --wait --on beta -a 1-2 cat /opt/late || [ $? = 1 ]");
+    String retry = "mosq retry last --failed %s 2>&1; mosq wait last || echo still fails";
+    assertThat(run(retry.formatted(""))).doesNotContain("snapshot");
+    Files.setAttribute(
+        Files.writeString(systems.resolve("alpha/opt/late"), "installed\n"), "unix:mode", 0644);
+    assertThat(run(retry.formatted(""))).contains("--current-software", "still fails");
+    assertThat(run(retry.formatted("--current-software")))
+        .doesNotContain("snapshot", "still fails");
+    assertThat(run("mosq logs last")).contains("installed");
   }
 }

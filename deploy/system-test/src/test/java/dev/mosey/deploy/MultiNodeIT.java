@@ -324,4 +324,19 @@ srun -N1 -n1 -w gamma bash -c "$show" c
     assertThat(runJob("-N2 -x alpha --export=ALL,MOSEY_STABLE=.", script))
         .containsExactly("0", "11", "2", "33");
   }
+
+  @Test
+  void updateAddsNodesAsASubmissionWould() {
+    String script =
+        """
+        id=$(sbatch --parsable --hold -o out --mem-per-cpu=50 \\
+          --wrap 'echo $SLURM_NNODES $SLURM_NTASKS $(srun hostname | wc -l)')
+        scontrol update JobId=$id NumTasks=6 2>&1 | grep -o 'needs 2 nodes'
+        scontrol release $id; mosq wait $id >&2; cat out
+        id=$(sbatch --parsable --hold -N 1 --wrap true)
+        scontrol update JobId=$id NumTasks=6 2>&1 | grep -o 'no node can'
+        squeue -h -j $id -o %D; scancel $id
+        """;
+    assertThat(run("alpha", script)).containsExactly("needs 2 nodes", "2 6 6", "no node can", "1");
+  }
 }

@@ -238,13 +238,13 @@ public record JobOptions(@JsonValue Map<String, String> values) {
 
   /** Returns the number of nodes of each task of an accepted job. */
   public int nodeCount() {
-    return get(OptionKey.NODES).orElse(NodeRange.ONE).min();
+    return get(OptionKey.NODES).orElse(NodeCountRange.ONE).min();
   }
 
   /** Returns a copy with this {@link #nodeCount}. For 1, the copy has no {@link NodeRequest}. */
   public JobOptions withNodeCount(int count) {
     if (count > 1) {
-      return with(OptionKey.NODES, new NodeRange(count, count));
+      return with(OptionKey.NODES, new NodeCountRange(count, count));
     }
     return without(NodeRequest.OPTIONS);
   }

@@ -112,7 +112,7 @@ public final class OptionKey<T> {
           Version.ANY);
 
   /** The number of nodes of each task. */
-  public static final OptionKey<NodeRange> NODES =
+  public static final OptionKey<NodeCountRange> NODES =
       declare(
           NodeRequest.NODES,
           OptionType.NODE_RANGE,

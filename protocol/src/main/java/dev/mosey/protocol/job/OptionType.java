@@ -26,8 +26,9 @@ record OptionType<T>(Function<String, T> parser, Function<T, String> printer) {
       matching("\\d{1,9}", "a number of tasks", Integer::valueOf);
   static final OptionType<Integer> RANK_COUNT =
       matching("[1-9]\\d{0,6}", "a number from 1 to 9999999", Integer::valueOf);
-  static final OptionType<NodeRange> NODE_RANGE =
-      matching("[1-9]\\d{0,8}(-[1-9]\\d{0,8})?", "a positive number or MIN-MAX", NodeRange::parse);
+  static final OptionType<NodeCountRange> NODE_RANGE =
+      matching(
+          "[1-9]\\d{0,8}(-[1-9]\\d{0,8})?", "a positive number or MIN-MAX", NodeCountRange::parse);
   static final OptionType<String> RESOURCE =
       TEXT.restricted(Resources::isName, "names of resources");
   static final OptionType<NodeLayout> LAYOUT =

@@ -217,6 +217,7 @@ public final class Mosq {
             RetryCommand.RUNNING,
             RetryCommand.DEPENDENTS,
             RetryCommand.HOLD,
+            RetryCommand.CURRENT_SOFTWARE,
             JobControlCommands.YES)
         .optionGroup(
             "Changes, as with 'mosq update'; dependents are not changed", UpdateOptions.all())

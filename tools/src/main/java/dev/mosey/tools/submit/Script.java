@@ -15,6 +15,7 @@ import dev.mosey.tools.follow.WaitCommand;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.slurm.option.BatchRequest;
 import dev.mosey.tools.slurm.option.JobVariables;
+import dev.mosey.tools.slurm.option.NodeSpread;
 import dev.mosey.tools.slurm.option.SbatchOptions;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -405,6 +406,11 @@ final class Script {
 
   /** The resource options of mosq would change the meaning of a multi-node header. */
   private Map<String, JsonValue> mergeNodeOptions(JsonValue header, JsonValue own) {
+    if (header.text(NodeRequest.NODES).equals(NodeSpread.ONE_NODE)) {
+      Map<String, JsonValue> options = new LinkedHashMap<>(header.members());
+      options.putAll(own.members());
+      return options;
+    }
     boolean isResized =
         Stream.of(
                 SubmitOptions.NODES, SubmitOptions.CORES, SubmitOptions.MEMORY, SubmitOptions.NEED)

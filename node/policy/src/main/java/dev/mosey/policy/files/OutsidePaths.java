@@ -14,18 +14,12 @@ import java.util.stream.Stream;
 public final class OutsidePaths {
   private static final int WORDS_MAX = 200;
   private static final int PATH_LENGTH_MAX = 4096;
-  private static final int PROGRAMS_MAX = 20;
   private static final Pattern SEPARATORS = Pattern.compile("(?<!\\\\)[\\s=:,;|&<>()'\"`]+");
   private static final Pattern SHORT_OPTION = Pattern.compile("^-[a-zA-Z](?=[/$])");
   private static final Pattern EXPANSION = Pattern.compile("[*?{$%\\[].*");
-  private static final Pattern COMMAND =
-      Pattern.compile(
-          "(?m)(?:^|[;&|]|\\b(?:srun|env|exec|time) ) {0,16}(\\w[\\w.+-]{0,40})(?=\\s)");
   private static final Pattern QUOTED_PATH = Pattern.compile("[\"']([/$][^\"'\\n]*)");
   private static final Pattern VARIABLE_PREFIX =
       Pattern.compile("(?:~|\\$\\{?(?!TMPDIR)(\\w+)}?)(?=/|$)");
-  private static final Pattern QUOTED_VARIABLE = Pattern.compile("\"(\\$\\{?\\w+}?)\"");
-  private static final Pattern COMMENT = Pattern.compile("(?m)^[ \\t]*#(?!!).*");
 
   /** Each node is expected to have its own software and state in these trees. */
   private static final List<String> SOFTWARE_TREES =
@@ -35,9 +29,10 @@ public final class OutsidePaths {
 
   private OutsidePaths() {}
 
-  /** Returns the possible paths in arguments and shell code, each up to its first wildcard. */
+  /** Returns the possible paths in the words of a job, each up to its first wildcard. */
   public static List<String> candidates(List<String> texts, Map<String, String> environment) {
     return texts.stream()
+        .filter(text -> text.indexOf(0) < 0)
         .flatMap(OutsidePaths::words)
         .map(word -> expandPrefix(SHORT_OPTION.matcher(word).replaceFirst(""), environment))
         .map(word -> EXPANSION.matcher(word).replaceFirst(""))
@@ -49,14 +44,14 @@ public final class OutsidePaths {
   }
 
   private static Stream<String> words(String text) {
-    String code = COMMENT.matcher(text).replaceAll("").replace("#!", "");
+    // A word may be an option with a value, a list of paths, or code in another language.
+
     return Stream.of(
             Stream.of(text, text.substring(text.indexOf('=') + 1))
-                .filter(whole -> whole.startsWith("/")),
-            QUOTED_PATH.matcher(code).results().map(match -> match.group(1)),
-            SEPARATORS
-                .splitAsStream(QUOTED_VARIABLE.matcher(code).replaceAll("$1"))
-                .map(word -> word.replace("\\ ", " ")))
+                .filter(
+                    whole -> whole.startsWith("/") || VARIABLE_PREFIX.matcher(whole).lookingAt()),
+            QUOTED_PATH.matcher(text).results().map(match -> match.group(1)),
+            SEPARATORS.splitAsStream(text).map(word -> word.replace("\\ ", " ")))
         .flatMap(words -> words);
   }
 
@@ -67,18 +62,6 @@ public final class OutsidePaths {
     }
     return environment.getOrDefault(Objects.requireNonNullElse(prefix.group(1), "HOME"), "$")
         + word.substring(prefix.end());
-  }
-
-  /** Returns the job's program, and the words with which commands in shell code begin. */
-  public static List<String> programs(String program, List<String> texts) {
-    return Stream.concat(
-            Stream.of(program),
-            texts.stream()
-                .flatMap(text -> COMMAND.matcher(text).results())
-                .map(match -> match.group(1)))
-        .distinct()
-        .limit(PROGRAMS_MAX)
-        .toList();
   }
 
   /**

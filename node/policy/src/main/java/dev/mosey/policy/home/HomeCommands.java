@@ -211,7 +211,8 @@ final class HomeCommands {
             "ended",
             books.home() + "." + job.number() + " has already finished",
             "'mosq retry' runs it again, and accepts the same options")
-        : new UpdateAdmission(books, links, now).decide(job, update, /* isRetry= */ false);
+        : new UpdateAdmission(books, links, now)
+            .decide(job, update, /* retried= */ new TaskRangeSet());
   }
 
   private Decision runNow(Job job) {

@@ -57,8 +57,7 @@ record Retries(Books books, HomeLinks links, ClockReading now) {
             retry.includeRunning() ? true : null,
             retry.attempts()));
     if (retry.update() != null) {
-      Decision update =
-          new UpdateAdmission(books, links, now).decide(job, retry.update(), /* isRetry= */ true);
+      Decision update = new UpdateAdmission(books, links, now).decide(job, retry.update(), tasks);
       if (update.reply() instanceof BooksReply.Refused) {
         return update;
       }

@@ -2,6 +2,7 @@ package dev.mosey.policy.home;
 
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.Job;
+import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.Decision;
@@ -10,6 +11,7 @@ import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.After;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,10 +39,10 @@ final class UpdateAdmission {
   }
 
   /** Decides an update, which is part of a retry if that makes tasks pending again. */
-  Decision decide(Job job, BooksCommand.Update update, boolean isRetry) {
+  Decision decide(Job job, BooksCommand.Update update, TaskRangeSet retried) {
     List<BooksEvent> events = new ArrayList<>();
     if (!update.spec().equals(job.spec())) {
-      Decision refusal = validate(job, update, isRetry);
+      Decision refusal = validate(job, update, retried);
       if (refusal != null) {
         return refusal;
       }
@@ -88,13 +90,17 @@ final class UpdateAdmission {
         .replaceAll(match -> match.group().equals("%x") ? literal : "%%");
   }
 
-  private Decision validate(Job job, BooksCommand.Update update, boolean isRetry) {
+  private Decision validate(Job job, BooksCommand.Update update, TaskRangeSet retried) {
     JobId id = new JobId(books.home(), job.number());
     if (!update.base().equals(job.spec())) {
       return Decision.refused(
           "conflict", id + " was changed by another request at the same time", "try again");
     }
-    boolean isAllStarted = !isRetry && job.waiting().isEmpty();
+    Decision inUse = checkStartedTasks(job, id, update.spec().options(), retried);
+    if (inUse != null) {
+      return inUse;
+    }
+    boolean isAllStarted = retried.isEmpty() && job.waiting().isEmpty();
     if (update.spec().timeLimitMillis() != job.spec().timeLimitMillis()) {
       Decision refusal = new UserQuota(books, links).checkTimeLimit(update.spec());
       if (refusal == null && isAllStarted) {
@@ -122,6 +128,30 @@ final class UpdateAdmission {
           "bad-request", "circular dependency: " + id + " would wait for itself");
     }
     return new UserQuota(books, links).checkTaskSize(update.spec());
+  }
+
+  /** A task that runs or has a checkpoint depends on the job's software and number of nodes. */
+  private static Decision checkStartedTasks(
+      Job job, JobId id, JobOptions options, TaskRangeSet retried) {
+    JobOptions current = job.spec().options();
+    boolean changesNodes = options.nodeCount() != current.nodeCount();
+    if (!changesNodes && Objects.equals(options.snapshot(), current.snapshot())) {
+      return null;
+    }
+    for (TaskState task : job.taskStates()) {
+      boolean hasStarted = task.isPlaced() || task.image() != null || task.checkpoint() != null;
+      if (hasStarted && !retried.contains(task.position())) {
+        return Decision.refused(
+            "not-pending",
+            "cannot change the "
+                + (changesNodes ? "number of nodes" : "software")
+                + " of "
+                + id
+                + " while other tasks of it are running or frozen",
+            "wait for them, or restart them with 'mosq retry --running'");
+      }
+    }
+    return null;
   }
 
   private Decision checkRunningLimit(Job job, JobId id, long limitMillis) {

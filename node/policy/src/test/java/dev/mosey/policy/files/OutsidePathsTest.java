@@ -2,6 +2,7 @@ package dev.mosey.policy.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.script.ShellScript;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -11,7 +12,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OutsidePathsTest {
   private static List<String> candidates(String code) {
     return OutsidePaths.candidates(
-        List.of(code), Map.of("D", "/my data", "HOME", "/my data", "TMPDIR", "/scratch"));
+        ShellScript.parse(code).words(),
+        Map.of("D", "/my data", "HOME", "/my data", "TMPDIR", "/scratch"));
   }
 
   @ParameterizedTest
@@ -23,7 +25,7 @@ class OutsidePathsTest {
         "cat ~/in",
         "cat /my\\ data/in",
         "cat '/my data/in'",
-        "--input=/my data/in"
+        "'--input=/my data/in'"
       })
   void findsPathUnderShellQuoting(String code) {
     assertThat(candidates(code)).contains("/my data/in");

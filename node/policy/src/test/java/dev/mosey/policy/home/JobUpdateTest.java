@@ -189,4 +189,19 @@ class JobUpdateTest {
     home.run(new BooksCommand.Retry(job, null, true));
     assertThat(job(job).waiting().size()).isEqualTo(8);
   }
+
+  @Test
+  void softwareAndNodeCountChangeOnlyIfAllStartedTasksRestart() {
+    long job = home.submit(JobFixtures.job().array("1-3").spec());
+    home.place(job, BETA, 0);
+    JobOptions software = JobOptions.NONE.withSnapshot(HOME, "new");
+    for (JobOptions options : List.of(software, JobOptions.NONE.withNodeCount(2))) {
+      assertThat(codeOf(update(job, spec -> spec.options(options)))).isEqualTo("not-pending");
+    }
+    JobSpec base = job(job).spec();
+    BooksCommand.Update update =
+        new BooksCommand.Update(job, base, base.toBuilder().options(software).build(), null, false);
+    home.run(new BooksCommand.Retry(job, null, false, true, null, update, false));
+    assertThat(job(job).spec().options().snapshot()).isEqualTo("new");
+  }
 }

@@ -51,10 +51,10 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.software.SoftwareApi;
+import dev.mosey.node.gateway.submit.Admission;
 import dev.mosey.node.gateway.submit.SubmitApi;
 import dev.mosey.node.gateway.submit.SubmitDirectoryCheck;
 import dev.mosey.node.gateway.submit.SubmitRules;
-import dev.mosey.node.gateway.submit.ThreadDefault;
 import dev.mosey.node.gateway.submit.UpdateApi;
 import dev.mosey.node.home.TaskInputs;
 import dev.mosey.node.home.history.JobHistory;
@@ -213,7 +213,7 @@ public final class Gateway {
         new RollbackApi(clusterQueries, dependencies.files().exports(), blockingExecutor);
     rollback.register(api);
     this.jobFiles = createJobFiles(dependencies);
-    createSubmitApi(dependencies, numbers).register(api);
+    registerAdmissionRoutes(dependencies, numbers);
     jobs.register(api);
     nodes.register(api);
     new NodeActionsApi(
@@ -232,7 +232,6 @@ public final class Gateway {
     links.register(api);
     this.dependencyApi = new DependencyApi(queries, reader, clusterQueries);
     dependencyApi.register(api);
-    createUpdateApi(dependencies, jobs, numbers).register(api);
 
     this.server =
         HttpRoutes.createServer(queries, dependencies, clusterQueries, jobs, api, blockingExecutor);
@@ -241,16 +240,6 @@ public final class Gateway {
   /** See {@link RestartNotices#announce}. */
   public void announceRestart(Duration duration) {
     RestartNotices.announce(clusterQueries, duration);
-  }
-
-  private UpdateApi createUpdateApi(Dependencies dependencies, JobsApi jobs, JobNumbers numbers) {
-    return new UpdateApi(
-        queries,
-        jobs,
-        numbers,
-        clusterQueries,
-        dependencies.clock(),
-        new ThreadDefault(dependencies.users(), dependencies.blobs(), blockingExecutor));
   }
 
   private ClusterQueries createClusterQueries(NodeName self, Dependencies dependencies) {
@@ -375,32 +364,45 @@ public final class Gateway {
         .register(api);
   }
 
-  private SubmitApi createSubmitApi(Dependencies dependencies, JobNumbers numbers) {
+  private void registerAdmissionRoutes(Dependencies dependencies, JobNumbers numbers) {
     GatewaySettings settings = dependencies.settings();
-    return new SubmitApi(
-        queries,
-        dependencies.isHome(),
+    Admission admission =
+        new Admission(
+            queries,
+            clusterQueries,
+            dependencies.isHome(),
+            () -> queries.queryLoads(view -> new Tunes(view.tuneSet())),
+            dependencies.blobs(),
+            new SubmitDirectoryCheck(
+                clusterQueries,
+                directories.verifier(),
+                dependencies.isHome() ? dependencies.files().planner() : null,
+                dependencies.users(),
+                settings.files(),
+                dependencies.isDeputy()),
+            software.choice(dependencies.users(), dependencies.hasDiskSpace()),
+            blockingExecutor);
+    SubmitRules rules =
         new SubmitRules(
             settings.leaseShort(),
             settings.leaseLong(),
             settings.grace(),
             settings.defaultMoveMode(),
-            Tunes.DEFAULTS),
-        () -> queries.queryLoads(view -> new Tunes(view.tuneSet())),
-        dependencies.blobs(),
-        jobs,
-        numbers,
-        clusterQueries,
-        new SubmitDirectoryCheck(
+            Tunes.DEFAULTS);
+    new SubmitApi(
+            queries,
+            dependencies.isHome(),
+            rules,
+            admission,
+            dependencies.blobs(),
+            jobs,
+            numbers,
             clusterQueries,
-            directories.verifier(),
-            dependencies.isHome() ? dependencies.files().planner() : null,
-            dependencies.users(),
-            settings.files(),
-            dependencies.isDeputy()),
-        software.choice(dependencies.users(), dependencies.blobs(), dependencies.hasDiskSpace()),
-        dependencies.clock(),
-        blockingExecutor);
+            dependencies.clock(),
+            blockingExecutor)
+        .register(api);
+    new UpdateApi(queries, jobs, numbers, clusterQueries, dependencies.clock(), admission)
+        .register(api);
   }
 
   private JobFiles createJobFiles(Dependencies dependencies) {

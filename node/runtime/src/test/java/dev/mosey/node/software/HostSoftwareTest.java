@@ -2,6 +2,7 @@ package dev.mosey.node.software;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.script.JobScan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,10 +34,9 @@ class HostSoftwareTest {
     Files.createSymbolicLink(root.resolve("python"), Path.of("/bin/cat"));
     Files.setAttribute(
         Files.writeString(root.resolve("job"), "#!/usr/bin/env -S python -u\n"), "unix:mode", 0755);
-    assertThat(ProgramFinder.find(List.of("./job"), null, root, root + ":/bin"))
-        .containsExactly("/bin/cat");
+    assertThat(find(List.of("./job"), null, root, root + ":/bin")).containsExactly("/bin/cat");
     assertThat(
-            ProgramFinder.find(
+            find(
                 List.of("job"), "#!/bin/sh\n# not ls; ls \necho 'a; ls ' | ./python", root, "/bin"))
         .containsExactly("/bin/sh", "/bin/cat");
   }
@@ -61,10 +61,17 @@ class HostSoftwareTest {
         0755);
     for (String command :
         List.of("timeout 5 env A=1 cat ls", "./job", "sh -e job", "nice sh -ec cat")) {
-      assertThat(ProgramFinder.find(List.of(command.split(" ")), null, root, "/bin:/usr/bin"))
+      assertThat(find(List.of(command.split(" ")), null, root, "/bin:/usr/bin"))
           .as(command)
           .contains("/bin/cat")
           .doesNotContain("/bin/ls");
     }
+  }
+
+  private static List<String> find(List<String> command, String script, Path cwd, String path) {
+    return JobScanner.scan(command, script, cwd, Map.of("PATH", path)).programs().stream()
+        .filter(JobScan.Program::isInstalled)
+        .map(JobScan.Program::path)
+        .toList();
   }
 }

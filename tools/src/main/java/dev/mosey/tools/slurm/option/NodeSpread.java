@@ -13,12 +13,19 @@ import java.util.stream.Stream;
  * Derives from Slurm's options over how many nodes a job or step spreads, and what each node needs.
  */
 public final class NodeSpread {
+  /** The range of nodes of a job that must keep to one node. */
+  public static final String ONE_NODE = "1-1";
+
   private static final Pattern NODE_RANGE = Pattern.compile("(\\d{1,9})(-(\\d{1,9})?)?");
 
   private final OptionValues values;
   private final int nodesRequested;
   private final int nodesMin;
   private final int nodesMax;
+
+  /** The most nodes that the options allow, should an update add tasks. */
+  private final int nodesAllowed;
+
   private final int tasks;
   private final Allocation node;
 
@@ -35,6 +42,7 @@ public final class NodeSpread {
       throw values.invalid("nodes", "expected a positive number or a range such as 1-4");
     }
     this.nodesRequested = min;
+    this.nodesAllowed = max;
     int requested = values.count("ntasks", 0);
     if (requested > 0 && (min > 1 || !values.has("nodes"))) {
       // Slurm reduces the node count to the task count.
@@ -165,6 +173,10 @@ public final class NodeSpread {
    */
   void addTo(JsonValue.Members fields) {
     if (nodesMax == 1) {
+      if (!isFlexible() || !hasNone("nodes", "ntasks-per-node", "gpus-per-task")) {
+        // Otherwise an update that adds tasks may add nodes.
+        fields.put("options", new JsonValue.Members().put(NodeRequest.NODES, ONE_NODE));
+      }
       return;
     }
     String divided =
@@ -173,11 +185,18 @@ public final class NodeSpread {
             .collect(Collectors.joining(","));
     JsonValue.Members options =
         new JsonValue.Members()
-            .put(NodeRequest.NODES, nodesMin + (nodesMax > nodesMin ? "-" + nodesMax : ""))
+            .put(
+                NodeRequest.NODES,
+                nodesMin
+                    + (nodesMax > nodesMin
+                        ? "-" + Math.max(nodesMax, Math.min(nodesAllowed, NodeRequest.NODES_MAX))
+                        : ""))
             .put(NodeRequest.RANKS, Integer.toString(tasks))
             .put(
                 NodeRequest.RANKS_PER_NODE,
-                tasksPerNodeMax() < tasks ? Integer.toString(tasksPerNodeMax()) : null)
+                tasksPerNodeMax() < tasks || (nodesMin == 1 && values.has("ntasks-per-node"))
+                    ? Integer.toString(tasksPerNodeMax())
+                    : null)
             .put(NodeRequest.DIVIDED, divided.isEmpty() ? null : divided);
     List<String> named = fields.texts("on");
     if (!named.isEmpty() && named.size() < nodesMin) {

@@ -3,7 +3,6 @@ package dev.mosey.node.gateway.software;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
@@ -118,15 +117,9 @@ public final class SoftwareApi {
   }
 
   /** Returns the step of a submission that records the job's software. */
-  public SoftwareChoice choice(Users users, NodeBlobs blobs, Supplier<Boolean> hasDiskSpace) {
+  public SoftwareChoice choice(Users users, Supplier<Boolean> hasDiskSpace) {
     return new SoftwareChoice(
-        cluster.self(),
-        isDeputy ? null : service,
-        announcer::onSubmitted,
-        users,
-        blobs,
-        hasDiskSpace,
-        blockingExecutor);
+        cluster.self(), isDeputy ? null : service, announcer::onSubmitted, users, hasDiskSpace);
   }
 
   /** Runs every few seconds. */

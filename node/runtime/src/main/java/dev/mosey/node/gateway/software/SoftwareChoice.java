@@ -1,7 +1,6 @@
 package dev.mosey.node.gateway.software;
 
 import dev.mosey.node.gateway.jobs.JobsApi;
-import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.host.workload.CommandLine;
@@ -9,7 +8,6 @@ import dev.mosey.node.software.CopyQueue;
 import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.software.MachineZone;
 import dev.mosey.node.software.ProgramChecksums;
-import dev.mosey.node.software.ProgramFinder;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.software.store.LocalSystem;
 import dev.mosey.node.software.store.PublicAccess;
@@ -21,26 +19,28 @@ import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.policy.reason.NodeReasons;
+import dev.mosey.policy.script.JobScan;
 import dev.mosey.policy.software.SnapshotRules;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.JobSpecBuilder;
 import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.OptionKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -50,8 +50,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SoftwareChoice {
 
-  /** A program on a stalled mount does not delay the submission further. */
-  private static final long SEARCH_SECONDS = 1;
+  /** Each host computes the checksums of this many programs per job. */
+  private static final int COMPARED_PROGRAMS_MAX = 40;
 
   /** The job, and a warning for its submitter. */
   public record Result(JobSpec spec, @Nullable String warning) {}
@@ -60,9 +60,9 @@ public final class SoftwareChoice {
   private final @Nullable SoftwareService service;
   private final Consumer<String> onSubmitted;
   private final Users users;
-  private final NodeBlobs blobs;
+
   private final Supplier<Boolean> hasDiskSpace;
-  private final Executor blockingExecutor;
+
   private final MachineZone zone = new MachineZone(Path.of("/"));
   private final ProgramChecksums checksums = new ProgramChecksums();
 
@@ -72,21 +72,17 @@ public final class SoftwareChoice {
       @Nullable SoftwareService service,
       Consumer<String> onSubmitted,
       Users users,
-      NodeBlobs blobs,
-      Supplier<Boolean> hasDiskSpace,
-      Executor blockingExecutor) {
+      Supplier<Boolean> hasDiskSpace) {
     this.self = self;
     this.service = service;
     this.onSubmitted = onSubmitted;
     this.users = users;
-    this.blobs = blobs;
+
     this.hasDiskSpace = hasDiskSpace;
-    this.blockingExecutor = blockingExecutor;
   }
 
   /** Applies the tune. A job that is submitted from inside a snapshot stays in it by default. */
-  public static JobSpec withDefault(
-      JobSpec spec, @Nullable Map<String, String> environment, Tunes tunes) {
+  public static JobSpec withDefault(JobSpec spec, Map<String, String> environment, Tunes tunes) {
     if (spec.kind() != Kind.COMMAND || isBeside(spec)) {
       if (spec.options().usesHomeSystem()) {
         throw ApiException.refused(
@@ -97,7 +93,7 @@ public final class SoftwareChoice {
     }
     boolean isHome =
         tunes.text(Tune.SYSTEM).equals("home")
-            || (environment != null && environment.containsKey(JobSoftware.SNAPSHOT_VARIABLE));
+            || environment.containsKey(JobSoftware.SNAPSHOT_VARIABLE);
     return isHome && !spec.options().has(OptionKey.SYSTEM)
         ? spec.toBuilder().options(spec.options().withHomeSystem()).build()
         : spec;
@@ -108,18 +104,22 @@ public final class SoftwareChoice {
   }
 
   /** Completes a job. With {@code --system home}, this must run on its home; blocks. */
-  public Result apply(JobSpec spec, Map<String, String> environment, boolean isDryRun) {
+  public Result apply(
+      JobSpec spec, Map<String, String> environment, JobScan scan, boolean isDryRun) {
     if (isBeside(spec)) {
       return new Result(spec, null);
     }
-    List<String> programs =
-        CompletableFuture.supplyAsync(() -> findPrograms(spec, environment), blockingExecutor)
-            .completeOnTimeout(List.of(), SEARCH_SECONDS, TimeUnit.SECONDS)
-            .join();
+
     if (!spec.options().usesHomeSystem()) {
       return result(
           spec,
-          spec.options().withSubmitterSoftware(zone.current(), checksums.describe(programs)),
+          spec.options()
+              .withSubmitterSoftware(
+                  zone.current(),
+                  checksums.describe(
+                      installedPrograms(spec, scan, _ -> true).stream()
+                          .limit(COMPARED_PROGRAMS_MAX)
+                          .toList())),
           /* warning= */ null);
     }
     String alternative =
@@ -129,7 +129,11 @@ public final class SoftwareChoice {
           "another machine stands in for " + self + ", and lacks its software", alternative);
     }
     try {
-      String obstacle = findObstacle(programs, service.settings().exclude(), spec.slurm() != null);
+      String obstacle =
+          findObstacle(
+              installedPrograms(spec, scan, JobScan.Program::isCertain),
+              service.settings().exclude(),
+              spec.slurm() != null);
       if (obstacle != null) {
         // A live job's user namespace would disable setuid on the home too.
         JobSpec plain =
@@ -143,7 +147,11 @@ public final class SoftwareChoice {
       if (!isDryRun) {
         onSubmitted.accept(result.spec().options().snapshot());
       }
-      return result;
+      String doubt = doubtWarning(spec, scan, service.settings().exclude());
+      return doubt == null
+          ? result
+          : new Result(
+              result.spec(), result.warning() == null ? doubt : result.warning() + "; " + doubt);
     } catch (IOException e) {
       if (!hasDiskSpace.get()) {
         throw JobsApi.toApiException(Home.diskFullRefusal(self));
@@ -270,30 +278,62 @@ public final class SoftwareChoice {
     return null;
   }
 
-  private List<String> findPrograms(JobSpec spec, Map<String, String> environment) {
-    if (spec.kind() != Kind.COMMAND) {
-      return List.of();
+  private static List<String> installedPrograms(
+      JobSpec spec, JobScan scan, Predicate<JobScan.Program> filter) {
+    List<String> exports = ExportRules.toMount(spec.exports(), /* sharesDirectory= */ false);
+    return scan.programs().stream()
+        .filter(filter.and(JobScan.Program::isInstalled))
+        .map(JobScan.Program::path)
+        .filter(path -> !ExportRules.isWithinAny(path, exports))
+        .distinct()
+        .toList();
+  }
+
+  /** Warns of a program that would keep the job at home if it were certain to run. */
+  private @Nullable String doubtWarning(JobSpec spec, JobScan scan, List<String> excluded)
+      throws IOException {
+    // A live job cannot run setuid programs either.
+    String fix = "use 'mosq submit --system host --move never'";
+    String obstacle =
+        findObstacle(
+            installedPrograms(spec, scan, program -> !program.isCertain()),
+            excluded,
+            spec.slurm() != null);
+    if (obstacle != null) {
+      return obstacle + "; if the job runs it, " + fix;
     }
+    return scan.isComplete()
+        ? null
+        : "the job's scripts were not fully checked; if they run snaps or setuid programs, " + fix;
+  }
+
+  /** Gives a stored job the software that is installed now; blocks. */
+  public Result renew(JobSpec spec, Map<String, String> environment, JobScan scan) {
+    JobOptions options =
+        spec.options().with(OptionKey.SNAPSHOT, null).with(OptionKey.KEPT_HOME, null);
+    JobSpecBuilder builder = spec.toBuilder().options(options);
+    if (spec.options().keptHomeReason() != null && options.liveIfPossible()) {
+      builder.move(MoveMode.LIVE).options(options.withLiveObstacle(null));
+    }
+    Map<String, String> outsideSnapshot = new HashMap<>(environment);
+    outsideSnapshot.remove(JobSoftware.SNAPSHOT_VARIABLE);
+    return apply(builder.build(), outsideSnapshot, scan, /* isDryRun= */ false);
+  }
+
+  /** Returns a warning if the software has changed since the job's snapshot, or null; blocks. */
+  public @Nullable String outdatedWarning(JobSpec spec) {
+    String snapshot = spec.options().snapshot();
     try {
-      String script =
-          spec.script() == null
-              ? null
-              : blobs.readStart(spec.script(), ProgramFinder.SCRIPT_BYTES_MAX);
-      List<String> exports = ExportRules.toMount(spec.exports(), /* sharesDirectory= */ false);
-      return users
-          .callAs(
-              spec.user(),
-              () ->
-                  ProgramFinder.find(
-                      spec.command(),
-                      script,
-                      Path.of(spec.cwd()),
-                      environment.getOrDefault("PATH", CommandLine.PATH_DEFAULT)))
-          .stream()
-          .filter(path -> !ExportRules.isWithinAny(path, exports))
-          .toList();
-    } catch (IOException | InvalidPathException unusable) {
-      return List.of(); // The job reports an unknown user or an invalid path when it starts.
+      return snapshot == null
+              || service == null
+              || (service.beforeInstallation() == null && service.current().id().equals(snapshot))
+          ? null
+          : "the software on "
+              + self
+              + " has changed, but the job keeps its earlier snapshot; use 'mosq retry"
+              + " --current-software' for the software installed now";
+    } catch (IOException e) {
+      return "cannot check whether the job's software is outdated: " + CopyQueue.describe(e);
     }
   }
 }

@@ -1,13 +1,10 @@
 package dev.mosey.node.gateway.submit;
 
 import com.sun.security.auth.module.UnixSystem;
-import dev.mosey.node.gateway.query.NodeBlobs;
-import dev.mosey.node.host.workload.CommandLine;
-import dev.mosey.node.software.ProgramFinder;
 import dev.mosey.node.user.Account;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
-import dev.mosey.policy.files.CommandWords;
+import dev.mosey.policy.script.JobScan;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
@@ -27,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -36,25 +34,29 @@ final class IdentityCheck {
   private static final long TIMEOUT_SECONDS = TimeFactor.scale(3);
 
   private static final int ENTRIES_MAX = 100;
+  private static final int WORDS_MAX = 300;
   private static final int SETGID = 02000;
 
+  /** Splits options from their values, and inline code of other languages into words. */
+  private static final Pattern SEPARATORS = Pattern.compile("[\\s=;,()'\"]+");
+
   private final SubmitDirectoryCheck directories;
-  private final NodeBlobs blobs;
+
   private final Executor blockingExecutor;
   private final UnixSystem daemon = new UnixSystem();
 
-  IdentityCheck(SubmitDirectoryCheck directories, NodeBlobs blobs, Executor blockingExecutor) {
+  IdentityCheck(SubmitDirectoryCheck directories, Executor blockingExecutor) {
     this.directories = directories;
-    this.blobs = blobs;
+
     this.blockingExecutor = blockingExecutor;
   }
 
   /** Returns the warning, or null; blocks. */
-  String warning(SubmitRequest request, JobSpec spec) {
+  String warning(SubmitRequest request, JobSpec spec, JobScan scan) {
     if (spec.kind() != Kind.COMMAND || (spec.exports() == null && !hasOneGroupAtHome(spec))) {
       return null;
     }
-    return CompletableFuture.supplyAsync(() -> check(request, spec), blockingExecutor)
+    return CompletableFuture.supplyAsync(() -> check(request, spec, scan), blockingExecutor)
         .completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .join();
   }
@@ -64,11 +66,11 @@ final class IdentityCheck {
         || (spec.options().snapshot() != null && directories.users() == Users.SINGLE_USER);
   }
 
-  private String check(SubmitRequest request, JobSpec spec) {
+  private String check(SubmitRequest request, JobSpec spec, JobScan scan) {
     try {
-      List<String> texts = textsOf(request, spec);
+
       List<String> warnings = new ArrayList<>();
-      Optional<String> login = CommandWords.sshCommand(texts);
+      Optional<String> login = scan.sshCommand();
       if (login.isPresent() && mayMount(request, spec) && hidesSshKeys(spec)) {
         warnings.add(
             "on other nodes, %s does not have your ~/.ssh; %s, or run it after the job"
@@ -78,7 +80,7 @@ final class IdentityCheck {
                         ? "add --files ~/.ssh"
                         : "submit with MOSEY_FILES=~/.ssh"));
       }
-      Path file = findFileOfOtherGroup(spec, texts);
+      Path file = findFileOfOtherGroup(spec, scan.ownWords());
       if (file != null && (hasOneGroupAtHome(spec) || mayMount(request, spec))) {
         warnings.add(
             (file
@@ -100,25 +102,6 @@ final class IdentityCheck {
     }
   }
 
-  private List<String> textsOf(SubmitRequest request, JobSpec spec) throws IOException {
-    String script =
-        spec.script() == null
-            ? null
-            : blobs.readStart(spec.script(), ProgramFinder.SCRIPT_BYTES_MAX);
-    String path =
-        request.env() == null
-            ? CommandLine.PATH_DEFAULT
-            : request.env().getOrDefault("PATH", CommandLine.PATH_DEFAULT);
-    List<String> texts = new ArrayList<>(List.of(String.join(" ", spec.command())));
-    texts.addAll(
-        directories
-            .users()
-            .callAs(
-                spec.user(),
-                () -> ProgramFinder.shellCode(spec.command(), script, Path.of(spec.cwd()), path)));
-    return texts;
-  }
-
   private boolean mayMount(SubmitRequest request, JobSpec spec) {
     List<NodeName> hosts = directories.hostsThatNeedExports(request, spec);
     return spec.exports() != null
@@ -133,7 +116,7 @@ final class IdentityCheck {
   }
 
   /** Returns a named file, or an entry of a named directory, with a supplementary group. */
-  private Path findFileOfOtherGroup(JobSpec spec, List<String> texts) throws IOException {
+  private Path findFileOfOtherGroup(JobSpec spec, List<String> words) throws IOException {
     Set<Integer> groups = supplementaryGroups(directories.users().account(spec.user()));
     if (groups.isEmpty() || spec.staging() != null) {
       return null;
@@ -143,11 +126,12 @@ final class IdentityCheck {
         .callAs(
             spec.user(),
             () ->
-                Stream.concat(
-                        spec.command().stream().skip(1).limit(ENTRIES_MAX),
-                        CommandWords.operands(texts).stream())
+                words.stream()
+                    .flatMap(word -> Stream.concat(Stream.of(word), SEPARATORS.splitAsStream(word)))
+                    .filter(word -> !word.startsWith("-") && word.indexOf(0) < 0)
                     .filter(word -> !word.isEmpty() && !word.equals(spec.command().getFirst()))
                     .distinct()
+                    .limit(WORDS_MAX)
                     .flatMap(
                         word -> withEntries(Path.of(spec.cwd()).resolve(word).normalize()).stream())
                     .filter(file -> wouldLoseGroup(file, groups))

@@ -12,11 +12,15 @@ import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.NodeCountRange;
 import dev.mosey.protocol.job.NodeRequest;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.job.SlurmSpec;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
@@ -26,22 +30,27 @@ import java.util.stream.IntStream;
 
 /** Gives a submitted job the fewest nodes that its request allows and that can hold it. */
 final class NodeCounts {
-  private final SubmitRequest submission;
+  private static final int RANKS_MAX = 9_999_999;
+
+  private final boolean asksToMove;
   private final JobOptions options;
   private final int min;
   private final int max;
 
   /** The options must have passed {@link JobOptions#validate}. */
   NodeCounts(SubmitRequest submission) {
-    this.submission = submission;
-    this.options = submission.options();
-    List<String> range =
-        List.of(options.values().getOrDefault(NodeRequest.NODES, "1").split("-", -1));
-    this.min = Integer.parseInt(range.getFirst());
+    this(
+        submission.options(),
+        submission.move() != null && !submission.move().matches("(?i)auto|never"));
+  }
+
+  private NodeCounts(JobOptions options, boolean asksToMove) {
+    this.options = options;
+    this.asksToMove = asksToMove;
+    NodeCountRange range = options.get(OptionKey.NODES).orElse(NodeCountRange.ONE);
+    this.min = range.min();
     NodeRequest request = NodeRequest.of(options, min);
-    this.max =
-        Math.min(
-            Integer.parseInt(range.getLast()), Math.min(request.ranks(), NodeRequest.NODES_MAX));
+    this.max = Math.min(range.max(), Math.min(request.ranks(), NodeRequest.NODES_MAX));
     if (min > NodeRequest.NODES_MAX) {
       throw ApiException.refused(
           "a job can have at most " + NodeRequest.NODES_MAX + " nodes",
@@ -54,6 +63,46 @@ final class NodeCounts {
           "the options nodes, ranks, ranks_per_node and required_nodes contradict each other",
           "each node needs at least one rank");
     }
+  }
+
+  /**
+   * A batch job with one node may get more after a change, as far as its submitter allowed that.
+   */
+  static NodeCounts ofStoredJob(JobSpec spec) {
+    boolean isFixed = spec.options().isMultiNode() || spec.attached() != null;
+    return new NodeCounts(
+        isFixed ? JobOptions.NONE : currentRequest(spec),
+        spec.move().moves() && !spec.options().liveIfPossible());
+  }
+
+  /** Returns the options that sbatch would send for the job's current number of tasks. */
+  private static JobOptions currentRequest(JobSpec spec) {
+    JobOptions requested = spec.options().requested().withFailuresMax(spec.options().failuresMax());
+    SlurmSpec slurm = spec.slurm();
+    if (slurm == null || slurm.ntasks() == null) {
+      return requested;
+    }
+    int ranks = slurm.ntasks();
+    boolean dividesGpus =
+        requested.get(OptionKey.DIVIDED).orElse(List.of()).contains(Resources.GPU);
+    if (ranks < 1
+        || ranks > RANKS_MAX
+        || spec.resources().cores()
+            != (double) ranks * Objects.requireNonNullElse(slurm.cpusPerTask(), 1)
+        || ranks > requested.get(OptionKey.RANKS_PER_NODE).orElse(ranks)
+        || dividesGpus) {
+      return JobOptions.NONE;
+    }
+    return requested
+        .with(
+            OptionKey.NODES,
+            requested.get(OptionKey.NODES).orElse(new NodeCountRange(1, NodeRequest.NODES_MAX)))
+        .with(OptionKey.RANKS, ranks)
+        .with(
+            OptionKey.DIVIDED,
+            Objects.requireNonNullElse(slurm.memPerCpuMb(), 0L) > 0
+                ? List.of(Resources.CORES, Resources.MEMORY_MB)
+                : List.of(Resources.CORES));
   }
 
   /** Returns the job with the fewest nodes that it accepts. */
@@ -158,7 +207,7 @@ final class NodeCounts {
     if (spec.startsNow()) {
       return "an immediate start";
     }
-    boolean asksToMove = submission.move() != null && !submission.move().matches("(?i)auto|never");
+
     return asksToMove || spec.checkpointMillis() > 0 ? "--move or --checkpoint" : null;
   }
 }

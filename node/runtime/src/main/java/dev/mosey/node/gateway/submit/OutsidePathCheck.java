@@ -2,9 +2,9 @@ package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.keeper.Keepers;
-import dev.mosey.node.software.ProgramFinder;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
+import dev.mosey.policy.script.JobScan;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -25,7 +24,7 @@ import java.util.stream.Stream;
 
 /** Warns at submission about paths that are neither exported nor shared with the job's hosts. */
 final class OutsidePathCheck {
-  private static final int SCRIPT_BYTES_MAX = 64 << 10;
+
   private static final int TASK_LIST_BYTES_MAX = 4 << 10;
 
   /** A path on a stalled mount does not delay the submission further. */
@@ -42,24 +41,36 @@ final class OutsidePathCheck {
   }
 
   /** Returns the warning, or null; blocks. */
-  String warning(SubmitRequest request, JobSpec spec, Predicate<String> isCopied) {
+  String warning(
+      SubmitRequest request, JobSpec spec, JobInputs inputs, Predicate<String> isCopied) {
     List<NodeName> hosts = directories.hostsThatNeedExports(request, spec);
     if (hosts.isEmpty()) {
       return null;
     }
+    JobScan scan = inputs.scan();
+    Map<String, String> environment = inputs.environment();
     return CompletableFuture.supplyAsync(
-            () -> check(request, spec, hosts, isCopied), blockingExecutor)
+            () -> check(spec, scan, environment, hosts, isCopied), blockingExecutor)
         .completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .join();
   }
 
   private String check(
-      SubmitRequest request, JobSpec spec, List<NodeName> hosts, Predicate<String> isCopied) {
+      JobSpec spec,
+      JobScan scan,
+      Map<String, String> environment,
+      List<NodeName> hosts,
+      Predicate<String> isCopied) {
     try {
-      List<String> texts = new ArrayList<>(spec.command());
-      texts.add(readStart(spec.script(), SCRIPT_BYTES_MAX));
+      List<String> texts = new ArrayList<>();
+      // Each host provides its own Slurm commands.
+      scan.programs().stream()
+          .map(JobScan.Program::path)
+          .filter(path -> !path.contains("share/slurm/bin/"))
+          .forEach(texts::add);
+      texts.addAll(scan.ownWords());
       texts.add(readStart(spec.entries(), TASK_LIST_BYTES_MAX));
-      Map<String, String> environment = Objects.requireNonNullElse(request.env(), Map.of());
+
       SequencedMap<String, String> paths =
           directories.users().callAs(spec.user(), () -> find(spec, texts, environment));
       paths.values().removeIf(isCopied);
@@ -85,17 +96,7 @@ final class OutsidePathCheck {
     }
     UsedPaths used = new UsedPaths(Path.of(spec.cwd()), provided);
     used.add(Path.of(spec.cwd()));
-    for (String program : OutsidePaths.programs(spec.command().getFirst(), texts)) {
-      used.addProgram(program, environment.getOrDefault("PATH", ""));
-    }
-    if (spec.script() == null) {
-      ProgramFinder.find(
-              spec.command(),
-              /* script= */ null,
-              Path.of(spec.cwd()),
-              environment.getOrDefault("PATH", ""))
-          .forEach(program -> used.add(Path.of(program)));
-    }
+
     OutsidePaths.candidates(texts, environment).forEach(word -> used.add(Path.of(word)));
     if (!ExportRules.isSystemDirectory(spec.cwd())) {
       used.addLinksOfWorkingDirectory();

@@ -11,6 +11,7 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.gateway.submit.Draft.Occasion;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.policy.right.Permission;
@@ -36,10 +37,12 @@ final class RetryApi {
               "running",
               "Also kill and retry running tasks",
               "hold",
-              "Hold the requeued tasks"));
+              "Hold the requeued tasks",
+              "current_software",
+              "Use the software that is installed on the home now"));
 
   @JsonIgnoreProperties(ignoreUnknown = true)
-  record RetryRequest(Boolean failedOnly, Boolean running, Boolean hold) {}
+  record RetryRequest(Boolean failedOnly, Boolean running, Boolean hold, Boolean currentSoftware) {}
 
   private final JobsApi jobs;
   private final UpdateApi updates;
@@ -70,24 +73,31 @@ final class RetryApi {
         original.body().length > 0 ? original : original.withBody(Json.bytes(Map.of()));
     RetryRequest flags = request.parseBody(RetryRequest.class);
     ObjectNode changes = request.parseBody(ObjectNode.class).remove(FLAGS.keySet());
-    if (changes.isEmpty()) {
-      return retry(id, flags, /* update= */ null);
-    }
+    Occasion occasion =
+        Boolean.TRUE.equals(flags.currentSoftware())
+            ? Occasion.RETRY_WITH_CURRENT_SOFTWARE
+            : Occasion.RETRY;
+    ApiRequest update = changes.isEmpty() ? null : request.withBody(Json.bytes(changes));
     return updates
-        .prepare(request.withBody(Json.bytes(changes)), id)
+        .currentSpec(id)
         .thenCompose(
-            update ->
-                retry(id, flags, update)
-                    .thenCombine(
-                        updates.warning(update.base(), update.spec()),
-                        (response, warning) ->
-                            ControlReplies.withWarning(
-                                response,
-                                warning.orElse(
-                                    id.isWholeJob()
-                                        ? null
-                                        : "the changes apply to all later starts of tasks of "
-                                            + id.job()))));
+            base ->
+                base.isEmpty()
+                    ? retry(
+                        id, flags, /* update= */ null) // The home explains why it lacks the job.
+                    : updates
+                        .prepare(occasion, id, base.get(), update)
+                        .thenCompose(change -> apply(id, flags, change, update != null)));
+  }
+
+  private CompletableFuture<ApiResponse> apply(
+      TaskSelection id, RetryRequest flags, UpdateApi.Change change, boolean hasFields) {
+    BooksCommand.Update update = change.command();
+    boolean isChanged = hasFields || !update.spec().equals(update.base());
+    if (isChanged && !id.isWholeJob()) {
+      change.draft().warn("the changes apply to all later starts of tasks of " + id.job());
+    }
+    return retry(id, flags, isChanged ? update : null).thenApply(change.draft()::withWarnings);
   }
 
   private CompletableFuture<ApiResponse> retry(

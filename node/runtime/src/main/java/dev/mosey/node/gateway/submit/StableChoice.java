@@ -8,6 +8,7 @@ import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.OptionKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,7 +17,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /** Resolves a submission's stable trees from its option, its environment and the tune. */
 final class StableChoice {
@@ -33,13 +33,15 @@ final class StableChoice {
 
   private StableChoice() {}
 
-  /** Returns the job with its stable trees; blocks. The environment may be null. */
+  /** Returns the job with its stable trees; blocks. */
   static SubmitDirectoryCheck.Result apply(
       JobSpec spec, Map<String, String> environment, Tunes tunes, Users users) {
-    String option = spec.options().values().get(JobOptions.STABLE);
+    List<String> option = spec.options().get(OptionKey.STABLE).orElse(null);
     String source = option == null ? VARIABLE : "--stable";
     List<String> values =
-        parse(option != null || environment == null ? option : environment.get(VARIABLE), source);
+        parse(
+            option != null ? option : List.of(environment.getOrDefault(VARIABLE, "").split(":")),
+            source);
     if (spec.exports() == null) {
       boolean isIgnored = option != null && !values.contains(NONE);
       return new SubmitDirectoryCheck.Result(
@@ -65,7 +67,8 @@ final class StableChoice {
       } else if (ExportRules.isWithinAny(path, spec.exports().directories())) {
         trees.add(path);
       } else if (ExportRules.isSystemDirectory(path)) {
-        warnings.add(source + ": " + path + " is ignored, because each node has its own");
+        warnings.add(
+            source + ": " + path + " is ignored, because system directories are never exported");
       } else {
         warnings.add(
             source
@@ -82,11 +85,8 @@ final class StableChoice {
         warnings.isEmpty() ? null : String.join("; ", warnings));
   }
 
-  private static List<String> parse(String text, String source) {
-    List<String> values =
-        text == null
-            ? List.of()
-            : Stream.of(text.split(":")).filter(value -> !value.isEmpty()).distinct().toList();
+  private static List<String> parse(List<String> given, String source) {
+    List<String> values = given.stream().filter(value -> !value.isEmpty()).distinct().toList();
     if (values.size() > VALUES_MAX) {
       throw ApiException.refused(source + " has " + values.size() + " values", HINT);
     }

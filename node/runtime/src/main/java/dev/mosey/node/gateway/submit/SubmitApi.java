@@ -17,7 +17,6 @@ import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.gateway.route.Transfer;
-import dev.mosey.node.gateway.software.SoftwareChoice;
 import dev.mosey.node.gateway.submit.PlaceholderRules.TaskList;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.store.disk.StoreException;
@@ -26,10 +25,8 @@ import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.place.HomeSelector;
 import dev.mosey.policy.reason.ExitReasons;
-import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.SubmitRequest;
-import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -57,7 +54,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -73,44 +69,30 @@ public final class SubmitApi {
   /** An internal parameter that clients cannot set. See {@link #withTaskList}. */
   private static final String TASK_LIST_PARAMETER = "lines";
 
-  /**
-   * A specification is embedded in job records, messages and lists. This limit applies after its
-   * large parts have become blobs.
-   */
-  private static final int SPEC_BYTES_MAX = 256 * 1024;
-
   private static final Resources ONE_CORE = Resources.of(Map.of(Resources.CORES, 1.0));
 
   private final ActorQueries queries;
   private final NodeName self;
   private final boolean isHome;
   private final SubmitRules rules;
-  private final Supplier<CompletableFuture<Tunes>> tunes;
+  private final Admission admission;
   private final NodeBlobs blobs;
   private final JobsApi jobs;
   private final JobNumbers numbers;
   private final ClusterQueries clusterQueries;
-  private final SubmitDirectoryCheck directoryCheck;
-  private final AccountCheck accountCheck;
-  private final SoftwareChoice software;
-  private final OutsidePathCheck outsidePathCheck;
-  private final IdentityCheck identityCheck;
-  private final ThreadDefault threadDefault;
+
   private final NestedSubmissions nestedSubmissions;
   private final InstantSource clock;
-  private final Executor blockingExecutor;
 
   public SubmitApi(
       ActorQueries queries,
       boolean isHome,
       SubmitRules rules,
-      Supplier<CompletableFuture<Tunes>> tunes,
+      Admission admission,
       NodeBlobs blobs,
       JobsApi jobs,
       JobNumbers numbers,
       ClusterQueries clusterQueries,
-      SubmitDirectoryCheck directoryCheck,
-      SoftwareChoice software,
       InstantSource clock,
       Executor blockingExecutor) {
     this.queries = queries;
@@ -118,21 +100,14 @@ public final class SubmitApi {
     this.self = clusterQueries.self();
     this.isHome = isHome;
     this.rules = rules;
-    this.tunes = tunes;
+    this.admission = admission;
     this.blobs = blobs;
     this.jobs = jobs;
     this.numbers = numbers;
     this.clusterQueries = clusterQueries;
 
-    this.directoryCheck = directoryCheck;
-    this.software = software;
-    this.outsidePathCheck = new OutsidePathCheck(directoryCheck, blobs, blockingExecutor);
-    this.identityCheck = new IdentityCheck(directoryCheck, blobs, blockingExecutor);
-    this.threadDefault = new ThreadDefault(directoryCheck.users(), blobs, blockingExecutor);
-    this.accountCheck = new AccountCheck(clusterQueries, directoryCheck.users(), blockingExecutor);
     this.nestedSubmissions = new NestedSubmissions(clusterQueries, blobs, blockingExecutor);
     this.clock = clock;
-    this.blockingExecutor = blockingExecutor;
   }
 
   public void register(Api api) {
@@ -144,7 +119,7 @@ public final class SubmitApi {
             .accessRule(AccessRule.SUBMIT)
             .transfer(Transfer.LARGE_SUBMIT));
     api.add(Route.localPost("local/jobs", (request, captures) -> onForwardedJob(request)));
-    accountCheck.register(api);
+    admission.register(api);
     nestedSubmissions.register(api, this::submit);
   }
 
@@ -172,23 +147,25 @@ public final class SubmitApi {
   }
 
   private CompletableFuture<ApiResponse> submit(ApiRequest request, SubmitRequest submission) {
-    return tunes
-        .get()
-        .thenApplyAsync(currentTunes -> check(request, submission, currentTunes), blockingExecutor)
+    return admission
+        .admit(
+            tunes ->
+                Draft.submitted(
+                    request.text("home").map(NodeName::of).orElse(self),
+                    submission,
+                    buildSpec(submission, request, rules.withTunes(tunes)),
+                    request.flag("dry_run")))
         .thenCompose(
-            checkResult ->
-                sendToHome(request, submission, checkResult.spec())
+            draft ->
+                sendToHome(request, draft)
                     .thenCompose(
                         response ->
                             timeLimitNotice(submission, response)
                                 .thenApply(
-                                    notice ->
-                                        withWarning(
-                                            response,
-                                            joinNotes(
-                                                    Optional.ofNullable(checkResult.warning()),
-                                                    notice)
-                                                .orElse(null)))));
+                                    notice -> {
+                                      notice.ifPresent(draft::warn);
+                                      return draft.withWarnings(response);
+                                    })));
   }
 
   /** Reports that the home has limited a job that explicitly requested no time limit. */
@@ -209,83 +186,15 @@ public final class SubmitApi {
                                 + ", the most that you may request (mosd.books.each-user.time)"));
   }
 
-  /** Builds the job and collects the warnings for its submitter; blocks. */
-  private SubmitDirectoryCheck.Result check(
-      ApiRequest request, SubmitRequest submission, Tunes currentTunes) {
-    JobSpec submitted = buildSpec(submission, request, rules.withTunes(currentTunes));
-    NodeCounts nodeCounts = new NodeCounts(submission);
-    SubmitDirectoryCheck.Result result =
-        directoryCheck.apply(
-            submission,
-            SoftwareChoice.withDefault(
-                nodeCounts.withFewestNodes(submitted), submission.env(), currentTunes),
-            currentTunes.partners());
-    JobSpec sized =
-        nodeCounts.hasChoice(submitted)
-                && !nodeCounts.awaitsLargeNode(result.spec(), clusterQueries.nodes())
-            ? queries
-                .queryScheduler(
-                    view ->
-                        nodeCounts.widen(
-                            result.spec(), clusterQueries.nodes(), view::suitableNodes))
-                .join()
-            : result.spec();
-    JobSpec spec = NodeRequirements.withChargedCores(sized, clusterQueries.nodes());
-    boolean isLocalJob = isHome && request.text("home").orElse(self.value()).equals(self.value());
-    SoftwareChoice.Result chosen =
-        isLocalJob || !spec.options().usesHomeSystem()
-            ? software.apply(
-                spec,
-                Objects.requireNonNullElse(submission.env(), Map.of()),
-                request.flag("dry_run"))
-            : new SoftwareChoice.Result(spec, /* warning= */ null);
-    SubmitDirectoryCheck.Result stable =
-        StableChoice.apply(chosen.spec(), submission.env(), currentTunes, directoryCheck.users());
-    spec = threadDefault.apply(submission, stable.spec());
-    String outsidePaths =
-        result.warning() == null
-            ? outsidePathCheck.warning(
-                submission, spec, path -> software.isCopied(chosen.spec(), path))
-            : null;
-    if (outsidePaths != null) {
-      spec = spec.toBuilder().options(spec.options().withUnexportedHint(outsidePaths)).build();
-    }
-    String warning =
-        Stream.of(
-                NodeRequirements.unknownNodeWarning(spec, clusterQueries.nodeNames()),
-                accountCheck.warning(spec),
-                nodeCounts.notice(spec),
-                result.warning(),
-                chosen.warning(),
-                stable.warning(),
-                outsidePaths,
-                isLocalJob ? identityCheck.warning(submission, spec) : null,
-                isLocalJob
-                    ? OutputDirectoryCheck.warning(spec, directoryCheck.users(), self)
-                    : null,
-                PlaceholderRules.warning(spec))
-            .filter(Objects::nonNull)
-            .reduce((first, second) -> first + "; " + second)
-            .orElse(null);
-    return new SubmitDirectoryCheck.Result(spec, warning);
-  }
-
-  private static ApiResponse withWarning(ApiResponse response, String warning) {
-    if (warning == null || response.status() >= 300) {
-      return response;
-    }
-    ObjectNode body = Json.parse(response.body(), ObjectNode.class).put("warning", warning);
-    return new ApiResponse(response.status(), Json.bytes(body));
-  }
-
   private JobSpec buildSpec(
       SubmitRequest submission, ApiRequest request, SubmitRules currentRules) {
     boolean isDryRun = request.flag("dry_run");
     CommandArguments.check(submission);
-    JobSpec draftSpec =
-        currentRules.buildSpec(
-            submission, /* env= */ null, /* entries= */ null, request.user(), clock.instant());
-    draftSpec.after().forEach(dependency -> checkHome(dependency.job()));
+    // Invalid fields are rejected before anything is stored.
+
+    currentRules.buildSpec(
+        submission, /* env= */ null, /* entries= */ null, request.user(), clock.instant());
+
     checkFiles(submission.in());
     Blob env =
         isDryRun || submission.env() == null
@@ -306,17 +215,10 @@ public final class SubmitApi {
     // A wrapper script can pass on only a single value.
     SubmitRequest finalSubmission =
         isDryRun || list == TaskList.VALUES ? submission : wrapLongCommand(submission);
-    JobSpec spec =
-        PlaceholderRules.apply(
-            currentRules.buildSpec(finalSubmission, env, entries, request.user(), clock.instant()),
-            submission,
-            list);
-    if (request.body().length > SPEC_BYTES_MAX && Json.bytes(spec).length > SPEC_BYTES_MAX) {
-      throw ApiException.refused(
-          "the job specification exceeds the limit of " + SPEC_BYTES_MAX + " bytes",
-          "list fewer nodes and patterns, and put long values in a file");
-    }
-    return spec;
+    return PlaceholderRules.apply(
+        currentRules.buildSpec(finalSubmission, env, entries, request.user(), clock.instant()),
+        submission,
+        list);
   }
 
   private static List<?> taskList(SubmitRequest submission) {
@@ -371,18 +273,6 @@ public final class SubmitApi {
     }
   }
 
-  /**
-   * Rejects a dependency on an unknown home, which could never be satisfied. An unreachable home is
-   * accepted, because it may return.
-   */
-  private void checkHome(JobId job) {
-    if (clusterQueries.nodes().stream().noneMatch(node -> node.name().equals(job.home()))) {
-      throw ApiException.refused(
-          "invalid dependency " + job + ": no such node: " + job.home(),
-          "run 'mosctl status' to list the nodes");
-    }
-  }
-
   private static Map<String, String> validateEnvironment(Map<String, String> env) {
     env.forEach(
         (name, value) -> {
@@ -398,8 +288,8 @@ public final class SubmitApi {
     return new TreeMap<>(env);
   }
 
-  private CompletableFuture<ApiResponse> sendToHome(
-      ApiRequest request, SubmitRequest submission, JobSpec spec) {
+  private CompletableFuture<ApiResponse> sendToHome(ApiRequest request, Draft draft) {
+    JobSpec spec = draft.spec();
     if (request.flag("dry_run")) {
       return PlacementPreview.describe(queries, spec, clusterQueries).thenApply(ApiResponse::ok);
     }
@@ -410,12 +300,12 @@ public final class SubmitApi {
             "upload it to the same node with PUT /mosey/v1/blobs first");
       }
     }
-    NodeName home = request.text("home").map(NodeName::of).orElse(self);
-    boolean held = Boolean.TRUE.equals(submission.hold());
+    NodeName home = draft.home();
+    boolean held = Boolean.TRUE.equals(draft.request().hold());
     if (home.equals(self)) {
       return submitLocally(request.idempotencyKey(), spec, held, /* isForwarded= */ false);
     }
-    NodeRequirements.requireCapableHome(spec, clusterQueries.node(home));
+
     ApiRequest homeRequest =
         new ApiRequest(
             "POST",
@@ -436,20 +326,15 @@ public final class SubmitApi {
       }
     }
     return CompletableFuture.allOf(fetches.toArray(CompletableFuture[]::new))
-        .thenApplyAsync(
-            _ ->
-                isHome && forwardedJob.spec().options().usesHomeSystem()
-                    ? software.apply(forwardedJob.spec(), Map.of(), /* isDryRun= */ false)
-                    : new SoftwareChoice.Result(forwardedJob.spec(), /* warning= */ null),
-            blockingExecutor)
+        .thenCompose(_ -> admission.admit(_ -> Draft.forwarded(self, forwardedJob.spec())))
         .thenCompose(
-            chosen ->
+            draft ->
                 submitLocally(
                         request.idempotencyKey(),
-                        chosen.spec(),
+                        draft.spec(),
                         forwardedJob.held(),
                         /* isForwarded= */ true)
-                    .thenApply(response -> withWarning(response, chosen.warning())));
+                    .thenApply(draft::withWarnings));
   }
 
   private CompletableFuture<ApiResponse> submitLocally(

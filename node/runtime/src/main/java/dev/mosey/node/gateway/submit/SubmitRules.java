@@ -130,7 +130,7 @@ public record SubmitRules(
             expiryAction(request, leaseMode),
             /* submittedAtMillis= */ null,
             validateOptions(request.options(), request.array() != null || entries != null));
-    return withCheckpointLease(request, withLiveDefault(request, withGpuNames(spec, tunes)));
+    return withCheckpointLease(request, withLiveDefault(request, spec));
   }
 
   /** An exclusive job gets its node's GPUs without requesting any. */

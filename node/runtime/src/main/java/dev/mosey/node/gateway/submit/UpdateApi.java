@@ -17,7 +17,6 @@ import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.message.BooksCommand;
-import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
@@ -46,7 +45,7 @@ public final class UpdateApi {
   private final JobNumbers numbers;
   private final ClusterQueries clusterQueries;
   private final InstantSource clock;
-  private final ThreadDefault threads;
+  private final Admission admission;
 
   public UpdateApi(
       ActorQueries queries,
@@ -54,8 +53,8 @@ public final class UpdateApi {
       JobNumbers numbers,
       ClusterQueries clusterQueries,
       InstantSource clock,
-      ThreadDefault threads) {
-    this.threads = threads;
+      Admission admission) {
+    this.admission = admission;
     this.queries = queries;
     this.jobs = jobs;
     this.numbers = numbers;
@@ -109,24 +108,7 @@ public final class UpdateApi {
           "single array tasks cannot be updated", "specify the whole job: " + id.job());
     }
     List<String> fields = new JobChanges(request).fields();
-    return prepare(request, id)
-        .thenCompose(
-            update -> checkHosts(update).thenCompose(note -> apply(id, update, fields, note)));
-  }
-
-  /** Validates the changes in a request, and returns the command for the home. */
-  CompletableFuture<BooksCommand.Update> prepare(ApiRequest request, TaskSelection id) {
-    return numbers
-        .resolveDependencies(request, SubmitApi.dependencies(new JobChanges(request).values()))
-        .orElseGet(() -> CompletableFuture.completedFuture(request))
-        .thenCompose(
-            resolved ->
-                currentSpec(id).thenCompose(base -> toCommand(id, base, new JobChanges(resolved))));
-  }
-
-  private CompletableFuture<JobSpec> currentSpec(TaskSelection id) {
-    return jobs.requireJob(new TaskSelection(id.job(), ProcessId.SINGLE, ProcessId.SINGLE))
-        .thenCompose(job -> queries.queryHome(view -> view.spec(id.job().number())))
+    return currentSpec(id)
         .thenApply(
             spec ->
                 spec.orElseThrow(
@@ -135,37 +117,60 @@ public final class UpdateApi {
                             409,
                             "ended",
                             id.job() + " has already finished",
-                            "submit the job again")));
+                            "submit the job again")))
+        .thenCompose(base -> prepare(Draft.Occasion.UPDATE, id, base, request))
+        .thenCompose(
+            change ->
+                checkHosts(change.command())
+                    .thenAccept(warning -> warning.ifPresent(change.draft()::warn))
+                    .thenCompose(_ -> apply(id, change.command(), fields))
+                    .thenApply(change.draft()::withWarnings));
   }
 
-  private CompletableFuture<BooksCommand.Update> toCommand(
-      TaskSelection id, JobSpec base, JobChanges changes) {
-    JobSpec spec = changes.applyTo(base, clock.instant());
-    if (changes.needsPendingTasks()) {
-      spec = NodeRequirements.withChargedCores(spec, clusterQueries.nodes());
+  /** An admitted change, and the command that asks the home to store it. */
+  record Change(Draft draft, BooksCommand.Update command) {}
+
+  /** Admits a stored job with the changes in a request, which is null for a plain retry. */
+  CompletableFuture<Change> prepare(
+      Draft.Occasion occasion, TaskSelection id, JobSpec base, ApiRequest request) {
+    if (request == null) {
+      return admit(occasion, id.job(), base, /* changes= */ null);
     }
-    List<JobId> added =
-        spec.after().stream()
-            .filter(dependency -> !base.after().contains(dependency))
-            .map(After::job)
-            .toList();
-    return checkDependencies(id.job(), added)
-        .thenCombine(
-            threads
-                .afterUpdate(changes.values(), spec)
-                .thenCombine(
-                    queries.queryLoads(view -> new Tunes(view.tuneSet())),
-                    (updated, tunes) ->
-                        updated.resources().equals(base.resources())
-                            ? updated
-                            : SubmitRules.withGpuNames(updated, tunes)),
-            (_, changed) ->
-                new BooksCommand.Update(
-                    id.job().number(),
-                    base,
-                    changed,
-                    changes.values().priority(),
-                    changes.needsPendingTasks()));
+    return numbers
+        .resolveDependencies(request, SubmitApi.dependencies(new JobChanges(request).values()))
+        .orElseGet(() -> CompletableFuture.completedFuture(request))
+        .thenCompose(resolved -> admit(occasion, id.job(), base, new JobChanges(resolved)));
+  }
+
+  /** Returns an empty result for a job that is only in the history. */
+  CompletableFuture<Optional<JobSpec>> currentSpec(TaskSelection id) {
+    return jobs.requireJob(new TaskSelection(id.job(), ProcessId.SINGLE, ProcessId.SINGLE))
+        .thenCompose(job -> queries.queryHome(view -> view.spec(id.job().number())));
+  }
+
+  private CompletableFuture<Change> admit(
+      Draft.Occasion occasion, JobId job, JobSpec base, JobChanges changes) {
+    Set<After> earlier = Set.copyOf(base.after());
+    return admission
+        .admit(_ -> Draft.changed(occasion, job.home(), base, changes, clock.instant()))
+        .thenCompose(
+            draft -> {
+              List<JobId> added =
+                  draft.spec().after().stream()
+                      .filter(dependency -> !earlier.contains(dependency))
+                      .map(After::job)
+                      .toList();
+              BooksCommand.Update command =
+                  new BooksCommand.Update(
+                      job.number(),
+                      base,
+                      draft.spec(),
+                      draft.request().priority(),
+                      changes != null && changes.needsPendingTasks());
+              return checkDependencies(job, added)
+                  .thenCompose(_ -> warnIfUnschedulable(draft))
+                  .thenApply(_ -> new Change(draft, command));
+            });
   }
 
   /** Returns a warning about the running tasks that keep their earlier time limit. */
@@ -197,10 +202,7 @@ public final class UpdateApi {
   }
 
   private CompletableFuture<ApiResponse> apply(
-      TaskSelection id,
-      BooksCommand.Update update,
-      List<String> fields,
-      Optional<String> hostWarning) {
+      TaskSelection id, BooksCommand.Update update, List<String> fields) {
     return jobs.askHome(update)
         .thenApply(ControlReplies::changedTasks)
         .thenCompose(
@@ -213,10 +215,7 @@ public final class UpdateApi {
                                 count,
                                 ControlReplies.updated(
                                     count, job, fields, update.needsPendingTasks()))))
-        .thenCombine(
-            warning(update.base(), update.spec()).thenApply(warning -> join(hostWarning, warning)),
-            (body, warning) ->
-                ApiResponse.ok(warning.map(text -> body.put("warning", text)).orElse(body)));
+        .thenApply(ApiResponse::ok);
   }
 
   /** Rejects new dependencies that do not exist, because they would cancel the job, and cycles. */
@@ -261,29 +260,13 @@ public final class UpdateApi {
                     checkCycle(job, views.stream().flatMap(Optional::stream).toList(), visited));
   }
 
-  CompletableFuture<Optional<String>> warning(JobSpec base, JobSpec spec) {
-    // A job that names its nodes may have been accepted without the directory check.
-    boolean hasUncheckedNodes =
-        spec.origin() == null
-            && spec.staging() == null
-            && !base.on().isEmpty()
-            && (spec.on().isEmpty() || !base.on().containsAll(spec.on()));
-    Optional<String> directoryWarning =
-        hasUncheckedNodes
-            ? Optional.of("the job uses whatever its host has under " + spec.cwd())
-            : Optional.empty();
-    String nodeWarning =
-        base.on().equals(spec.on()) && base.not().equals(spec.not())
-            ? null
-            : NodeRequirements.unknownNodeWarning(spec, clusterQueries.nodeNames());
-    return PlacementPreview.unschedulableReason(queries, spec)
+  private CompletableFuture<Void> warnIfUnschedulable(Draft draft) {
+    return PlacementPreview.unschedulableReason(queries, draft.spec())
         .exceptionally(failure -> Optional.empty())
-        .thenApply(
+        .thenAccept(
             reason ->
-                reason
-                    .map(text -> "no node can currently run this job: " + text)
-                    .or(() -> directoryWarning))
-        .thenApply(warning -> join(Optional.ofNullable(nodeWarning), warning));
+                reason.ifPresent(
+                    text -> draft.warn("no node can currently run this job: " + text)));
   }
 
   private static Optional<String> join(Optional<String> warning, Optional<String> other) {

@@ -33,19 +33,6 @@ final class UsedPaths {
     return pathsByDirectory;
   }
 
-  void addProgram(String name, String searchPath) {
-    for (String directory : name.contains("/") ? new String[0] : searchPath.split(":", -1)) {
-      Path file = UserPath.of(cwd.resolve(directory).resolve(name));
-      if (Files.isExecutable(file) && Files.isRegularFile(file)) {
-        // Each host provides its own Slurm commands.
-        if (!Path.of(directory).endsWith("share/slurm/bin")) {
-          add(file);
-        }
-        return;
-      }
-    }
-  }
-
   void addLinksOfWorkingDirectory() {
     try (Stream<Path> entries = Files.list(UserPath.of(cwd))) {
       entries.limit(ENTRIES_MAX).filter(UsedPaths::isVisibleLink).sorted().forEach(this::add);

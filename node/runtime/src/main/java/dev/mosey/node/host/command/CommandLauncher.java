@@ -7,6 +7,7 @@ import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.step.JobNetwork;
 import dev.mosey.node.host.step.MpiBinding;
+import dev.mosey.node.host.step.MpiSettings;
 import dev.mosey.node.host.step.StepEnvironment;
 import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.host.workload.DeviceVariables;
@@ -22,6 +23,7 @@ import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,6 +33,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -137,13 +140,17 @@ final class CommandLauncher {
   private void findMpiChoices() throws IOException {
     JobSpec spec = request.spec();
     String script = "";
-    if (spec.script() != null) {
+    Optional<OptionKey.MpiChoices> recorded = spec.options().get(OptionKey.MPI_CHOICES);
+    // A job that an older node has accepted lacks the finding.
+    if (recorded.isEmpty() && spec.script() != null) {
       try (InputStream in = Files.newInputStream(services.blobs().path(spec.script().sha256()))) {
         script = new String(in.readNBytes(SCANNED_BYTES_MAX), ISO_8859_1);
       }
     }
-    choosesInterfaces = JobNetwork.choosesInterfaces(spec.command() + script);
-    scriptChoosesBinding = MpiBinding.isChosenIn(script);
+    OptionKey.MpiChoices choices = recorded.orElse(MpiSettings.chosenIn(script));
+    choosesInterfaces =
+        choices.hasInterfaces() || JobNetwork.choosesInterfaces(spec.command().toString());
+    scriptChoosesBinding = choices.hasBinding();
   }
 
   private void prepareNetwork() throws IOException {

@@ -51,6 +51,7 @@ class SubmitApiTest {
   private final Api beta = new Api();
 
   SubmitApiTest() {
+    ClusterQueries cluster = new ClusterQueries(BETA, this::cluster, peerGateways, null);
     new SubmitApi(
             null,
             false,
@@ -60,14 +61,20 @@ class SubmitApiTest {
                 Duration.ofSeconds(30),
                 MoveMode.NEVER,
                 Tunes.DEFAULTS),
-            () -> CompletableFuture.completedFuture(Tunes.DEFAULTS),
+            new Admission(
+                null,
+                cluster,
+                false,
+                () -> CompletableFuture.completedFuture(Tunes.DEFAULTS),
+                null,
+                new SubmitDirectoryCheck(
+                    null, null, null, Users.SINGLE_USER, FilesMode.SHARED, false),
+                new SoftwareChoice(BETA, null, null, Users.SINGLE_USER, () -> true),
+                Runnable::run),
             null,
             null,
             new JobNumbers(List::of, null, null),
-            new ClusterQueries(BETA, this::cluster, peerGateways, null),
-            new SubmitDirectoryCheck(null, null, null, Users.SINGLE_USER, FilesMode.SHARED, false),
-            new SoftwareChoice(
-                BETA, null, null, Users.SINGLE_USER, null, () -> true, Runnable::run),
+            cluster,
             InstantSource.fixed(Instant.EPOCH),
             Runnable::run)
         .register(beta);

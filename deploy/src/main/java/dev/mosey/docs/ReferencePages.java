@@ -78,8 +78,11 @@ final class ReferencePages {
     String publicSettings = referenceConf.replaceAll("(?m)^include .*", "");
     StringBuilder page =
         new StringBuilder(
-            "# Node settings\n\n"
-                + "See [how to change a setting](../administrators/configuration.md).\n");
+            """
+            # Node settings
+
+            See [how to change a setting](../administrators/configuration.md).
+            """);
     appendGroup(page, "mosd", ConfigFactory.parseString(publicSettings).getObject("mosd"));
     return page.toString();
   }

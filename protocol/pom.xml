@@ -37,6 +37,8 @@
           <newVersion><file><path>${project.build.directory}/${project.build.finalName}.jar</path></file></newVersion>
           <parameter>
             <onlyModified>true</onlyModified>
+            <!-- This package is internal. -->
+            <excludes><exclude>dev.mosey.linux</exclude></excludes>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
             <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
           </parameter>

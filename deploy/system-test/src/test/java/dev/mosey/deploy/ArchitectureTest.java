@@ -3,6 +3,7 @@ package dev.mosey.deploy;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,8 +11,10 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethod;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.mosey.linux.ThreadCredentials;
 import dev.mosey.node.store.disk.AtomicFile;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
@@ -27,6 +30,7 @@ class ArchitectureTest {
           .importPackages("dev.mosey");
 
   private static final String JDK = "java..";
+  private static final String LINUX = "dev.mosey.linux..";
   private static final String PROTOCOL = "dev.mosey.protocol..";
   private static final String PROGRAM = "dev.mosey.program..";
   private static final String POLICY = "dev.mosey.policy..";
@@ -150,6 +154,40 @@ class ArchitectureTest {
   }
 
   @Test
+  void linuxPackageUsesOnlyJdk() {
+    classes()
+        .that()
+        .resideInAPackage(LINUX)
+        .should()
+        .onlyDependOnClassesThat()
+        .resideInAnyPackage(JDK, LINUX, JSPECIFY)
+        .check(CLASSES);
+  }
+
+  @Test
+  void onlyLinuxPackageBindsNativeCode() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage(LINUX)
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("java.lang.foreign..")
+        .check(CLASSES);
+    noMethods().should().haveModifier(JavaModifier.NATIVE).check(CLASSES);
+  }
+
+  @Test
+  void onlyUserPackageSwitchesCredentials() {
+    classes()
+        .that()
+        .belongToAnyOf(ThreadCredentials.class)
+        .should()
+        .onlyBeAccessed()
+        .byAnyPackage(LINUX, "dev.mosey.node.user")
+        .check(CLASSES);
+  }
+
+  @Test
   void policyUsesOnlyJdkAndProtocol() {
     classes()
         .that()
@@ -164,7 +202,7 @@ class ArchitectureTest {
   @Test
   void nodeSimulatorAndToolsAreIndependent() {
     forbid(NODE, SIMULATOR, TOOLS);
-    forbid(SIMULATOR, NODE, TOOLS, PEKKO);
+    forbid(SIMULATOR, LINUX, NODE, TOOLS, PEKKO);
     forbid(TOOLS, NODE, SIMULATOR, POLICY, PEKKO, "org.rocksdb..");
   }
 

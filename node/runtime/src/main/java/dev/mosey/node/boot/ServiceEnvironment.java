@@ -1,5 +1,6 @@
 package dev.mosey.node.boot;
 
+import dev.mosey.linux.SystemCalls;
 import dev.mosey.protocol.key.SystemService;
 import dev.mosey.protocol.text.EnvironmentFile;
 import java.io.IOException;
@@ -33,11 +34,11 @@ final class ServiceEnvironment {
     Map<String, String> next = forSuccessor(System.getenv());
     System.getenv().keySet().stream()
         .filter(name -> !next.containsKey(name))
-        .forEach(name -> Libc.call("unsetenv", name));
+        .forEach(SystemCalls::unsetVariable);
     next.forEach(
         (name, value) -> {
           if (!value.equals(System.getenv(name))) {
-            Libc.call("setenv", name, value, 1);
+            SystemCalls.setVariable(name, value);
           }
         });
   }

@@ -1,5 +1,6 @@
 package dev.mosey.node.keeper;
 
+import dev.mosey.linux.SystemCalls;
 import dev.mosey.node.keeper.ProcessTable.Entry;
 import dev.mosey.protocol.attach.TcpSocket;
 import java.io.File;

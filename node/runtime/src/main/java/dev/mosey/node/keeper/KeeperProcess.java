@@ -1,5 +1,6 @@
 package dev.mosey.node.keeper;
 
+import dev.mosey.linux.SystemCalls;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.mosey.node.keeper;
 
+import dev.mosey.linux.SystemCalls;
 import java.util.List;
 import java.util.stream.IntStream;
 

@@ -1,5 +1,6 @@
 package dev.mosey.node.keeper;
 
+import dev.mosey.linux.SystemCalls;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;

@@ -1,5 +1,6 @@
 package dev.mosey.node.power;
 
+import dev.mosey.linux.SystemBus;
 import dev.mosey.policy.owner.PowerEvent;
 import java.io.IOException;
 import java.nio.file.Files;

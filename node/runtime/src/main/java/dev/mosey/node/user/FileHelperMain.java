@@ -1,5 +1,6 @@
 package dev.mosey.node.user;
 
+import dev.mosey.linux.ThreadCredentials;
 import dev.mosey.node.user.HelperMessage.Opcode;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;

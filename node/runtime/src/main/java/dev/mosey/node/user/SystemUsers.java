@@ -1,5 +1,6 @@
 package dev.mosey.node.user;
 
+import dev.mosey.linux.NameService;
 import dev.mosey.protocol.image.Trees;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -150,7 +151,7 @@ public final class SystemUsers implements Users {
         .start(
             () -> {
               try {
-                Account account = NameService.find(user);
+                Account account = readAccount(user);
                 if (cache.size() >= CACHE_SIZE_MAX) {
                   cache.clear();
                 }
@@ -226,5 +227,12 @@ public final class SystemUsers implements Users {
           return null;
         });
     Files.delete(directory);
+  }
+
+  private static Account readAccount(String name) throws IOException {
+    NameService.User user = NameService.find(name);
+    return user == null
+        ? null
+        : new Account(name, user.uid(), user.gid(), user.groups(), user.home(), user.shell());
   }
 }

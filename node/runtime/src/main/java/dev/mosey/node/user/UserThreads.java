@@ -1,5 +1,6 @@
 package dev.mosey.node.user;
 
+import dev.mosey.linux.ThreadCredentials;
 import dev.mosey.node.user.Users.FileOperation;
 import java.io.IOException;
 import java.io.InterruptedIOException;

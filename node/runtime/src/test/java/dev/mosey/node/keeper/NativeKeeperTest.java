@@ -3,6 +3,7 @@ package dev.mosey.node.keeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mosey.linux.SystemCalls;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.KeeperSettings;
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;

@@ -2,6 +2,7 @@ package dev.mosey.node.keeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.linux.SystemCalls;
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import java.io.IOException;
 import java.nio.file.Files;

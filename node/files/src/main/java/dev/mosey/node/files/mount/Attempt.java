@@ -1,7 +1,7 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Libc;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Libc;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Op;

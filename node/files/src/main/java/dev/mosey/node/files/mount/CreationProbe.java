@@ -1,6 +1,6 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Flags;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

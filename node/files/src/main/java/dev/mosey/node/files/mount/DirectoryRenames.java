@@ -1,6 +1,6 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Poller;
+import dev.mosey.linux.Poller;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
 import java.util.concurrent.CompletableFuture;

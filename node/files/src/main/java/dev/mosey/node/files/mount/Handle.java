@@ -1,6 +1,6 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Flags;
 
 /** One open file description of a task. */
 final class Handle {

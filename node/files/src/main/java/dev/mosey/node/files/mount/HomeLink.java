@@ -1,6 +1,6 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Errno;
+import dev.mosey.linux.Errno;
 import dev.mosey.node.files.wire.Control;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.FrameSocket;

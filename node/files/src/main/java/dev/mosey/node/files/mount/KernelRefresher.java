@@ -1,7 +1,7 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.linux.Libc;
+import dev.mosey.linux.NativeBuffer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;

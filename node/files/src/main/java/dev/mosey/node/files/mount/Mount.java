@@ -1,11 +1,11 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.files.linux.HelperHeap;
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
-import dev.mosey.node.files.linux.Poller;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Flags;
+import dev.mosey.linux.HelperHeap;
+import dev.mosey.linux.Libc;
+import dev.mosey.linux.NativeBuffer;
+import dev.mosey.linux.Poller;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Control;
 import dev.mosey.node.files.wire.FileNames;

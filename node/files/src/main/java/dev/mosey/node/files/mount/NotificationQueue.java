@@ -1,8 +1,8 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
-import dev.mosey.node.files.linux.Poller;
+import dev.mosey.linux.Libc;
+import dev.mosey.linux.NativeBuffer;
+import dev.mosey.linux.Poller;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Executor;

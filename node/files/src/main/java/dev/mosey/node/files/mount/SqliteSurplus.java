@@ -3,7 +3,7 @@ package dev.mosey.node.files.mount;
 import static dev.mosey.policy.files.SharedMemoryFiles.SQLITE_PENDING;
 import static dev.mosey.policy.files.SharedMemoryFiles.SQLITE_SHARED;
 
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Flags;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.policy.files.ByteRanges;

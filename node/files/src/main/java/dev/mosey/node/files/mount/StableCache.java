@@ -1,6 +1,6 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Flags;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;

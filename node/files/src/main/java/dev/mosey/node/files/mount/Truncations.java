@@ -1,7 +1,7 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Poller;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Poller;
 import dev.mosey.node.files.wire.Attributes;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.mosey.node.files.mount;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Flags;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;

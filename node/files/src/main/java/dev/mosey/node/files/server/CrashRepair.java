@@ -1,7 +1,7 @@
 package dev.mosey.node.files.server;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Flags;
 import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.undo.UndoRecorder;

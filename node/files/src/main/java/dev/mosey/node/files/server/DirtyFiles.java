@@ -1,8 +1,8 @@
 package dev.mosey.node.files.server;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.files.linux.Libc;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Flags;
+import dev.mosey.linux.Libc;
 import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.wire.Attributes;

@@ -1,6 +1,6 @@
 package dev.mosey.node.files.server;
 
-import dev.mosey.node.files.linux.Libc;
+import dev.mosey.linux.Libc;
 import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Frame;

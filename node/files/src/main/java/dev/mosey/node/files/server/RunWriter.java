@@ -1,7 +1,7 @@
 package dev.mosey.node.files.server;
 
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.linux.Libc;
+import dev.mosey.linux.NativeBuffer;
 import dev.mosey.node.files.tree.Descriptor;
 import java.nio.ByteBuffer;
 

@@ -1,8 +1,8 @@
 package dev.mosey.node.files.server;
 
-import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.linux.Flags;
+import dev.mosey.linux.Libc;
+import dev.mosey.linux.NativeBuffer;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.wire.EntryChange;
 import java.io.IOException;

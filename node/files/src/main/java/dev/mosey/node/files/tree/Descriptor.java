@@ -1,6 +1,6 @@
 package dev.mosey.node.files.tree;
 
-import dev.mosey.node.files.linux.Libc;
+import dev.mosey.linux.Libc;
 
 /** An open file descriptor of the server. */
 public record Descriptor(int number) implements AutoCloseable {

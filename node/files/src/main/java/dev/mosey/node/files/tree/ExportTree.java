@@ -1,9 +1,9 @@
 package dev.mosey.node.files.tree;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Flags;
+import dev.mosey.linux.Libc;
+import dev.mosey.linux.NativeBuffer;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.FileNames;

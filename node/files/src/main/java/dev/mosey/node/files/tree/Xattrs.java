@@ -1,8 +1,8 @@
 package dev.mosey.node.files.tree;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Libc;
+import dev.mosey.linux.NativeBuffer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

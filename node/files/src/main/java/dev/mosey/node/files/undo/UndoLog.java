@@ -1,6 +1,6 @@
 package dev.mosey.node.files.undo;
 
-import dev.mosey.node.files.linux.Errno;
+import dev.mosey.linux.Errno;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileId;

@@ -1,6 +1,6 @@
 package dev.mosey.node.files.wire;
 
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Flags;
 
 /**
  * A file's metadata on the home. Times are nanoseconds since the epoch.

@@ -1,10 +1,10 @@
 package dev.mosey.node.files.wire;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
-import dev.mosey.node.files.linux.Poller;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Flags;
+import dev.mosey.linux.Libc;
+import dev.mosey.linux.NativeBuffer;
+import dev.mosey.linux.Poller;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;

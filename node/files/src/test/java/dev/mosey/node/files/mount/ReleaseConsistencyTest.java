@@ -3,8 +3,8 @@ package dev.mosey.node.files.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Flags;
 import dev.mosey.node.files.mount.SimulatedHost.OpenFile;
 import dev.mosey.node.files.wire.LockKind;
 import dev.mosey.policy.files.SharedMemoryFiles;

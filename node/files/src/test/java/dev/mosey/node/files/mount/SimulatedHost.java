@@ -2,10 +2,10 @@ package dev.mosey.node.files.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Flags;
+import dev.mosey.linux.Libc;
+import dev.mosey.linux.NativeBuffer;
 import dev.mosey.node.files.server.TestSession;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.LockKind;

@@ -2,7 +2,7 @@ package dev.mosey.node.files.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Flags;
 import dev.mosey.node.files.mount.SimulatedHost.OpenFile;
 import dev.mosey.node.files.wire.LockKind;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.mosey.node.files.server;
 
-import dev.mosey.node.files.linux.Libc;
+import dev.mosey.linux.Libc;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.tree.NestedMounts;
 import dev.mosey.node.files.undo.UndoLogs;

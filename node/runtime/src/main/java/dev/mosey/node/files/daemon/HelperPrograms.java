@@ -1,6 +1,6 @@
 package dev.mosey.node.files.daemon;
 
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Flags;
 import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.user.Account;
@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Starts {@code mosd-view} and the helpers' JVMs, as the user whose files they handle. */
@@ -56,7 +57,9 @@ final class HelperPrograms {
                 "-Xmx512m",
                 "--enable-native-access=ALL-UNNAMED",
                 "-cp",
-                ClassLocation.of(main) + File.pathSeparator + ClassLocation.of(CachePolicy.class)));
+                Stream.of(main, CachePolicy.class, Flags.class)
+                    .map(type -> ClassLocation.of(type).toString())
+                    .collect(Collectors.joining(File.pathSeparator))));
     command.addAll(cacheOptions(main));
     command.add(main.getName());
     command.addAll(List.of(arguments));

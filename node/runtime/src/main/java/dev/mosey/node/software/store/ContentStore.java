@@ -1,6 +1,6 @@
 package dev.mosey.node.software.store;
 
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Flags;
 import dev.mosey.node.software.store.Manifest.Item;
 import dev.mosey.protocol.id.Sha256;
 import java.io.IOException;

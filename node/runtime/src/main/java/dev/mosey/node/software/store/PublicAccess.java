@@ -2,10 +2,10 @@ package dev.mosey.node.software.store;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import dev.mosey.node.files.linux.Errno;
-import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Flags;
+import dev.mosey.linux.Libc;
+import dev.mosey.linux.NativeBuffer;
 import dev.mosey.policy.software.SnapshotRules;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

@@ -1,8 +1,8 @@
 package dev.mosey.node.software.store;
 
-import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.files.linux.Libc;
-import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.linux.Flags;
+import dev.mosey.linux.Libc;
+import dev.mosey.linux.NativeBuffer;
 import dev.mosey.node.store.disk.JsonFile;
 import dev.mosey.policy.software.SnapshotRules;
 import dev.mosey.policy.software.StorePolicy;

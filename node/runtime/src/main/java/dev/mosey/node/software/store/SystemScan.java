@@ -3,7 +3,7 @@ package dev.mosey.node.software.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import dev.mosey.node.files.linux.Flags;
+import dev.mosey.linux.Flags;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.software.store.Manifest.Item;
 import dev.mosey.policy.files.ExportRules;

@@ -2,7 +2,7 @@ package dev.mosey.node.files.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.files.linux.Libc;
+import dev.mosey.linux.Libc;
 import dev.mosey.node.files.wire.Outcome;
 import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.testkit.Prerequisites;

@@ -1,4 +1,4 @@
-package dev.mosey.node.files.linux;
+package dev.mosey.linux;
 
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

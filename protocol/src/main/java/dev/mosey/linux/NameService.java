@@ -1,28 +1,23 @@
-package dev.mosey.node.user;
+package dev.mosey.linux;
+
+import static dev.mosey.linux.NativeLibrary.LIBC;
 
 import java.io.IOException;
-import java.lang.foreign.AddressLayout;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up users through the C library, which covers all configured sources, such as files and
  * LDAP.
  */
-final class NameService {
-  /** A pointer to a NUL-terminated string. */
-  @SuppressWarnings("restricted") // libc guarantees the terminating NUL
-  private static final AddressLayout C_STRING =
-      ValueLayout.ADDRESS.withTargetLayout(
-          MemoryLayout.sequenceLayout(Integer.MAX_VALUE, ValueLayout.JAVA_BYTE));
+public final class NameService {
+  /** An entry of the user database, with the IDs of all of its groups. */
+  public record User(int uid, int gid, List<Integer> groups, Path home, String shell) {}
 
   // The layout of struct passwd: name, password, UID, GID, GECOS, home directory, shell.
   private static final int PASSWD_BYTES = 48;
@@ -35,45 +30,20 @@ final class NameService {
   private static final int GROUPS_INITIAL_CAPACITY = 64;
   private static final int GROUPS_MAX = 4096;
 
-  private static final MethodHandle GETPWNAM_R =
-      linkFunction(
-          "getpwnam_r",
-          ValueLayout.ADDRESS,
-          ValueLayout.ADDRESS,
-          ValueLayout.ADDRESS,
-          ValueLayout.JAVA_LONG,
-          ValueLayout.ADDRESS);
-  private static final MethodHandle GETGROUPLIST =
-      linkFunction(
-          "getgrouplist",
-          ValueLayout.ADDRESS,
-          ValueLayout.JAVA_INT,
-          ValueLayout.ADDRESS,
-          ValueLayout.ADDRESS);
-
   private NameService() {}
-
-  @SuppressWarnings("restricted") // two fixed signatures, checked by the tests
-  private static MethodHandle linkFunction(String name, MemoryLayout... arguments) {
-    Linker linker = Linker.nativeLinker();
-    return linker.downcallHandle(
-        linker.defaultLookup().findOrThrow(name),
-        FunctionDescriptor.of(ValueLayout.JAVA_INT, arguments));
-  }
 
   /**
    * Returns the account with this name, or null if there is none.
    *
    * @throws IOException if the lookup fails
    */
-  static Account find(String name) throws IOException {
+  public static @Nullable User find(String name) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment nativeName = arena.allocateFrom(name);
       MemorySegment passwd = arena.allocate(PASSWD_BYTES, Long.BYTES);
       MemorySegment buffer = arena.allocate(BUFFER_BYTES);
       MemorySegment result = arena.allocate(ValueLayout.ADDRESS);
-      int error =
-          (int) GETPWNAM_R.invokeExact(nativeName, passwd, buffer, (long) BUFFER_BYTES, result);
+      int error = LIBC.call("getpwnam_r", nativeName, passwd, buffer, (long) BUFFER_BYTES, result);
       boolean isFound = !result.get(ValueLayout.ADDRESS, 0).equals(MemorySegment.NULL);
       if (error != 0 && !isNotFoundError(error)) {
         throw new IOException("cannot look up user " + name + ": errno " + error);
@@ -82,17 +52,12 @@ final class NameService {
         return null;
       }
       int gid = passwd.get(ValueLayout.JAVA_INT, GID_OFFSET);
-      return new Account(
-          name,
+      return new User(
           passwd.get(ValueLayout.JAVA_INT, UID_OFFSET),
           gid,
           findGroups(arena, nativeName, gid),
-          Path.of(passwd.get(C_STRING, HOME_OFFSET).getString(0)),
-          passwd.get(C_STRING, SHELL_OFFSET).getString(0));
-    } catch (IOException | RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException(e);
+          Path.of(NativeLibrary.stringAt(passwd.get(ValueLayout.JAVA_LONG, HOME_OFFSET))),
+          NativeLibrary.stringAt(passwd.get(ValueLayout.JAVA_LONG, SHELL_OFFSET)));
     }
   }
 
@@ -105,12 +70,12 @@ final class NameService {
   }
 
   private static List<Integer> findGroups(Arena arena, MemorySegment name, int gid)
-      throws Throwable {
+      throws IOException {
     MemorySegment count = arena.allocate(ValueLayout.JAVA_INT);
     for (int capacity = GROUPS_INITIAL_CAPACITY; capacity <= GROUPS_MAX; capacity *= 4) {
       MemorySegment buffer = arena.allocate(ValueLayout.JAVA_INT, capacity);
       count.set(ValueLayout.JAVA_INT, 0, capacity);
-      if ((int) GETGROUPLIST.invokeExact(name, gid, buffer, count) >= 0) {
+      if (LIBC.call("getgrouplist", name, gid, buffer, count) >= 0) {
         List<Integer> groupIds = new ArrayList<>();
         for (int i = 0; i < count.get(ValueLayout.JAVA_INT, 0); i++) {
           groupIds.add(buffer.getAtIndex(ValueLayout.JAVA_INT, i));

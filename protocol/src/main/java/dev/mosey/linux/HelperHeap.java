@@ -1,4 +1,4 @@
-package dev.mosey.node.files.linux;
+package dev.mosey.linux;
 
 /** Returns a helper's heap to the system after a burst of work, which an idle JVM never does. */
 public final class HelperHeap {

@@ -1,4 +1,4 @@
-package dev.mosey.node.files.linux;
+package dev.mosey.linux;
 
 /** Constants of the Linux system call interface on x86-64 and AArch64. */
 public final class Flags {

@@ -1,21 +1,15 @@
-package dev.mosey.node.files.linux;
+package dev.mosey.linux;
 
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
-import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
-import java.util.Arrays;
-import java.util.Collections;
 import java.util.Locale;
 
 /**
- * Functions of the C library. All are called through one method handle with integer arguments,
- * because linking each further signature would add tens of milliseconds to a helper's start.
+ * The functions of the C library that the file helpers use. All are looked up at once, so that a
+ * helper fails at its start if the library is too old.
  */
-@SuppressWarnings("restricted") // This class exists to make native calls.
 public enum Libc {
   CHMOD,
   CHOWN,
@@ -68,18 +62,8 @@ public enum Libc {
   WRITE(true),
   WRITEV(true);
 
-  private static final MethodHandle CALL =
-      Linker.nativeLinker()
-          .downcallHandle(
-              FunctionDescriptor.of(
-                  ValueLayout.JAVA_LONG,
-                  Collections.nCopies(6, ValueLayout.JAVA_LONG).toArray(MemoryLayout[]::new)),
-              Linker.Option.captureCallState("errno"));
-
   private static final ThreadLocal<MemorySegment> ERRNO =
       ThreadLocal.withInitial(() -> Arena.ofAuto().allocate(Linker.Option.captureStateLayout()));
-
-  private static final int MESSAGE_BYTES_MAX = 256;
 
   private final MemorySegment function;
   private final boolean returnsLong;
@@ -90,12 +74,11 @@ public enum Libc {
 
   Libc(boolean returnsLong) {
     this.returnsLong = returnsLong;
-    this.function =
-        Linker.nativeLinker().defaultLookup().findOrThrow(name().toLowerCase(Locale.ROOT));
+    this.function = NativeLibrary.LIBC.find(name().toLowerCase(Locale.ROOT));
   }
 
   /**
-   * Calls the function with up to six arguments and returns its result.
+   * Calls the function and returns its result.
    *
    * @throws Errno if the call fails
    */
@@ -109,10 +92,9 @@ public enum Libc {
 
   /** Calls the function and returns its result, or the negated {@code errno}. */
   public long tryCall(long... arguments) {
-    long[] registers = Arrays.copyOf(arguments, 6);
     MemorySegment errno = ERRNO.get();
     while (true) {
-      long register = invoke(errno, registers);
+      long register = NativeLibrary.invoke(function, errno, arguments);
       long result = returnsLong ? register : (int) register;
       if (result != -1) {
         return result;
@@ -124,29 +106,8 @@ public enum Libc {
     }
   }
 
-  private long invoke(MemorySegment errno, long[] registers) {
-    try {
-      return (long)
-          CALL.invokeExact(
-              function,
-              errno,
-              registers[0],
-              registers[1],
-              registers[2],
-              registers[3],
-              registers[4],
-              registers[5]);
-    } catch (RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
   /** Returns the system's text for an error number. */
   public static String describe(int number) {
-    return MemorySegment.ofAddress(STRERROR.call(number))
-        .reinterpret(MESSAGE_BYTES_MAX)
-        .getString(0);
+    return NativeLibrary.stringAt(STRERROR.call(number));
   }
 }

@@ -1,4 +1,4 @@
-package dev.mosey.node.files.linux;
+package dev.mosey.linux;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

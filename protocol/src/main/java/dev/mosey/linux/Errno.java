@@ -1,4 +1,4 @@
-package dev.mosey.node.files.linux;
+package dev.mosey.linux;
 
 /** A failed system call. The numbers are those of x86-64 and AArch64. */
 public final class Errno extends RuntimeException {

@@ -25,7 +25,11 @@
 enum { MAPPING_BYTES_MAX = 16 << 20, SCANNED_BYTES_MAX = 64 << 20, CHUNK_PAGES = 64, LOOKUPS_MAX = 20000 };
 
 static const char *const SYSTEM_DIRECTORIES[] = {"/bin", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/sys", "/usr"};
-static const char *const NETWORK_TYPES[] = {"9p", "afs", "autofs", "beegfs", "ceph", "cifs", "fuse.", "gpfs", "lustre", "nfs", "smb", "virtiofs"};
+/* FileSystemKindTest compares this with the types that may stall, which also include "fuse.*". */
+static const char *const NETWORK_TYPES[] = {
+    "9p", "acfs", "afs", "autofs", "beegfs", "ceph", "cifs", "coda", "davfs", "fuse", "gfs2", "glusterfs", "gpfs", "lustre",
+    "ncp", "ncpfs", "nfs", "nfs3", "nfs4", "ocfs2", "orangefs", "prl_fs", "pvfs2", "smb", "smb2", "smb3", "smbfs", "sshfs",
+    "vboxsf", "virtiofs"};
 static const char *const SESSION_VARIABLES[] = {"ICEAUTHORITY", "KRB5CCNAME", "XAUTHORITY"};
 static const uint64_t PRESENT_OR_SWAPPED = 3ull << 62;
 
@@ -62,12 +66,17 @@ static void ignore(const char *directory) {
   if (directory && *directory == '/' && directory[1]) *APPEND(ignored) = duplicate(directory);
 }
 
+static bool may_stall(const char *type) {
+  for (size_t i = 0; i < LENGTH(NETWORK_TYPES); i++)
+    if (strcmp(type, NETWORK_TYPES[i]) == 0) return true;
+  return starts_with(type, "fuse.");
+}
+
 /* The mount table identifies network file systems without an access, which could hang. */
 static void ignore_network_mounts(void) {
   FILE *table = setmntent("/proc/self/mounts", "re");
   for (struct mntent *entry; table && (entry = getmntent(table));)
-    for (size_t i = 0; i < LENGTH(NETWORK_TYPES); i++)
-      if (starts_with(entry->mnt_type, NETWORK_TYPES[i])) ignore(entry->mnt_dir);
+    if (may_stall(entry->mnt_type)) ignore(entry->mnt_dir);
   if (table) endmntent(table);
 }
 

@@ -177,6 +177,15 @@ class ArchitectureTest {
   }
 
   @Test
+  void fileSystemTypesComeFromMountTable() {
+    noClasses()
+        .should()
+        .accessTargetWhere(jdkMember("FileStore.type"))
+        .because("it reports the lowest of stacked mounts")
+        .check(CLASSES);
+  }
+
+  @Test
   void onlyUserPackageSwitchesCredentials() {
     classes()
         .that()

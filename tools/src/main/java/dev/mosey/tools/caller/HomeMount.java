@@ -1,8 +1,8 @@
 package dev.mosey.tools.caller;
 
+import dev.mosey.linux.MountTable;
 import dev.mosey.protocol.option.Failure;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -25,7 +25,7 @@ public final class HomeMount {
       while (existing.getParent() != null && !Files.exists(existing)) {
         existing = existing.getParent();
       }
-      return Files.getFileStore(existing).type().equals(TYPE);
+      return MountTable.typeOf(existing).equals(TYPE);
     } catch (IOException e) {
       return false;
     }
@@ -43,11 +43,11 @@ public final class HomeMount {
   }
 
   private static boolean isPresent() {
-    try {
-      return Files.readString(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1)
-          .contains(" - " + TYPE + " ");
-    } catch (IOException e) {
-      return false;
+    for (MountTable.Entry mount : MountTable.readOrEmpty(Path.of("/")).entries()) {
+      if (mount.type().equals(TYPE)) {
+        return true;
+      }
     }
+    return false;
   }
 }

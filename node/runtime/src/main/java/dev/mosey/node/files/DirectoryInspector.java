@@ -1,5 +1,7 @@
 package dev.mosey.node.files;
 
+import dev.mosey.linux.FileSystemKind;
+import dev.mosey.linux.MountTable;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.ExportRules;
@@ -7,7 +9,6 @@ import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.protocol.job.DirectoryMarker;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.regex.Pattern;
 
 /**
  * Compares a directory of this node with the evidence that another node sends, and caches the
@@ -26,9 +26,6 @@ public final class DirectoryInspector {
 
   private static final int OWNER_WRITE = 0200;
   private static final int GROUP_WRITE = 0020;
-
-  private static final Pattern NETWORK_FILE_SYSTEMS =
-      Pattern.compile("nfs4?|cifs|smb3|ceph|lustre|gpfs|beegfs|afs|9p|virtiofs|fuse\\..*");
 
   /**
    * One node's description of a directory, which another node compares with its own directory.
@@ -181,10 +178,6 @@ public final class DirectoryInspector {
   }
 
   private static boolean isOnNetwork(Path directory) throws IOException {
-    try {
-      return NETWORK_FILE_SYSTEMS.matcher(Files.getFileStore(directory).type()).matches();
-    } catch (AccessDeniedException e) {
-      return true; // Only a user's private FUSE mount denies this for a readable directory.
-    }
+    return FileSystemKind.of(MountTable.typeOf(directory)).mayBeShared();
   }
 }

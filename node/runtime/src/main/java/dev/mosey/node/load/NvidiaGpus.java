@@ -4,6 +4,7 @@ import static dev.mosey.node.load.DriverFiles.listSorted;
 import static dev.mosey.node.load.DriverFiles.readProperties;
 import static dev.mosey.node.load.DriverFiles.readText;
 
+import dev.mosey.linux.MountTable;
 import dev.mosey.node.load.GpuProbe.Gpu;
 import dev.mosey.node.load.GpuProbe.Problem;
 import java.io.IOException;
@@ -147,8 +148,10 @@ final class NvidiaGpus {
 
   /** Containers have a private /dev instead of the kernel's. */
   private boolean isContainer() {
-    String mounts = readText(root.resolve("proc/self/mounts"));
-    return !mounts.startsWith(" /dev devtmpfs ", mounts.lastIndexOf(" /dev "));
+    return MountTable.readOrEmpty(root)
+        .containing(Path.of("/dev"))
+        .filter(mount -> mount.type().equals("devtmpfs"))
+        .isEmpty();
   }
 
   private void runTool(String name, String... arguments) {

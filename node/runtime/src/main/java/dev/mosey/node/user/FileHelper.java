@@ -1,13 +1,12 @@
 package dev.mosey.node.user;
 
+import dev.mosey.linux.MountTable;
 import dev.mosey.node.user.HelperMessage.Opcode;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,10 +51,9 @@ final class FileHelper {
 
   /** Returns true if the user has a mount that rejects the daemon's threads. */
   boolean isNeeded() throws IOException {
-    String owner = ",user_id=" + Integer.toUnsignedString(account.uid()) + ",";
-    return Files.readAllLines(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1).stream()
-        .map(line -> line.substring(line.lastIndexOf(' ')))
-        .anyMatch(options -> options.contains(owner) && !options.contains(",allow_other"));
+    String owner = "user_id=" + Integer.toUnsignedString(account.uid());
+    return MountTable.read().entries().stream()
+        .anyMatch(mount -> mount.isPrivate() && mount.options().contains(owner));
   }
 
   /** Executes a request under the usual timeout, because the user can suspend the process. */

@@ -113,10 +113,13 @@ class GpuProbeTest {
   void findsNvidiaGpuBeforeDeviceFileExistsExceptInContainer() throws IOException {
     addNvidiaGpu("0000:1b:00.0", 0, FIRST_UUID);
     Files.delete(root.resolve("dev/nvidia0"));
-    write("proc/self/mounts", "udev /dev devtmpfs rw 0 0");
+    write("proc/self/mountinfo", "2 1 0:1 / /dev rw - devtmpfs udev rw");
     assertThat(GpuProbe.of(root).names()).containsExactly("cuda:" + FIRST_UUID);
     assertThat(GpuProbe.problems(root)).hasSize(1);
-    write("proc/self/mounts", "udev /dev devtmpfs rw 0 0", "tmpfs /dev tmpfs rw 0 0");
+    write(
+        "proc/self/mountinfo",
+        "2 1 0:1 / /dev rw - devtmpfs udev rw",
+        "3 2 0:1 / /dev rw - tmpfs tmpfs rw");
     assertThat(GpuProbe.of(root).names()).isEmpty();
     assertThat(GpuProbe.problems(root)).isEmpty();
   }
@@ -125,7 +128,7 @@ class GpuProbeTest {
   void loadsNvidiaDriverOnHeadlessMachine() throws IOException {
     addNvidiaGpu("0000:1b:00.0", 0, FIRST_UUID);
     Files.move(root.resolve("proc/driver"), root.resolve("driver"));
-    write("proc/self/mounts", "udev /dev devtmpfs rw 0 0");
+    write("proc/self/mountinfo", "2 1 0:1 / /dev rw - devtmpfs udev rw");
     write("sys/bus/pci/devices/0000:1b:00.0/vendor", "0x10de");
     write("sys/bus/pci/devices/0000:1b:00.0/class", "0x030200");
     assertThat(GpuProbe.problems(root)).hasSize(1);

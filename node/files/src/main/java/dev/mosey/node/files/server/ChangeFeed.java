@@ -1,6 +1,7 @@
 package dev.mosey.node.files.server;
 
 import dev.mosey.linux.Errno;
+import dev.mosey.linux.FileSystemKind;
 import dev.mosey.linux.Flags;
 import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
@@ -31,21 +32,6 @@ import java.util.function.Consumer;
 final class ChangeFeed implements Watches.Listener {
   private static final int PENDING_NAMES_MAX = 20_000;
   private static final int NAMES_PER_NOTICE = 256;
-
-  /** Magic numbers of NFS, CIFS, SMB2, FUSE, Ceph, Lustre, GPFS, BeeGFS, AFS (two) and 9P. */
-  private static final Set<Integer> REMOTE_FILE_SYSTEMS =
-      Set.of(
-          0x6969,
-          0xff534d42,
-          0xfe534d42,
-          0x65735546,
-          0x00c36400,
-          0x0bd00bd0,
-          0x47504653,
-          0x19830326,
-          0x5346414f,
-          0x6b414653,
-          0x01021997);
 
   private final ExportTree tree;
   private final Watches watches;
@@ -88,7 +74,7 @@ final class ChangeFeed implements Watches.Listener {
   }
 
   static boolean isRemote(ExportTree tree, Descriptor file) {
-    return REMOTE_FILE_SYSTEMS.contains((int) tree.fileSystem(file).getLong(0));
+    return FileSystemKind.ofMagic((int) tree.fileSystem(file).getLong(0)).mayBeShared();
   }
 
   /** Returns false if changes cannot be reported. Must be called before the directory is read. */

@@ -2,14 +2,12 @@ package dev.mosey.node.files.tree;
 
 import dev.mosey.linux.Flags;
 import dev.mosey.linux.Libc;
+import dev.mosey.linux.MountTable;
 import dev.mosey.linux.NativeBuffer;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.policy.files.ExportScope;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,12 +19,8 @@ import java.util.Set;
  * The file systems that are mounted below the exports. Only one thread may call {@link #update}.
  */
 public final class NestedMounts implements AutoCloseable {
-  private static final String MOUNTINFO = "/proc/self/mountinfo";
+
   private static final short POLLPRI = 2;
-  private static final Set<String> REMOTE_TYPES =
-      Set.of(
-          "nfs", "nfs4", "cifs", "smb3", "ceph", "lustre", "gpfs", "beegfs", "afs", "9p", "autofs",
-          "fuse");
 
   private final List<String> exports;
   private final NativeBuffer pollEntry = new NativeBuffer(64);
@@ -36,7 +30,8 @@ public final class NestedMounts implements AutoCloseable {
 
   public NestedMounts(List<String> directories) {
     exports = directories.stream().map(FileNames::of).toList();
-    table = new Descriptor((int) Libc.OPEN.call(pollEntry.putName(MOUNTINFO), Flags.O_RDONLY));
+    table =
+        new Descriptor((int) Libc.OPEN.call(pollEntry.putName(MountTable.FILE), Flags.O_RDONLY));
     pollEntry.bytes().putInt(0, table.number()).putShort(4, POLLPRI);
     read();
   }
@@ -74,22 +69,20 @@ public final class NestedMounts implements AutoCloseable {
   }
 
   private void read() {
-    String text;
+    MountTable mounts;
     try {
-      text = Files.readString(Path.of(MOUNTINFO), StandardCharsets.ISO_8859_1);
+      mounts = MountTable.read();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     linesByPath = new HashMap<>();
     Map<Long, String> remotePaths = new HashMap<>();
-    for (String line : text.strip().split("\n", -1)) {
-      List<String> fields = List.of(line.split(" ", -1));
-      String path = fields.get(4).translateEscapes();
+    for (MountTable.Entry mount : mounts.entries()) {
+      String path = mount.rawPath();
       if (exports.stream().anyMatch(export -> path.startsWith(export + "/"))) {
-        linesByPath.put(path, line);
-        String type = fields.get(fields.indexOf("-") + 1);
-        if (REMOTE_TYPES.contains(type) || type.startsWith("fuse.")) {
-          remotePaths.put(Long.valueOf(fields.getFirst()), path);
+        linesByPath.merge(path, mount.line(), String::concat);
+        if (mount.kind().mayStall()) {
+          remotePaths.put(mount.id(), path);
         }
       }
     }

@@ -1,5 +1,7 @@
 package dev.mosey.node.gateway.doctor;
 
+import dev.mosey.linux.FileSystemKind;
+import dev.mosey.linux.MountTable;
 import dev.mosey.node.load.GpuProbe;
 import dev.mosey.node.user.Account;
 import dev.mosey.policy.doctor.NodeFacts;
@@ -14,7 +16,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,17 +25,12 @@ import java.util.stream.Stream;
 
 /** Reads facts about the machine from its system files. All methods may block. */
 final class MachineFiles {
-  private static final Pattern NETWORK_TYPES =
-      Pattern.compile("nfs4?|cifs|smb3|ceph|lustre|gpfs|beegfs|fuse\\.(sshfs|glusterfs|ceph-fuse)");
-  private static final Pattern OCTAL_ESCAPE = Pattern.compile("\\\\([0-7]{3})");
 
   /** Matches an account with a UID from 1000 to 59999 and a login shell. */
   private static final Pattern PERSON =
       Pattern.compile("([^:]+):[^:]*:(\\d{4}|[1-5]\\d{4}):.*(?<!nologin|false)");
 
   private static final int READ_WRITE = 06;
-
-  private record Mount(String path, String type, List<String> options) {}
 
   private final Path root;
 
@@ -68,11 +64,11 @@ final class MachineFiles {
 
   /** Returns the mount points of network file systems, except for users' private FUSE mounts. */
   List<String> networkMounts() {
-    return mounts().stream()
-        .filter(mount -> NETWORK_TYPES.matcher(mount.type()).matches())
-        .filter(
-            mount -> !mount.type().startsWith("fuse.") || mount.options().contains("allow_other"))
-        .map(Mount::path)
+    MountTable table = MountTable.readOrEmpty(root);
+    return table.entries().stream()
+        .filter(mount -> mount.kind() == FileSystemKind.NETWORK && !mount.isPrivate())
+        .filter(table::isVisible)
+        .map(MountTable.Entry::path)
         .toList();
   }
 
@@ -98,12 +94,7 @@ final class MachineFiles {
   /** Returns the mount point that holds the directory if it is mounted noexec; otherwise null. */
   String noexecMount(Path directory) {
     Path realPath = resolveLinks(directory.toAbsolutePath());
-    return mounts().reversed().stream()
-        .filter(mount -> realPath.startsWith(mount.path()))
-        .max(Comparator.comparingInt(mount -> mount.path().length()))
-        .filter(mount -> mount.options().contains("noexec"))
-        .map(Mount::path)
-        .orElse(null);
+    return MountTable.readOrEmpty(root).noexecMountOf(realPath).orElse(null);
   }
 
   private static Path resolveLinks(Path path) {
@@ -112,23 +103,6 @@ final class MachineFiles {
     } catch (IOException notCreatedYet) {
       return resolveLinks(path.getParent()).resolve(path.getFileName());
     }
-  }
-
-  private List<Mount> mounts() {
-    return read(root.resolve("proc/self/mounts"))
-        .lines()
-        .map(line -> line.split(" "))
-        .filter(fields -> fields.length > 3)
-        .map(fields -> new Mount(unescape(fields[1]), fields[2], List.of(fields[3].split(","))))
-        .toList();
-  }
-
-  private static String unescape(String path) {
-    return OCTAL_ESCAPE
-        .matcher(path)
-        .replaceAll(
-            code ->
-                Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 8))));
   }
 
   /** Examines the GPUs, and whether the accounts may use them. */

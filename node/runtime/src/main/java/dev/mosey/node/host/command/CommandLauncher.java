@@ -2,6 +2,7 @@ package dev.mosey.node.host.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.mosey.linux.MountTable;
 import dev.mosey.node.files.daemon.HostMount;
 import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.live.CriuCheckpointer;
@@ -311,7 +312,8 @@ final class CommandLauncher {
         return refusal;
       }
       Path directory = isStaged ? workDirectory.path().toRealPath() : request.cwd();
-      return NoexecMounts.containing(directory.resolve(command))
+      return MountTable.read()
+          .noexecMountOf(directory.resolve(command))
           .map(mount -> new WorkloadEvent.Refused(refusal.code(), mount + " is mounted noexec"))
           .orElse(refusal);
     } catch (IOException | InvalidPathException e) {

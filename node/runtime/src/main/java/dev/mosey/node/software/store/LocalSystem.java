@@ -1,7 +1,6 @@
 package dev.mosey.node.software.store;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import dev.mosey.linux.MountTable;
 import dev.mosey.policy.files.ExportRules;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,8 +21,6 @@ public final class LocalSystem implements AutoCloseable {
   private static final List<String> KERNEL_PATHS =
       List.of(
           "/lib/firmware", "/lib/modules", "/usr/lib/firmware", "/usr/lib/modules", "/usr/lib/wsl");
-  private static final Pattern NETWORK_TYPES =
-      Pattern.compile("nfs4?|cifs|smb3|ceph|lustre|gpfs|beegfs|afs|9p|autofs|fuse(\\..*)?");
   private static final List<String> PACKAGED_PROGRAMS =
       List.of("/bin", "/sbin", "/usr/bin", "/usr/sbin");
   private static final List<String> PACKAGE_LOCKS =
@@ -126,11 +123,9 @@ public final class LocalSystem implements AutoCloseable {
   }
 
   private static List<String> networkMounts() throws IOException {
-    return new String(Files.readAllBytes(Path.of("/proc/self/mounts")), UTF_8)
-        .lines()
-        .map(line -> line.split(" "))
-        .filter(fields -> NETWORK_TYPES.matcher(fields[2]).matches())
-        .map(fields -> fields[1].translateEscapes())
+    return MountTable.read().entries().stream()
+        .filter(mount -> mount.kind().mayStall())
+        .map(MountTable.Entry::path)
         .filter(path -> !ExportRules.isSystemDirectory(path))
         .toList();
   }

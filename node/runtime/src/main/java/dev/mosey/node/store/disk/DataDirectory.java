@@ -1,5 +1,7 @@
 package dev.mosey.node.store.disk;
 
+import dev.mosey.linux.FileSystemKind;
+import dev.mosey.linux.MountTable;
 import dev.mosey.protocol.id.NodeName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -8,7 +10,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 
@@ -29,55 +30,6 @@ import java.util.random.RandomGenerator;
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
-  /** Locking and fsync on these file systems are too weak for the node's guarantees. */
-  private static final Set<String> NETWORK_FILE_SYSTEMS =
-      Set.of(
-          "nfs",
-          "nfs3",
-          "nfs4",
-          "cifs",
-          "smb",
-          "smb2",
-          "smb3",
-          "smbfs",
-          "9p",
-          "afs",
-          "ceph",
-          "glusterfs",
-          "lustre",
-          "gpfs",
-          "beegfs",
-          "ocfs2",
-          "gfs2",
-          "ncpfs",
-          "ncp",
-          "coda",
-          "pvfs2",
-          "orangefs",
-          "davfs",
-          "acfs",
-          "vboxsf",
-          "prl_fs",
-          "sshfs");
-
-  private static final Set<String> NETWORK_FUSE =
-      Set.of(
-          "fuse.sshfs",
-          "fuse.s3fs",
-          "fuse.gcsfuse",
-          "fuse.rclone",
-          "fuse.glusterfs",
-          "fuse.ceph",
-          "fuse.ceph-fuse",
-          "fuse.davfs",
-          "fuse.davfs2",
-          "fuse.mfs",
-          "fuse.juicefs",
-          "fuse.goofys",
-          "fuse.blobfuse",
-          "fuse.blobfuse2",
-          "fuse.curlftpfs",
-          "fuse.smbnetfs");
 
   private final Path path;
   private final String location;
@@ -114,7 +66,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Returns the implementation that queries the operating system. */
     static FileSystemType real() {
-      return path -> Files.getFileStore(path).type();
+      return MountTable::typeOf;
     }
   }
 
@@ -166,7 +118,7 @@ public final class DataDirectory implements AutoCloseable {
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
       }
       String type = typeOf(path, fileSystemType);
-      if (NETWORK_FILE_SYSTEMS.contains(type) || NETWORK_FUSE.contains(type)) {
+      if (FileSystemKind.of(type).hasWeakLockingOrSync()) {
         throw new StoreException(
             StoreException.Kind.UNSUITABLE,
             "data directory " + path + " is on a network file system (" + type + ")",

@@ -42,9 +42,12 @@ class MachineFilesTest {
     Files.createDirectory(root.resolve("empty"));
     MachineFiles machine =
         with(
-            "proc/self/mounts",
-            "nas:/d /my\\040data nfs4 rw 0 0",
-            "ann@pc: /private fuse.sshfs rw,user_id=1001 0 0");
+            "proc/self/mountinfo",
+            "2 1 0:1 / /my\\040data rw - nfs4 nas:/d rw",
+            "4 1 0:1 / /export rw - nfs4 nas:/hidden rw",
+            "5 4 0:1 / /export rw - ext4 disk rw",
+            "6 1 0:1 / /mnt/c rw - 9p drvfs rw",
+            "3 1 0:1 / /private rw - fuse.sshfs ann@pc: rw,user_id=1001");
     assertThat(machine.networkMounts()).containsExactly("/my data");
     assertThat(Stream.of("/my data", "/export", "/empty", "/none").map(machine::stateOf))
         .containsExactly(PathState.MOUNTED, PathState.LOCAL, PathState.ABSENT, PathState.ABSENT);
@@ -54,11 +57,11 @@ class MachineFilesTest {
   void innermostAndLatestMountDecidesAboutNoexec() throws IOException {
     MachineFiles machine =
         with(
-            "proc/self/mounts",
-            "a / ext4 rw 0 0",
-            "b /disk ext4 rw 0 0",
-            "c /disk ext4 rw,noexec 0 0",
-            "d /disk/ok ext4 rw 0 0");
+            "proc/self/mountinfo",
+            "1 0 0:1 / / rw - ext4 a rw",
+            "2 1 0:1 / /disk rw - ext4 b rw",
+            "3 2 0:1 / /disk rw,noexec - ext4 c rw",
+            "4 3 0:1 / /disk/ok rw - ext4 d rw");
     assertThat(machine.noexecMount(Path.of("/disk/guests"))).isEqualTo("/disk");
     assertThat(machine.noexecMount(Path.of("/disk/ok/guests"))).isNull();
     assertThat(machine.noexecMount(Path.of("/disk2"))).isNull();

@@ -293,7 +293,7 @@ public final class SoftwareChoice {
   private @Nullable String doubtWarning(JobSpec spec, JobScan scan, List<String> excluded)
       throws IOException {
     // A live job cannot run setuid programs either.
-    String fix = "use 'mosq submit --system host --move never'";
+    String fix = spec.slurm() == null ? "submit with --system host --move never" : "submit with MOSEY_SYSTEM=host MOSEY_MOVE=never";
     String obstacle =
         findObstacle(
             installedPrograms(spec, scan, program -> !program.isCertain()),

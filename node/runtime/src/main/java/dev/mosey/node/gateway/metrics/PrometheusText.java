@@ -130,8 +130,8 @@ final class PrometheusText {
               "Total time for which tasks were paused on this node to migrate."),
           Map.entry(
               "mosey_migration_downtime_seconds",
-              "Time from pausing a task on this node until its migration was committed. Excludes"
-                  + " the restore on the target."),
+              "Time from pausing a task on this node until its migration was committed. Includes"
+                  + " the restore on the target only for live commands."),
           Map.entry(
               "mosey_link_round_trip_seconds", "Last measured round-trip time to another node."),
           Map.entry(

@@ -12,6 +12,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A node's data directory. It must be on a local file system, and one process at a time holds its
@@ -30,6 +32,8 @@ import java.util.random.RandomGenerator;
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
   private final Path path;
   private final String location;
@@ -118,7 +122,14 @@ public final class DataDirectory implements AutoCloseable {
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
       }
       String type = typeOf(path, fileSystemType);
-      if (FileSystemKind.of(type).hasWeakLockingOrSync()) {
+      boolean isUnsuitable = FileSystemKind.of(type).hasWeakLockingOrSync();
+      if (isUnsuitable && hasRunHere(path)) {
+        // Releases up to 0.3.0 accepted a network file system on top of an automounter.
+        LOG.warn(
+            "event=data-on-network path={} type={} reason=\"locking and fsync are unreliable\"",
+            path,
+            type);
+      } else if (isUnsuitable) {
         throw new StoreException(
             StoreException.Kind.UNSUITABLE,
             "data directory " + path + " is on a network file system (" + type + ")",
@@ -140,6 +151,14 @@ public final class DataDirectory implements AutoCloseable {
     } catch (IOException e) {
       return "";
     }
+  }
+
+  private static boolean hasRunHere(Path path) {
+    AtomicFile file = new AtomicFile(path.resolve("identity"));
+    return file.readText()
+        .map(text -> DataDirectoryIdentity.parse(text, file.path().toString()))
+        .filter(identity -> identity.location().stream().allMatch(locationOf(path)::equals))
+        .isPresent();
   }
 
   private static DataDirectoryIdentity nextIdentity(

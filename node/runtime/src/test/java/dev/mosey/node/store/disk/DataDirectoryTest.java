@@ -181,4 +181,13 @@ class DataDirectoryTest {
       assertThat(directory.path().resolve("ballast")).hasSize(1 << 20);
     }
   }
+
+  @Test
+  void opensOnNetworkFileSystemOnlyWhereItHasRunBefore() throws IOException {
+    open().close();
+    DataDirectory.open(parent.resolve("data"), ALPHA, SPACE, new Random(1), path -> "nfs4").close();
+    Path moved = Files.move(parent.resolve("data"), parent.resolve("moved"));
+    assertThatThrownBy(() -> DataDirectory.open(moved, ALPHA, SPACE, new Random(1), path -> "nfs4"))
+        .hasMessageContaining("network file system");
+  }
 }

@@ -1,7 +1,13 @@
 package dev.mosey.protocol.job;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.SerializationFeature;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.json.Json;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -431,17 +437,35 @@ public record JobSpec(
    * node adds.
    */
   public boolean asksTheSameAs(JobSpec other) {
-    return equals(
-        other.toBuilder()
-            .env(env)
-            .beginMillis(beginMillis)
-            .origin(origin)
-            .number(number)
-            .onExpiry(onExpiry)
-            .options(other.options.withFindingsOf(options))
-            .resources(
-                other.resources.with(Resources.NODE_CORES, resources.get(Resources.NODE_CORES)))
-            .build());
+    return request().equals(other.request());
+  }
+
+  /**
+   * Returns a hash of the values that {@link #asksTheSameAs} compares. Homes store it, so later
+   * versions must compute the same hash for the same submission.
+   */
+  public long requestDigest() {
+    try {
+      byte[] json =
+          Json.MAPPER
+              .writer(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+              .writeValueAsBytes(request());
+      return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(json)).getLong();
+    } catch (JsonProcessingException | NoSuchAlgorithmException e) {
+      throw new IllegalStateException("cannot hash a job specification", e);
+    }
+  }
+
+  private JobSpec request() {
+    return toBuilder()
+        .env(null)
+        .beginMillis(0)
+        .origin(null)
+        .number(null)
+        .onExpiry(null)
+        .options(options.withFindingsOf(JobOptions.NONE).withoutLive())
+        .resources(resources.with(Resources.NODE_CORES, 0))
+        .build();
   }
 
   /**

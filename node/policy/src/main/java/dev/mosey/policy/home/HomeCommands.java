@@ -18,6 +18,7 @@ import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Run;
+import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
@@ -509,10 +510,9 @@ final class HomeCommands {
         jobNumber > 0
             && jobNumber < books.nextJob()
             && !books.backupRecovery().wasSkipped(jobNumber);
-    return Decision.refused(
-        hasExisted ? "ended" : "not-found",
-        hasExisted ? id + " has finished and is no longer in the queue" : "no such job: " + id,
-        hasExisted ? "submit the job again" : "run 'mosq listall' to see job IDs");
+    return hasExisted
+        ? new Decision(List.of(), HomeMachine.evictedRefusal(new JobId(books.home(), jobNumber)))
+        : Decision.refused("not-found", "no such job: " + id, "run 'mosq listall' to see job IDs");
   }
 
   private Decision alreadyFinished(long jobNumber) {

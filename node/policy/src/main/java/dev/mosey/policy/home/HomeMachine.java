@@ -3,11 +3,13 @@ package dev.mosey.policy.home;
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.message.BatchResult;
 import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
+import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.WitnessReply;
 import dev.mosey.protocol.wire.WitnessRequest;
@@ -110,5 +112,18 @@ public final class HomeMachine {
     CommandBatch batch = new CommandBatch(books, links, now);
     commands.forEach(batch::process);
     return batch.finish();
+  }
+
+  /** Returns the refusal of a command for a finished job that has left the job records. */
+  public static BooksReply.Refused evictedRefusal(JobId job) {
+    return new BooksReply.Refused(
+        "ended",
+        job
+            + " has finished, and only the last "
+            + Books.FINISHED_JOBS_MAX
+            + " finished jobs of "
+            + job.home()
+            + " can be retried",
+        "submit the job again, with a new --key if it had one");
   }
 }

@@ -31,8 +31,7 @@ final class SubmitAdmission {
     JobSpec spec = new UserQuota(books, links).withDefaultTimeLimit(submit.spec());
     JobId existingId = books.jobOfKey(submit.key());
     if (existingId != null) {
-      Job existingJob = books.job(existingId.number());
-      if (existingJob != null && !existingJob.submittedSpec().asksTheSameAs(spec)) {
+      if (books.isKeyOfOtherRequest(submit.key(), spec)) {
         return Decision.refused(
             "key-used",
             "this idempotency key was already used for a different job: " + existingId,

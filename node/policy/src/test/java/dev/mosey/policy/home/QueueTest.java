@@ -7,8 +7,11 @@ import static dev.mosey.policy.home.JobFixtures.BETA;
 import static dev.mosey.policy.home.JobFixtures.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.BooksLimits;
+import dev.mosey.policy.home.books.BooksSnapshot;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
@@ -21,6 +24,9 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.JobOptions;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -234,6 +240,73 @@ class QueueTest {
     assertThat(home.run(new BooksCommand.Retry(1, null, false)))
         .isInstanceOfSatisfying(
             BooksReply.Refused.class, refusal -> assertThat(refusal.code()).isEqualTo("ended"));
+  }
+
+  private void evictFinishedJobs() {
+    for (int i = 0; i < Books.FINISHED_JOBS_MAX; i++) {
+      home.run(new BooksCommand.Cancel(home.submit(JobFixtures.job().spec()), null, "ann"));
+    }
+  }
+
+  @Test
+  void keyOfEvictedJobAcceptsOnlyTheOriginalSubmission() {
+    JobSpec spec = JobFixtures.job().spec();
+    JobSpec updated = spec.toBuilder().name("updated").build();
+    home.run(new BooksCommand.Submit("k", spec, false));
+    home.run(new BooksCommand.Update(1, spec, updated, null, false));
+    assertThat(home.machine().books().job(1).spec()).isEqualTo(updated);
+    home.run(new BooksCommand.Cancel(1, null, "ann"));
+    evictFinishedJobs();
+    home.restart();
+    assertThat(home.machine().books().job(1)).isNull();
+    for (JobSpec other : List.of(updated, JobFixtures.job().command("other").spec())) {
+      assertThat(home.run(new BooksCommand.Submit("k", other, false)))
+          .isInstanceOfSatisfying(
+              BooksReply.Refused.class,
+              refusal -> assertThat(refusal.code()).isEqualTo("key-used"));
+    }
+    JobSpec repeated =
+        spec.toBuilder()
+            .number(7)
+            .beginMillis(5)
+            .options(new JobOptions(Map.of("time_zone", "UTC")))
+            .build();
+    assertThat(home.run(new BooksCommand.Submit("k", repeated, false)))
+        .isEqualTo(new BooksReply.Accepted(new JobId(JobFixtures.HOME, 1), true));
+  }
+
+  @Test
+  void snapshotKeepsDigestButOpensWithoutIt() {
+    JobSpec spec = JobFixtures.job().spec();
+    home.run(new BooksCommand.Submit("k", spec, false));
+    home.run(new BooksCommand.Cancel(1, null, "ann"));
+    evictFinishedJobs();
+    JsonNode stored = Json.MAPPER.valueToTree(home.machine().books().snapshot());
+    assertThat(restore(stored).isKeyOfOtherRequest("k", spec)).isFalse();
+    assertThat(restore(stored).isKeyOfOtherRequest("k", JobFixtures.job().command("other").spec()))
+        .isTrue();
+    ((ObjectNode) stored.at("/keys/0")).remove("digest");
+    assertThat(restore(stored).isKeyOfOtherRequest("k", spec)).isFalse();
+  }
+
+  private static Books restore(JsonNode snapshot) {
+    return Books.restore(
+        Json.parse(Json.bytes(snapshot), BooksSnapshot.class), BooksLimits.DEFAULTS);
+  }
+
+  @Test
+  void recognizesLiveJobThatAnOlderVersionAccepted() {
+    JobSpec older =
+        JobFixtures.job().spec().toBuilder()
+            .options(new JobOptions(Map.of("live", "if possible")))
+            .build();
+    home.run(new BooksCommand.Submit("k", older, false));
+    JobSpec newer =
+        older.toBuilder()
+            .options(new JobOptions(Map.of("live", "if possible", "live_start", "plain")))
+            .build();
+    assertThat(home.run(new BooksCommand.Submit("k", newer, false)))
+        .isEqualTo(new BooksReply.Accepted(new JobId(JobFixtures.HOME, 1), true));
   }
 
   private static HomeMachineFixture homeWithImmediateStarts(int urgentLimit, int perUserLimit) {

@@ -9,6 +9,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
@@ -53,7 +54,7 @@ public final class Books {
   private final TreeMap<Long, Job> jobs = new TreeMap<>();
   private final TreeMap<Integer, Job> jobsByAssignedNumber = new TreeMap<>();
   private final LinkedHashSet<Long> finishedJobs = new LinkedHashSet<>();
-  private final LinkedHashMap<String, Long> jobsByKey = new LinkedHashMap<>();
+  private final LinkedHashMap<String, BooksSnapshot.KeyPart> jobsByKey = new LinkedHashMap<>();
 
   private final BooksIndex index;
   private LostNodes lostNodes = new LostNodes();
@@ -78,7 +79,7 @@ public final class Books {
     books.lastRank = snapshot.lastRank();
     snapshot.jobs().forEach(part -> books.addJob(Job.restore(part)));
     books.finishedJobs.addAll(snapshot.ended());
-    snapshot.keys().forEach(part -> books.jobsByKey.put(part.key(), part.job()));
+    snapshot.keys().forEach(part -> books.jobsByKey.put(part.key(), part));
     books.lostNodes = new LostNodes(snapshot.lost());
     return books;
   }
@@ -95,9 +96,7 @@ public final class Books {
         lastRank,
         jobs.values().stream().map(Job::snapshot).toList(),
         List.copyOf(finishedJobs),
-        jobsByKey.entrySet().stream()
-            .map(e -> new BooksSnapshot.KeyPart(e.getKey(), e.getValue()))
-            .toList(),
+        List.copyOf(jobsByKey.values()),
         lostNodes.snapshot(),
         backupRecovery);
   }
@@ -211,7 +210,7 @@ public final class Books {
     }
     addJob(job);
     if (e.key() != null) {
-      jobsByKey.put(e.key(), e.job());
+      jobsByKey.put(e.key(), new BooksSnapshot.KeyPart(e.key(), e.job(), /* digest= */ null));
       while (jobsByKey.size() > limits.idempotencyKeysMax()) {
         jobsByKey.pollFirstEntry();
       }
@@ -343,11 +342,22 @@ public final class Books {
       if (!index.hasDependents(new JobId(home, jobNumber))) {
         iterator.remove();
         Job job = jobs.remove(jobNumber);
+        keepDigest(job);
         if (job.spec().number() != null) {
           jobsByAssignedNumber.remove(job.spec().number(), job);
         }
         excess--;
       }
+    }
+  }
+
+  private void keepDigest(Job job) {
+    BooksSnapshot.KeyPart entry = jobsByKey.get(job.idempotencyKey());
+    // A key that was forgotten may belong to a later job by now.
+    if (entry != null && entry.job() == job.number()) {
+      jobsByKey.put(
+          entry.key(),
+          new BooksSnapshot.KeyPart(entry.key(), entry.job(), job.submittedSpec().requestDigest()));
     }
   }
 
@@ -500,8 +510,19 @@ public final class Books {
 
   /** Returns the job that was submitted with this idempotency key, or null. */
   public JobId jobOfKey(String key) {
-    Long jobNumber = key == null ? null : jobsByKey.get(key);
-    return jobNumber == null ? null : new JobId(home, jobNumber);
+    BooksSnapshot.KeyPart entry = jobsByKey.get(key);
+    return entry == null ? null : new JobId(home, entry.job());
+  }
+
+  /**
+   * True if this key, which must have a {@link #jobOfKey}, is known to belong to another request.
+   */
+  public boolean isKeyOfOtherRequest(String key, JobSpec spec) {
+    BooksSnapshot.KeyPart entry = jobsByKey.get(key);
+    Job job = jobs.get(entry.job());
+    return job != null
+        ? !job.submittedSpec().asksTheSameAs(spec)
+        : entry.digest() != null && entry.digest() != spec.requestDigest();
   }
 
   /** Returns the restrictions that apply after a backup was restored. */

@@ -93,8 +93,13 @@ public record BooksSnapshot(
         Comparator.comparingInt(part -> part.tasks.get(0).from());
   }
 
-  /** An idempotency key and the job that was submitted with it. */
-  public record KeyPart(String key, long job) {}
+  /**
+   * An idempotency key and the job that was submitted with it.
+   *
+   * @param digest the job's {@link JobSpec#requestDigest}; null until the job is evicted, or if an
+   *     older version evicted it
+   */
+  public record KeyPart(String key, long job, Long digest) {}
 
   /** A user's fair-share usage in core-seconds, as of {@code atMillis}. */
   public record UsagePart(String user, double seconds, long atMillis) {}

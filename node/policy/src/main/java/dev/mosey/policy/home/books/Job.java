@@ -202,6 +202,10 @@ public final class Job implements ListSortKey {
     return replacedSpecs == null ? spec : replacedSpecs.submitted();
   }
 
+  String idempotencyKey() {
+    return idempotencyKey;
+  }
+
   /** Returns a task's specification. A placed task keeps the allocation that it was placed with. */
   public JobSpec specOf(int position) {
     JobSpec placed = replacedSpecs == null ? null : replacedSpecs.byPlacedTask().get(position);

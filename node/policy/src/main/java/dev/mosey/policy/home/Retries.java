@@ -36,17 +36,23 @@ record Retries(Books books, HomeLinks links, ClockReading now) {
               books.home() + "." + job.number() + " has no tasks to retry, and was not changed",
               "use 'mosq update' for an unfinished job, or add --running to restart it");
     }
-    if (books.liveTasks() + tasks.size() > books.limits().tasksMax()) {
+    if (books.liveTasks() + tasks.size() > books.limits().tasksMax()
+        || (job.isEnded() && books.liveJobs() >= books.limits().jobsMax())) {
       return Decision.refused(
           "too-many",
           "the queue of " + books.home() + " is full: " + books.liveTasks() + " tasks",
           "wait until some tasks have finished");
     }
-    Decision tooLong =
-        new UserQuota(books, links)
-            .checkTimeLimit(retry.update() == null ? job.spec() : retry.update().spec());
-    if (tooLong != null) {
-      return tooLong;
+    UserQuota quota = new UserQuota(books, links);
+    Decision refusal =
+        quota.checkTimeLimit(retry.update() == null ? job.spec() : retry.update().spec());
+    if (refusal == null) {
+      // Running tasks do not count, so that a job can always requeue itself.
+      int runningTasks = HomeCommands.placedTasks(job, tasks.ranges()).size();
+      refusal = quota.checkPendingTasks(job.spec().user(), tasks.size() - runningTasks);
+    }
+    if (refusal != null) {
+      return refusal;
     }
     List<BooksEvent> events = new ArrayList<>();
     events.add(

@@ -167,24 +167,29 @@ final class UserQuota {
     if (refusal == null) {
       refusal = checkTimeLimit(spec);
     }
-    if (refusal != null) {
-      return refusal;
+    return refusal != null ? refusal : checkPendingTasks(spec.user(), spec.tasks());
+  }
+
+  /** Returns a refusal if the user may not have this many more pending tasks, otherwise null. */
+  Decision checkPendingTasks(String user, int tasks) {
+    int pendingMax = limits.limitFor(user).waiting();
+    if (pendingMax == 0 || tasks == 0) {
+      return null;
     }
-    int pendingMax = limits.limitFor(spec.user()).waiting();
-    long pendingTasks = totalLoad(spec.user()).waiting();
-    if (pendingMax == 0 || pendingTasks + spec.tasks() <= pendingMax) {
+    long pendingTasks = totalLoad(user).waiting();
+    if (pendingTasks + tasks <= pendingMax) {
       return null;
     }
     return Decision.refused(
         "user-limit",
-        spec.user()
+        user
             + " has "
             + formatAmount((double) pendingTasks, "pending task")
             + "; "
-            + spec.tasks()
+            + tasks
             + " more would exceed the user limit of "
             + pendingMax,
-        spec.tasks() > pendingMax
+        tasks > pendingMax
             ? "split the job into arrays of at most " + pendingMax + " tasks"
             : "submit the job again when some of those tasks have started");
   }

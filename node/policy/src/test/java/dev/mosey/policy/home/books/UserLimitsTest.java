@@ -18,6 +18,7 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.UserLoad;
 import java.util.List;
 import java.util.Map;
@@ -265,5 +266,29 @@ class UserLimitsTest {
     assertThat(home.machine().view().shares(home.now()))
         .extracting(ShareView::running)
         .containsExactly(1.0, 4.0);
+  }
+
+  @Test
+  void retryRespectsLimitOfPendingTasks() {
+    Limit limit = Json.MAPPER.convertValue(Map.of("waiting", 1), Limit.class);
+    assertRetryNeedsFreePlace(createHome(limit), "user-limit");
+  }
+
+  @Test
+  void retryRespectsLimitOfUnfinishedJobs() {
+    assertRetryNeedsFreePlace(
+        new HomeMachineFixture(BooksLimitsFixtures.with(Map.of("jobsMax", 1))), "too-many");
+  }
+
+  private static void assertRetryNeedsFreePlace(HomeMachineFixture home, String code) {
+    long first = submit(home, "ann", 1, 0);
+    home.run(new BooksCommand.Cancel(first, null, "ann"));
+    long second = submit(home, "ann", 1, 0);
+    assertThat(home.run(new BooksCommand.Retry(first, null, false)))
+        .isInstanceOfSatisfying(
+            BooksReply.Refused.class, refusal -> assertThat(refusal.code()).isEqualTo(code));
+    home.run(new BooksCommand.Cancel(second, null, "ann"));
+    assertThat(home.run(new BooksCommand.Retry(first, null, false)))
+        .isInstanceOf(BooksReply.Done.class);
   }
 }

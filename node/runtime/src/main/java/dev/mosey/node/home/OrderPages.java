@@ -123,8 +123,8 @@ final class OrderPages {
     if (spec.origin() != null) {
       bytes += Json.bytes(spec.origin()).length;
     }
-    if (spec.options().layout() != null) {
-      bytes += Json.bytes(spec.options()).length;
+    for (Map.Entry<String, String> option : spec.options().values().entrySet()) {
+      bytes += textBytes(option.getKey()) + textBytes(option.getValue());
     }
     int referenceCount = spec.on().size() + spec.not().size() + spec.after().size();
     return bytes + referenceCount * ORDER_BYTES;

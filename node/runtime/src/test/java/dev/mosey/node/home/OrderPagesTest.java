@@ -6,6 +6,7 @@ import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.json.Json;
@@ -68,10 +69,20 @@ class OrderPagesTest {
     SlurmSpec slurm =
         Json.MAPPER.convertValue(
             Map.of("comment", "€".repeat(SlurmSpec.TEXT_LENGTH_MAX)), SlurmSpec.class);
+    assertPagesAreBounded(TestHome.spec("true").toBuilder().slurm(slurm).build());
+  }
+
+  @Test
+  void countsOptions() {
+    JobOptions options = new JobOptions(Map.of("stable", "/a".repeat(2_000)));
+    assertPagesAreBounded(TestHome.spec("true").toBuilder().options(options).build());
+  }
+
+  private static void assertPagesAreBounded(JobSpec spec) {
     List<Order> orders = new ArrayList<>();
     Map<Long, JobSpec> specs = new HashMap<>();
     for (long job = 1; job <= 64; job++) {
-      specs.put(job, TestHome.spec("true").toBuilder().slurm(slurm).build());
+      specs.put(job, spec);
       orders.add(new Order.Start(new ProcessId(ALPHA, job, -1), 1, null, 0, 10_000, null));
     }
     assertThat(OrderPages.split(new Orders(BOOKS, 7, BETA, 9, orders, specs), 60 * 1024, () -> 1))

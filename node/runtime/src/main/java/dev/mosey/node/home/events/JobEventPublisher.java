@@ -164,10 +164,11 @@ public final class JobEventPublisher {
     return builder;
   }
 
+  /** Returns null if there are too many ranges. Consecutive tasks may have scattered indices. */
   private static String formatIndices(ArraySpec array, List<Run> tasks) {
     List<String> ranges = new ArrayList<>();
     tasks.forEach(range -> ranges.addAll(array.indices(range.from(), range.to())));
-    return String.join(",", ranges);
+    return ranges.size() <= RANGES_MAX ? String.join(",", ranges) : null;
   }
 
   private static String nodeName(HostId host) {

@@ -2,6 +2,7 @@ package dev.mosey.node.home.journal;
 
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.protocol.job.JobSpec;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -12,14 +13,31 @@ import org.apache.pekko.actor.typed.ActorRef;
 public record BatchItem(BooksCommand command, ActorRef<BooksReply> replyTo) {
   private static final long BASE_BYTES = 1024;
 
+  /** The size of one node name or index range. */
+  private static final long ENTRY_BYTES = 32;
+
   public static BatchItem withoutReply(BooksCommand command) {
     return new BatchItem(command, /* replyTo= */ null);
   }
 
   /** Returns the approximate size of the command in memory and in a journal record. */
   long estimatedBytes() {
-    return command instanceof BooksCommand.Submit submit && submit.spec() != null
-        ? BASE_BYTES + submit.spec().command().stream().mapToLong(String::length).sum()
-        : BASE_BYTES;
+    JobSpec spec =
+        switch (command) {
+          case BooksCommand.Submit submit -> submit.spec();
+          case BooksCommand.Update update -> update.spec();
+          case BooksCommand.Retry retry when retry.update() != null -> retry.update().spec();
+          case BooksCommand other -> null;
+        };
+    if (spec == null) {
+      return BASE_BYTES;
+    }
+    int entries =
+        spec.on().size()
+            + spec.not().size()
+            + (spec.array() == null ? 0 : spec.array().ranges().size());
+    return BASE_BYTES
+        + entries * ENTRY_BYTES
+        + spec.command().stream().mapToLong(String::length).sum();
   }
 }

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.home.TestHome;
 import dev.mosey.policy.home.message.BooksCommand;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.json.Json;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -32,5 +35,18 @@ class PendingCommandsTest {
     }
     assertThat(remaining).isZero();
     assertThat(pending.offer(largeItem())).isTrue();
+  }
+
+  @Test
+  void countsNodeListsOfSubmissionsAndUpdates() {
+    JobSpec spec =
+        TestHome.spec("true").toBuilder().not(Collections.nCopies(30_000, TestHome.ALPHA)).build();
+    for (BooksCommand command :
+        List.of(
+            new BooksCommand.Submit("k", spec, false),
+            new BooksCommand.Update(1, spec, spec, null, false))) {
+      assertThat(BatchItem.withoutReply(command).estimatedBytes())
+          .isGreaterThan(Json.bytes(spec).length);
+    }
   }
 }

@@ -10,7 +10,7 @@ package dev.mosey.protocol.wire;
  * @param method the HTTP method
  * @param path the path and query, relative to {@code /mosey/v1}
  * @param key the idempotency key, or null
- * @param body at most 48 KiB of JSON, or null
+ * @param body JSON of limited size, or null
  */
 public record Call(long call, String user, String method, String path, String key, byte[] body)
     implements WireMessage {}

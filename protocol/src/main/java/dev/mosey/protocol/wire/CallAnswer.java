@@ -5,6 +5,6 @@ package dev.mosey.protocol.wire;
  *
  * @param call the request id
  * @param status the HTTP status
- * @param body at most 48 KiB of JSON; longer lists are paginated
+ * @param body JSON of limited size; longer lists are paginated
  */
 public record CallAnswer(long call, int status, byte[] body) implements WireMessage {}

@@ -127,4 +127,15 @@ public final class Pages {
       query.append(name).append('=').append(encode(value)).append('&');
     }
   }
+
+  /** Returns the error for the homes that a page lists as {@code oversized}. */
+  public static Failure oversized(Set<String> homes) {
+    return new Failure(
+        Failure.REFUSED,
+        "too_large",
+        "some jobs of "
+            + String.join(", ", homes)
+            + " are left out, because one is too large to forward",
+        "upgrade that node, or run the command there");
+  }
 }

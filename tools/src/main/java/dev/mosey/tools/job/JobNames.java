@@ -45,6 +45,7 @@ public final class JobNames {
 
   private final CommandContext context;
   private final Set<String> unreachableHomes = new TreeSet<>();
+  private final Set<String> oversizedHomes = new TreeSet<>();
 
   /** The unreachable homes that were not known to be free of the caller's unfinished jobs. */
   private final Set<String> busyUnreachableHomes = new TreeSet<>();
@@ -159,6 +160,9 @@ public final class JobNames {
 
   /** Fails if a home did not answer, because an empty result then proves nothing. */
   void requireAllHomes(String operand) {
+    if (!oversizedHomes.isEmpty()) {
+      throw Pages.oversized(oversizedHomes);
+    }
     if (!unreachableHomes.isEmpty()) {
       throw new Failure(
           Failure.REFUSED,
@@ -173,6 +177,9 @@ public final class JobNames {
 
   /** Returns an error if the lookups so far may have missed an unfinished job. */
   public Optional<Failure> missedJobs() {
+    if (!oversizedHomes.isEmpty()) {
+      return Optional.of(Pages.oversized(oversizedHomes));
+    }
     return busyUnreachableHomes.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -232,6 +239,11 @@ public final class JobNames {
         page -> {
           undecidedHomes.addAll(page.texts("undecided"));
           for (String home : page.texts("incomplete")) {
+            if (page.texts("oversized").contains(home)) {
+              oversizedHomes.add(home);
+              context.printNoteIfAny(Pages.oversized(Set.of(home)).getMessage());
+              continue;
+            }
             unreachableHomes.add(home);
             if (path.startsWith("/jobs") && !page.texts("idle").contains(home)) {
               busyUnreachableHomes.add(home);

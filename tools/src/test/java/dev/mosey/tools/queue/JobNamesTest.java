@@ -188,4 +188,14 @@ class JobNamesTest extends ToolTestBase {
     assertThat(run("mosq cancel all").status()).isEqualTo(status);
     assertThat(node.requestLines()).endsWith("POST /jobs/alpha.1/cancel");
   }
+
+  @Test
+  void oversizedJobIsNotReportedAsUnreachableHome() {
+    node.on(
+        "GET /jobs?mine=true*",
+        "{\"items\":[],\"incomplete\":[\"beta\"],\"oversized\":[\"beta\"]}");
+    CliResult result = run("mosq cancel w");
+    assertThat(result.status()).isNotZero();
+    assertThat(result.err()).contains("too large").doesNotContain("unreachable");
+  }
 }

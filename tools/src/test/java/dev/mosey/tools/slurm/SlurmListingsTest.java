@@ -111,6 +111,16 @@ class SlurmListingsTest extends SlurmQueueFixture {
     assertThat(result.err()).contains("n3 is unreachable").doesNotContain("Invalid");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"squeue -u cy", "sacct -j 500", "scancel -u cy"})
+  void oversizedJobIsNotReportedAsUnreachableHome(String command) {
+    String page = "{\"items\":[],\"incomplete\":[\"n3\"],\"oversized\":[\"n3\"]}";
+    node.on("GET /jobs?ids=500&*", page).on("GET /jobs?scope=cluster&user=cy&*", page);
+    CliResult result = cli.run(command);
+    assertThat(result.status()).isNotZero();
+    assertThat(result.err()).contains("too large").doesNotContain("unreachable", "Invalid");
+  }
+
   @Test
   void unreachableNodeWithoutJobsDoesNotStopWorkflows() {
     node.on(

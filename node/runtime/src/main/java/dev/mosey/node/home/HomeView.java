@@ -2,6 +2,7 @@ package dev.mosey.node.home;
 
 import dev.mosey.node.home.history.HistoryRow;
 import dev.mosey.node.home.history.HomeQuery;
+import dev.mosey.node.home.history.JobRows;
 import dev.mosey.node.home.history.JobViews;
 import dev.mosey.node.home.history.ListCursor;
 import dev.mosey.node.home.history.NumberedJob;
@@ -404,7 +405,7 @@ public final class HomeView {
   public Page<JobView> list(HomeQuery query) {
     int limit = Math.min(query.limit(), dependencies.settings().pageMax());
     ListCursor cursor = query.cursor() == null ? null : ListCursor.parse(query.cursor());
-    List<JobView> items = new ArrayList<>();
+    JobRows rows = new JobRows(limit);
     ListCursor lastCursor = null;
     Map<Long, QueuePosition> queue =
         query.states().isEmpty() || query.states().contains(State.WAITING)
@@ -416,31 +417,31 @@ public final class HomeView {
       boolean isContinuation = cursor != null && cursor.job() == job.number();
       ListCursor jobCursor = isContinuation ? cursor : ListCursor.of(job, query.newestFirst());
       if (!query.expandArrays() || job.spec().array() == null) {
-        if (items.size() == limit) {
-          return pageEndingAt(lastCursor, sortByQueuePosition(items, queue, query));
+        if (rows.isFull()) {
+          return pageEndingAt(lastCursor, sortByQueuePosition(rows.items(), queue, query));
         }
         JobView item =
             withEstimatedStart(
                 views.job(job, view, now, reasonForListing(job, queue, query)), job, queue);
         if (query.matches(item)) {
-          items.add(item);
+          rows.add(item);
           lastCursor = jobCursor;
         }
         continue;
       }
       int firstPosition = isContinuation ? cursor.position() + 1 : 0;
       for (int position : positionsToList(job, query, firstPosition, limit + 1)) {
-        if (items.size() == limit) {
-          return pageEndingAt(lastCursor, sortByQueuePosition(items, queue, query));
+        if (rows.isFull()) {
+          return pageEndingAt(lastCursor, sortByQueuePosition(rows.items(), queue, query));
         }
         JobView item = views.task(job, position, view, now, briefReason(job, position, queue));
         if (query.matches(item)) {
-          items.add(item);
+          rows.add(item);
           lastCursor = jobCursor.withPosition(position);
         }
       }
     }
-    return Page.of(sortByQueuePosition(items, queue, query));
+    return Page.of(sortByQueuePosition(rows.items(), queue, query));
   }
 
   /** Returns the first unfinished tasks in the requested states, without visiting the others. */

@@ -116,6 +116,13 @@ final class ClusterTransportTest {
   }
 
   @Test
+  void largestResponseFitsIntoAnEnvelope() {
+    CallAnswer response = new CallAnswer(1, 200, new byte[SizeLimits.CALL_BYTES_MAX]);
+    assertThat(WireCodec.encode(new Envelope(transport.self(), BETA, response)).length)
+        .isLessThan(EnvelopeAssembler.ENVELOPE_BYTES_MAX);
+  }
+
+  @Test
   void senderDropsOversizedMessage() {
     kit.spawn(transport.endpointBehavior("127.0.0.1:1"));
     transport.updateAddresses(Map.of(BETA, "127.0.0.1:2"));

@@ -34,6 +34,7 @@ public final class JobLookup {
 
   private final CommandContext context;
   private final Set<String> unreachableHomes = new TreeSet<>();
+  private final Set<String> oversizedHomes = new TreeSet<>();
   private final Set<String> idleHomes = new TreeSet<>();
   private final Map<String, String> slurmIds = new HashMap<>();
   private final Map<String, Long> slotsByNode = new HashMap<>();
@@ -262,7 +263,8 @@ public final class JobLookup {
       Response response =
           context.client().execute(Request.get("/jobs/" + id + "/elements" + pageQuery));
       if (response.status() >= SERVER_ERROR) {
-        unreachableHomes.add(ProcessId.parse(id).home().value());
+        (response.failure().code().equals("too_large") ? oversizedHomes : unreachableHomes)
+            .add(ProcessId.parse(id).home().value());
         break;
       } else if (response.status() == NOT_FOUND) {
         break;
@@ -296,7 +298,11 @@ public final class JobLookup {
         Long.MAX_VALUE,
         page -> {
           for (String home : page.texts("incomplete")) {
-            (page.texts("idle").contains(home) ? idleHomes : unreachableHomes).add(home);
+            if (page.texts("oversized").contains(home)) {
+              oversizedHomes.add(home);
+            } else {
+              (page.texts("idle").contains(home) ? idleHomes : unreachableHomes).add(home);
+            }
           }
           page.get("items").items().forEach(job -> consumer.accept(SlurmJob.of(job)));
         });
@@ -304,7 +310,7 @@ public final class JobLookup {
 
   /** True if every home that may have relevant jobs has answered so far. */
   public boolean isComplete() {
-    return unreachableHomes.isEmpty();
+    return unreachableHomes.isEmpty() && oversizedHomes.isEmpty();
   }
 
   /** Notes the unreachable homes that last reported no relevant unfinished jobs. */
@@ -323,7 +329,7 @@ public final class JobLookup {
    * that is missing from a successful listing for a finished one.
    */
   public void requireComplete() {
-    if (!isComplete()) {
+    if (!unreachableHomes.isEmpty()) {
       throw new Failure(
           Failure.UNREACHED,
           "away",
@@ -332,6 +338,9 @@ public final class JobLookup {
               + (unreachableHomes.size() == 1 ? " is" : " are")
               + " unreachable; some jobs submitted there are left out, and may still be active",
           "try again when the node is back; 'mosctl status' shows its state");
+    }
+    if (!oversizedHomes.isEmpty()) {
+      throw Pages.oversized(oversizedHomes);
     }
   }
 

@@ -70,6 +70,10 @@ record LastJobLookup(
         return CompletableFuture.completedFuture(response);
       }
       Page<JobView> page = ClusterQueries.parseJobPage(response);
+      if (page.oversized() != null) {
+        throw ApiException.refused(
+            "cannot find your last job: " + String.join("; ", page.notes()), "specify a job ID");
+      }
       unreachableHomes.addAll(Objects.requireNonNullElse(page.incomplete(), List.of()));
       for (JobView job : page.items()) {
         if (unreachableHomes.contains(JobId.parse(job.id()).home().value())) {

@@ -1,6 +1,7 @@
 package dev.mosey.node.gateway.events;
 
 import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.cluster.SizeLimits;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.PeerGateways;
 import dev.mosey.node.gateway.route.Api;
@@ -38,7 +39,7 @@ public final class ClusterFeed {
   private static final int ITEMS_MAX = 200;
 
   /** The maximum size of the events in one response between nodes. */
-  private static final int RESPONSE_BYTES_MAX = PeerGateways.BODY_BYTES_MAX / 2;
+  private static final int RESPONSE_BYTES_MAX = SizeLimits.UNFRAGMENTED_BYTES / 2;
 
   /**
    * A page of a node's local events.
@@ -169,12 +170,18 @@ public final class ClusterFeed {
               .withParameter("wait", Long.toString(wait.toSeconds()));
       return clusterQueries
           .forward(node, request, wait)
-          .thenApply(
+          .thenCompose(
               response -> {
+                if (cursor != null && PeerGateways.isTooLarge(response)) {
+                  // An older node would fail on the same event in every poll.
+                  String reason = "an event of node " + node + " is too large to forward";
+                  return poll(node, /* cursor= */ null, Duration.ZERO)
+                      .thenApply(latest -> new Page(List.of(), latest.place(), reason));
+                }
                 if (response.status() != 200) {
                   throw ApiException.unavailable("cannot read events from node " + node, null);
                 }
-                return Json.parse(response.body(), Page.class);
+                return CompletableFuture.completedFuture(Json.parse(response.body(), Page.class));
               });
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);

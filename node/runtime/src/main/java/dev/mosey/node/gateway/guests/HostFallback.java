@@ -114,11 +114,12 @@ public final class HostFallback {
    */
   public CompletableFuture<Page<JobView>> complete(
       Page<JobView> page, HomeQuery query, boolean historyOnly) {
-    if (page.incomplete().isEmpty() || query.cursor() != null) {
+    List<String> homes = unreachableHomes(page);
+    if (homes.isEmpty() || query.cursor() != null) {
       return CompletableFuture.completedFuture(page);
     }
     return hosts
-        .tasksOf(page.incomplete())
+        .tasksOf(homes)
         .thenApply(
             tasks ->
                 withRows(
@@ -129,6 +130,12 @@ public final class HostFallback {
                         .toList(),
                     tasks.notes(),
                     page.incomplete()));
+  }
+
+  private static List<String> unreachableHomes(Page<JobView> page) {
+    return page.incomplete().stream()
+        .filter(home -> page.oversized() == null || !page.oversized().contains(home))
+        .toList();
   }
 
   /** The only finished tasks on a host are those that were cancelled there. */
@@ -145,11 +152,12 @@ public final class HostFallback {
    * is an array.
    */
   public CompletableFuture<Page<JobView>> complete(Page<JobView> page, List<String> ids) {
-    if (page.incomplete().isEmpty()) {
+    List<String> homes = unreachableHomes(page);
+    if (homes.isEmpty()) {
       return CompletableFuture.completedFuture(page);
     }
     return hosts
-        .tasksOf(page.incomplete())
+        .tasksOf(homes)
         .thenApply(
             tasks -> {
               List<JobView> rows = new ArrayList<>();
@@ -188,7 +196,8 @@ public final class HostFallback {
         page.idle() == null
             ? null
             : page.idle().stream().filter(home -> !homes.contains(home)).toList(),
-        page.undecided());
+        page.undecided(),
+        page.oversized());
   }
 
   public Route.Handler show(Route.Handler atHome) {

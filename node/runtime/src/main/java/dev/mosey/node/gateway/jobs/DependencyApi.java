@@ -4,6 +4,7 @@ import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.HomeReader;
+import dev.mosey.node.gateway.query.PeerGateways;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
@@ -192,7 +193,7 @@ public final class DependencyApi {
 
   private static ApiResponse requireOk(NodeName home, ApiResponse response) {
     if (response.status() != 200) {
-      throw ApiException.unavailable("request to node " + home + " failed", /* hint= */ null);
+      throw PeerGateways.errorOf(home, response);
     }
     return response;
   }

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
  * A part of a {@link DependencyEnded} that fits into one message between nodes. An array with
  * scattered failures needs several. The response of an older node reads as a last page.
  *
+ * @param array the indices, which only the first page carries
  * @param next the task position at which the next page begins, or null on the last page
  */
 record DependencyPage(
@@ -34,7 +35,7 @@ record DependencyPage(
     Run window = new Run(from, next == null ? Integer.MAX_VALUE : next - 1);
     return new DependencyPage(
         outcome.job(),
-        outcome.array(),
+        from == 0 ? outcome.array() : null,
         TaskRangeSet.of(outcome.ok()).within(window),
         TaskRangeSet.of(outcome.bad()).within(window),
         outcome.started() == null ? null : TaskRangeSet.of(outcome.started()).within(window),

@@ -2,8 +2,8 @@ package dev.mosey.node.gateway.number;
 
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.JobNumbers;
+import dev.mosey.node.gateway.query.PeerGateways;
 import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
@@ -107,9 +107,7 @@ public final class NumberDirectory implements JobNumbers.Assigned {
                 switch (response.status()) {
                   case 200 -> List.of(Json.parse(response.body(), ProcessId[].class));
                   case 404 -> List.of(); // An older release assigns no numbers.
-                  default ->
-                      throw ApiException.unavailable(
-                          "request to node " + home + " failed", /* hint= */ null);
+                  default -> throw PeerGateways.errorOf(home, response);
                 });
   }
 }

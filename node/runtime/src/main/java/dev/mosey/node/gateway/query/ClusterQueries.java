@@ -6,6 +6,7 @@ import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.home.history.HomeQuery;
+import dev.mosey.node.home.history.JobRows;
 import dev.mosey.node.store.table.HistoryKey;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.Page;
@@ -44,7 +45,7 @@ import java.util.stream.Collectors;
  * that did not respond.
  */
 public final class ClusterQueries {
-  /** The number of list rows that fit into one response between nodes. */
+  /** The number of typical list rows that fit into one unfragmented response between nodes. */
   private static final int ROWS_PER_CALL = 48;
 
   private final NodeName self;
@@ -189,7 +190,7 @@ public final class ClusterQueries {
         .thenCompose(
             response -> {
               if (response.status() != 200) {
-                throw ApiException.unavailable("request to node " + node + " failed", null);
+                throw PeerGateways.errorOf(node, response);
               }
               T[] page = Json.parse(response.body(), type);
               results.addAll(List.of(page));
@@ -254,8 +255,7 @@ public final class ClusterQueries {
                 switch (response.status()) {
                   case 200 -> Optional.of(Json.parse(response.body(), JobView.class));
                   case 404 -> Optional.empty();
-                  default ->
-                      throw ApiException.unavailable("request to node " + home + " failed", null);
+                  default -> throw PeerGateways.errorOf(home, response);
                 });
   }
 
@@ -309,24 +309,15 @@ public final class ClusterQueries {
       if (isSelf(member.name())) {
         futures.add(
             (request.flag("history")
-                    ? readHistory(localReader, homeQuery, new ArrayList<>())
+                    ? readHistory(localReader, homeQuery, new JobRows(query.limit()))
                     : localReader.list(homeQuery, /* historyOnly= */ false))
-                .thenApply(rows -> new HomeResult(member, rows.items(), rows.next(), null)));
+                .thenApply(rows -> HomeResult.of(member, rows)));
       } else if (!member.reachable()) {
         futures.add(
             missingJobsNote(member, request.flag("history"))
-                .thenApply(note -> new HomeResult(member, List.of(), null, note)));
+                .thenApply(note -> HomeResult.missing(member, note)));
       } else {
-        futures.add(
-            fetchRows(member.name(), request, homeQuery, new ArrayList<>(), ROWS_PER_CALL)
-                .thenApply(rows -> new HomeResult(member, rows.items(), rows.next(), null))
-                .exceptionally(
-                    failure ->
-                        new HomeResult(
-                            member,
-                            List.of(),
-                            null,
-                            "node " + member.name() + " is not responding")));
+        futures.add(fetchHome(member, request, homeQuery));
       }
     }
     return allOf(futures)
@@ -344,29 +335,54 @@ public final class ClusterQueries {
                         .thenApply(wasIdle -> merge(results, query, wasIdle)));
   }
 
-  /** Reads until the limit, because {@link #newestOf} needs every home's newest rows. */
+  private CompletableFuture<HomeResult> fetchHome(
+      MembershipView.Node home, ApiRequest request, HomeQuery query) {
+    JobRows rows = new JobRows(query.limit());
+    return fetchRows(home.name(), request, query, rows, ROWS_PER_CALL)
+        .thenApply(page -> HomeResult.of(home, page))
+        .exceptionally(
+            failure ->
+                PeerGateways.isTooLarge(unwrap(failure))
+                    ? new HomeResult(
+                        home,
+                        rows.items(),
+                        /* next= */ null,
+                        "node "
+                            + home.name()
+                            + " has a job that is too large to forward, so its list ends there;"
+                            + " upgrade that node, or run the command there",
+                        /* isOversized= */ true)
+                    : HomeResult.missing(home, "node " + home.name() + " is not responding"));
+  }
+
+  /** Reads a full page, because {@link #newestOf} needs every home's newest rows. */
   private static CompletableFuture<Page<JobView>> readHistory(
-      JobReader reader, HomeQuery query, List<JobView> results) {
+      JobReader reader, HomeQuery query, JobRows results) {
     return reader
         .list(query, /* historyOnly= */ true)
         .thenCompose(
             page -> {
-              results.addAll(page.items());
-              int remaining = query.limit() - page.items().size();
-              return page.next() == null || remaining <= 0
-                  ? CompletableFuture.completedFuture(page.withItems(results))
-                  : readHistory(reader, query.withPage(page.next(), remaining), results);
+              page.items().forEach(results::add);
+              return page.next() == null || results.isFull()
+                  ? CompletableFuture.completedFuture(page.withItems(results.items()))
+                  : readHistory(reader, query.withPage(page.next(), results.remaining()), results);
             });
   }
 
   /** Keeps the newest rows of all homes, and moves each home's cursor back to its last kept row. */
   private static List<HomeResult> newestOf(
       List<HomeResult> results, Map<String, String> cursors, int limit) {
+    // A home with large rows returns fewer, and its next row may be newer than those of the others.
+    int count =
+        results.stream()
+            .filter(result -> result.next() != null)
+            .mapToInt(result -> result.items().size())
+            .reduce(limit, Math::min);
     Set<String> newestIds =
         results.stream()
             .flatMap(result -> result.items().stream())
             .sorted(NEWEST_FIRST)
-            .limit(limit)
+            .limit(count)
             .map(JobView::id)
             .collect(Collectors.toSet());
     List<HomeResult> trimmed = new ArrayList<>();
@@ -384,22 +400,23 @@ public final class ClusterQueries {
                         kept.getLast().ended().toEpochMilli(),
                         ProcessId.parse(kept.getLast().id()));
       }
-      trimmed.add(new HomeResult(result.member(), kept, next, result.missingReason()));
+      trimmed.add(
+          new HomeResult(
+              result.member(), kept, next, result.missingReason(), result.isOversized()));
     }
     return trimmed;
   }
 
   /**
-   * Fetches pages from one home until the query's limit is reached. Halves the page size if a
-   * response is too large.
+   * Fetches pages from one home until the results are full. Halves the page size if a response is
+   * too large.
    */
   private CompletableFuture<Page<JobView>> fetchRows(
-      NodeName node, ApiRequest request, HomeQuery query, List<JobView> results, int pageSize) {
+      NodeName node, ApiRequest request, HomeQuery query, JobRows results, int pageSize) {
     ApiRequest baseRequest =
         request
             .withParameter("scope", "local")
-            .withParameter(
-                "limit", Integer.toString(Math.min(pageSize, query.limit() - results.size())));
+            .withParameter("limit", Integer.toString(Math.min(pageSize, results.remaining())));
     ApiRequest pageRequest =
         query.cursor() == null ? baseRequest : baseRequest.withParameter("after", query.cursor());
     return peerGateways
@@ -410,16 +427,17 @@ public final class ClusterQueries {
                 return fetchRows(node, request, query, results, pageSize / 2);
               }
               if (response.status() != 200) {
-                throw ApiException.unavailable("request to node " + node + " failed", null);
+                throw PeerGateways.errorOf(node, response);
               }
               Page<JobView> page = parseJobPage(response);
               // Older homes ignore the name.
               page.items().stream()
                   .filter(job -> query.matchesUserAndName(job.user(), job.name()))
                   .forEach(results::add);
-              boolean isComplete = page.next() == null || results.size() >= query.limit();
+              boolean isComplete = page.next() == null || results.isFull();
               return isComplete
-                  ? CompletableFuture.completedFuture(new Page<>(results, page.next(), null, null))
+                  ? CompletableFuture.completedFuture(
+                      new Page<>(results.items(), page.next(), null, null))
                   : fetchRows(
                       node,
                       request,
@@ -439,11 +457,25 @@ public final class ClusterQueries {
   }
 
   private record HomeResult(
-      MembershipView.Node member, List<JobView> items, String next, String missingReason) {}
+      MembershipView.Node member,
+      List<JobView> items,
+      String next,
+      String missingReason,
+      boolean isOversized) {
+    static HomeResult of(MembershipView.Node member, Page<JobView> page) {
+      return new HomeResult(
+          member, page.items(), page.next(), /* missingReason= */ null, /* isOversized= */ false);
+    }
+
+    static HomeResult missing(MembershipView.Node member, String reason) {
+      return new HomeResult(member, List.of(), /* next= */ null, reason, /* isOversized= */ false);
+    }
+  }
 
   private static Page<JobView> merge(
       List<HomeResult> homeResults, HomeQuery query, BiPredicate<NodeName, String> wasIdle) {
     List<String> undecided = new ArrayList<>();
+    List<String> oversized = new ArrayList<>();
     List<String> idle = new ArrayList<>();
     List<JobView> items = new ArrayList<>();
     List<String> incomplete = new ArrayList<>();
@@ -458,6 +490,8 @@ public final class ClusterQueries {
         // A home that has only just stopped responding may have jobs that it has not reported yet.
         if (node.member() ? !node.isHome() : wasIdle.test(node.name(), query.user())) {
           idle.add(node.name().value());
+        } else if (result.isOversized()) {
+          oversized.add(node.name().value());
         } else if (wasIdle.test(node.name(), query.user())) {
           undecided.add(node.name().value());
         }
@@ -475,7 +509,7 @@ public final class ClusterQueries {
         nextCursors.isEmpty()
             ? null
             : Base64.getUrlEncoder().withoutPadding().encodeToString(Json.bytes(nextCursors));
-    return new Page<>(items, cursor, incomplete, notes, idle, undecided);
+    return new Page<>(items, cursor, incomplete, notes, idle, undecided, oversized);
   }
 
   private static final Comparator<JobView> NEWEST_FIRST =
@@ -523,6 +557,7 @@ public final class ClusterQueries {
       ApiRequest request, Function<String, CompletableFuture<Optional<JobView>>> jobLookup) {
     Set<String> incomplete = new ConcurrentSkipListSet<>();
     Set<String> notes = new ConcurrentSkipListSet<>();
+    Set<String> oversized = new ConcurrentSkipListSet<>();
     List<String> unanswered =
         List.of(request.text(JobNumbers.UNANSWERED_PARAMETER).orElse("").split(","));
     List<CompletableFuture<Optional<JobView>>> lookups = new ArrayList<>();
@@ -548,6 +583,9 @@ public final class ClusterQueries {
                     if (failure != null && !isNotFound(failure)) {
                       incomplete.add(home.value());
                       notes.add(describeFailure(home, failure));
+                      if (PeerGateways.isTooLarge(unwrap(failure))) {
+                        oversized.add(home.value());
+                      }
                       return Optional.empty();
                     }
                     if (failure != null || job.isEmpty()) {
@@ -564,7 +602,10 @@ public final class ClusterQueries {
                     jobs.stream().flatMap(Optional::stream).toList(),
                     null,
                     List.copyOf(incomplete),
-                    List.copyOf(notes)));
+                    List.copyOf(notes),
+                    /* idle= */ null,
+                    /* undecided= */ null,
+                    List.copyOf(oversized)));
   }
 
   private static boolean isNotFound(Throwable failure) {

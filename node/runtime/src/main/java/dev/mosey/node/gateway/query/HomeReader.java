@@ -9,6 +9,7 @@ import dev.mosey.node.home.history.HistoryRow;
 import dev.mosey.node.home.history.HistoryTotals;
 import dev.mosey.node.home.history.HomeQuery;
 import dev.mosey.node.home.history.JobHistory;
+import dev.mosey.node.home.history.JobRows;
 import dev.mosey.node.home.history.NumberedJob;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.policy.eligibility.MachineCompatibility;
@@ -104,7 +105,7 @@ public final class HomeReader implements JobReader {
                     ? CompletableFuture.completedFuture(found)
                     : queries.queryHome(view -> view.find(job.number(), taskIndex)))
         .thenCompose(found -> withInputs(found.stream().toList()))
-        .thenCompose(found -> outlook.correct(found.stream().findFirst()));
+        .thenCompose(found -> outlook.correct(found.stream().findFirst().map(JobRows::fit)));
   }
 
   private CompletableFuture<List<JobView>> withInputs(List<JobView> views) {
@@ -201,7 +202,9 @@ public final class HomeReader implements JobReader {
     return listRows(query, historyOnly)
         .thenCompose(page -> withInputs(page.items()).thenApply(page::withItems))
         .thenApplyAsync(
-            page -> page.withItems(page.items().stream().map(history::withTotals).toList()),
+            page ->
+                page.withItems(
+                    page.items().stream().map(history::withTotals).map(JobRows::fit).toList()),
             blockingExecutor);
   }
 

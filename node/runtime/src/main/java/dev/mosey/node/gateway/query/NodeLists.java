@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.query;
 
+import dev.mosey.node.cluster.SizeLimits;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
@@ -40,7 +41,7 @@ public record NodeLists<T>(
     int bytes = 1;
     for (int count = 0; count < entries.size(); count++) {
       bytes += Json.bytes(entries.get(count)).length + 1;
-      if (bytes > PeerGateways.BODY_BYTES_MAX) {
+      if (bytes > SizeLimits.UNFRAGMENTED_BYTES) {
         return entries.subList(0, Math.max(1, count));
       }
     }
@@ -85,8 +86,7 @@ public record NodeLists<T>(
         .thenCompose(
             response -> {
               if (response.status() != 200) {
-                throw ApiException.unavailable(
-                    "request to node " + node + " failed", /* hint= */ null);
+                throw PeerGateways.errorOf(node, response);
               }
               List<T> page = List.of(Json.parse(response.body(), type));
               boolean hasNewEntries = entries.addAll(page);

@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.query;
 
+import dev.mosey.node.cluster.SizeLimits;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
@@ -24,8 +25,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * sent only once; if its outcome is unknown, the client retries with the same idempotency key.
  */
 public final class PeerGateways {
-  /** The maximum body size of a call or reply, which keeps the framed message under 64 KiB. */
-  public static final int BODY_BYTES_MAX = 48 * 1024;
 
   private static final String TOO_LARGE = "too_large";
 
@@ -49,7 +48,7 @@ public final class PeerGateways {
    */
   public CompletableFuture<ApiResponse> call(
       NodeName node, ApiRequest request, Duration extraTimeout) {
-    if (request.body().length > BODY_BYTES_MAX) {
+    if (request.body().length > SizeLimits.CALL_BYTES_MAX) {
       return CompletableFuture.failedFuture(
           new ApiException(
               413,
@@ -96,15 +95,31 @@ public final class PeerGateways {
    * Returns true if the peer's response was too large to send, so that a smaller page must be
    * requested.
    */
-  static boolean isTooLarge(ApiResponse response) {
+  public static boolean isTooLarge(ApiResponse response) {
     return response.status() == 500
         && Json.parse(response.body(), Problem.class).code().equals(TOO_LARGE);
+  }
+
+  /** True if a call failed with the {@link #errorOf} a response that was too large. */
+  static boolean isTooLarge(Throwable failure) {
+    return failure instanceof ApiException error && error.problem().code().equals(TOO_LARGE);
+  }
+
+  /** Returns the error for a peer's unsuccessful response. */
+  public static ApiException errorOf(NodeName node, ApiResponse response) {
+    return isTooLarge(response)
+        ? new ApiException(
+            500,
+            TOO_LARGE,
+            "a response of node " + node + " is too large to forward",
+            "run the command on " + node + ", or upgrade that node")
+        : ApiException.unavailable("request to node " + node + " failed", /* hint= */ null);
   }
 
   /** Replies to another node's call. */
   public void reply(HostId caller, long callId, ApiResponse response) {
     ApiResponse boundedResponse =
-        response.body().length <= BODY_BYTES_MAX
+        response.body().length <= SizeLimits.CALL_BYTES_MAX
             ? response
             : ApiResponse.of(
                 new ApiException(

@@ -29,26 +29,28 @@ public record TaskRange(String tasks, String state) {
    */
   public static Page<TaskRange> page(
       ArraySpec array, Map<State, TaskRangeSet> states, int firstPosition) {
-    List<StateRange> ranges =
+    List<TaskRange> items =
         states.entrySet().stream()
             .flatMap(
                 entry ->
                     entry.getValue().ranges().stream()
                         .map(positions -> new StateRange(positions, entry.getKey())))
-            .filter(range -> range.positions().from() >= firstPosition)
+            .filter(range -> range.positions().to() >= firstPosition)
             .sorted(Comparator.comparingInt(range -> range.positions().from()))
-            .limit(PAGE_SIZE + 1)
-            .toList();
-    String next =
-        ranges.size() > PAGE_SIZE ? Integer.toString(ranges.getLast().positions().from()) : null;
-    List<TaskRange> items =
-        ranges.stream()
-            .limit(PAGE_SIZE)
             .flatMap(
                 range ->
-                    array.indices(range.positions().from(), range.positions().to()).stream()
+                    array
+                        .indices(
+                            Math.max(firstPosition, range.positions().from()),
+                            range.positions().to())
+                        .stream()
                         .map(indices -> new TaskRange(indices, range.state().word())))
+            .limit(PAGE_SIZE + 1)
             .toList();
-    return new Page<>(items, next, null, null);
+    if (items.size() <= PAGE_SIZE) {
+      return Page.of(items);
+    }
+    int next = array.positionOf(ArraySpec.parse(items.getLast().tasks()).indexAt(0));
+    return new Page<>(items.subList(0, PAGE_SIZE), Integer.toString(next), null, null);
   }
 }

@@ -10,7 +10,6 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,25 +58,25 @@ final class HistoryListing {
   JobHistory.HistoryPage read() {
     HistoryKey from = query.since() == null ? HistoryKey.at(0) : keyAt(query.since());
     HistoryKey before = upperBound();
-    List<JobView> matches = new ArrayList<>();
+    JobRows matches = new JobRows(query.limit());
     for (int scanned = 0; scanned < SCANNED_ROWS_MAX; ) {
       HistoryWindow window =
           new HistoryWindow(
               from, before, Math.min(WINDOW_MAX, Math.max(query.limit() + 1, scanned)));
       collect(window);
       for (HistoryKey key : window.newestFirst()) {
-        if (matches.size() == query.limit()) {
-          return new JobHistory.HistoryPage(matches, Optional.of(before.toString()));
+        if (matches.isFull()) {
+          return new JobHistory.HistoryPage(matches.items(), Optional.of(before.toString()));
         }
         viewAt(key).filter(query::matches).ifPresent(matches::add);
         before = key;
         scanned++;
       }
       if (!window.isFull()) {
-        return new JobHistory.HistoryPage(matches, Optional.empty());
+        return new JobHistory.HistoryPage(matches.items(), Optional.empty());
       }
     }
-    return new JobHistory.HistoryPage(matches, Optional.of(before.toString()));
+    return new JobHistory.HistoryPage(matches.items(), Optional.of(before.toString()));
   }
 
   private HistoryKey upperBound() {

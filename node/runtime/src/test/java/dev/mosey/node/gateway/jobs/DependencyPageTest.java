@@ -2,7 +2,7 @@ package dev.mosey.node.gateway.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.gateway.query.PeerGateways;
+import dev.mosey.node.cluster.SizeLimits;
 import dev.mosey.policy.home.message.BooksCommand.DependencyEnded;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
@@ -24,7 +24,7 @@ class DependencyPageTest {
     List<DependencyPage> pages = new ArrayList<>();
     for (Integer from = 0; from != null; from = pages.getLast().next()) {
       byte[] body = Json.bytes(DependencyPage.of(outcome, from));
-      assertThat(body.length).isLessThan(PeerGateways.BODY_BYTES_MAX);
+      assertThat(body.length).isLessThan(SizeLimits.UNFRAGMENTED_BYTES);
       pages.add(Json.parse(body, DependencyPage.class));
     }
     assertThat(DependencyPage.join(pages)).isEqualTo(outcome);

@@ -3,6 +3,7 @@ package dev.mosey.node.gateway.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.cluster.SizeLimits;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.gateway.guests.HostFallback;
 import dev.mosey.node.gateway.jobs.FileAccessExplainer;
@@ -60,6 +61,7 @@ class ClusterQueriesTest {
   private final PeerGateways peerGateways =
       new PeerGateways(new FakeTransport(), Duration.ofMillis(50));
   private boolean isAlone;
+  private String unforwardableJob = "none";
   private String command = "true";
   private boolean alphaIsHome = true;
   private final Map<NodeName, Long> unreachableSince = new HashMap<>();
@@ -191,9 +193,21 @@ class ClusterQueriesTest {
 
   @Test
   void usesSmallerPagesForLongCommands() {
-    command = "x".repeat(30_000);
+    command = "x".repeat(SizeLimits.VIEW_BYTES_MAX);
     assertThat(ids("ann", "/jobs")).containsExactly("alpha.1", "alpha.2", "beta.1", "beta.2");
     assertThat(listJobs("ann", "/jobs").incomplete()).isNullOrEmpty();
+  }
+
+  @Test
+  void reportsJobThatOlderHomeCannotForwardAsOversized() {
+    unforwardableJob = "beta.2";
+    for (String target : List.of("/jobs?home=beta", "/jobs?ids=beta.1,beta.2")) {
+      Page<JobView> page = listJobs("ann", target);
+      assertThat(page.items()).extracting(JobView::id).containsExactly("beta.1");
+      assertThat(page.incomplete()).containsExactly("beta");
+      assertThat(page.oversized()).containsExactly("beta");
+      assertThat(page.notes()).singleElement().asString().contains("too large");
+    }
   }
 
   @Test
@@ -278,8 +292,15 @@ class ClusterQueriesTest {
       if (betaResponds) {
         beta.handle(
                 ApiRequest.parse(call.method(), call.path(), call.user(), call.key(), call.body()))
-            .thenAccept(betaResponse -> peerGateways.reply(self(), call.call(), betaResponse));
+            .thenAccept(
+                betaResponse -> peerGateways.reply(self(), call.call(), inflate(betaResponse)));
       }
+    }
+
+    private ApiResponse inflate(ApiResponse response) {
+      return new String(response.body(), StandardCharsets.UTF_8).contains(unforwardableJob)
+          ? new ApiResponse(200, new byte[SizeLimits.CALL_BYTES_MAX + 1])
+          : response;
     }
   }
 

@@ -10,6 +10,7 @@ import dev.mosey.protocol.job.ArraySpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class TaskRangeTest {
@@ -47,5 +48,29 @@ class TaskRangeTest {
     }
     assertThat(ranges).hasSize(2500).doesNotHaveDuplicates();
     assertThat(ranges.get(1999)).isEqualTo(new TaskRange("2000", "failed"));
+  }
+
+  @Test
+  void paginatesScatteredIndicesInOneState() {
+    List<String> indices = IntStream.range(2, 2502).mapToObj(i -> Integer.toString(i * i)).toList();
+    ArraySpec array = ArraySpec.parse(String.join(",", indices));
+    List<TaskRange> ranges = new ArrayList<>();
+    for (String cursor = "0"; cursor != null; ) {
+      Page<TaskRange> page =
+          TaskRange.page(
+              array, Map.of(State.HELD, TaskRangeSet.all(array.size())), Integer.parseInt(cursor));
+      assertThat(page.items().size()).isLessThanOrEqualTo(1000);
+      ranges.addAll(page.items());
+      cursor = page.next();
+    }
+    assertThat(ranges).map(TaskRange::tasks).isEqualTo(indices);
+  }
+
+  @Test
+  void keepsTasksWhoseRangeHasGrownAcrossTheCursor() {
+    assertThat(
+            TaskRange.page(ArraySpec.parse("0-9"), Map.of(State.DONE, TaskRangeSet.all(10)), 4)
+                .items())
+        .containsExactly(new TaskRange("4-9", "done"));
   }
 }

@@ -239,7 +239,11 @@ class QueueTest {
     assertThat(home.machine().books().jobs()).hasSize(Books.FINISHED_JOBS_MAX);
     assertThat(home.run(new BooksCommand.Retry(1, null, false)))
         .isInstanceOfSatisfying(
-            BooksReply.Refused.class, refusal -> assertThat(refusal.code()).isEqualTo("ended"));
+            BooksReply.Refused.class,
+            refusal -> {
+              assertThat(refusal.code()).isEqualTo("ended");
+              assertThat(refusal.message()).contains(Integer.toString(Books.FINISHED_JOBS_MAX));
+            });
   }
 
   private void evictFinishedJobs() {

@@ -356,7 +356,8 @@ public final class AddCommand {
 
   private String execute(
       SshLogin login, SshDestination destination, SshLogin.Instructions instructions) {
-    RemoteMachine response = login.executeForFacts(instructions, timeoutSeconds);
+    RemoteMachine response =
+        login.execute(instructions, timeoutSeconds, new CopyProgress(context, destination.host()));
     if (!response.text("boot_problem").isEmpty()) {
       context.printNote(
           Table.printable(

@@ -132,13 +132,15 @@ final class Installation {
    * @throws Failure if the archive cannot be created
    * @throws IOException if writing to the stream fails
    */
-  void copyTo(OutputStream out) throws IOException {
+  void copyTo(OutputStream out, CopyProgress progress) throws IOException {
+    progress.start(sizeMb());
     FileChannel archive = ensureArchive();
     ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
     for (long offset = 0;
         archive.read(buffer, offset) >= 0;
         offset += buffer.position(), buffer.clear()) {
       out.write(buffer.array(), 0, buffer.position());
+      progress.update(offset + buffer.position(), archive.size());
     }
   }
 

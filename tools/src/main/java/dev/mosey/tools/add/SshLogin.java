@@ -154,13 +154,13 @@ final class SshLogin implements AutoCloseable {
     send("stop\n".getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Runs the instructions and returns the script's answer. */
+  /** Runs instructions that copy no installation, and returns the script's answer. */
   String execute(Instructions instructions, double timeoutSeconds) {
-    return executeForFacts(instructions, timeoutSeconds).text("answer");
+    return execute(instructions, timeoutSeconds, /* progress= */ null).text("answer");
   }
 
-  /** Like {@link #execute}, but returns everything that the script reports. */
-  RemoteMachine executeForFacts(Instructions instructions, double timeoutSeconds) {
+  /** Runs the instructions and returns everything that the script reports. */
+  RemoteMachine execute(Instructions instructions, double timeoutSeconds, CopyProgress progress) {
     Installation installation = instructions.installation();
     send(
         String.join(
@@ -175,7 +175,7 @@ final class SshLogin implements AutoCloseable {
                 "")
             .getBytes(StandardCharsets.UTF_8));
     if (installation != null) {
-      sendInstallation(installation);
+      sendInstallation(installation, progress);
     }
     RemoteMachine response = awaitResponse(TIMEOUT_MARGIN.plusSeconds((long) timeoutSeconds));
     if (!response.text("failed").isEmpty()) {
@@ -212,9 +212,9 @@ final class SshLogin implements AutoCloseable {
     }
   }
 
-  private void sendInstallation(Installation installation) {
+  private void sendInstallation(Installation installation, CopyProgress progress) {
     try {
-      installation.copyTo(stdin);
+      installation.copyTo(stdin, progress);
     } catch (IOException e) {
       // The reason appears in the response or in the diagnostics.
     }

@@ -138,7 +138,8 @@ public final class UpgradeCommand {
     login.execute(
         SshLogin.Instructions.of(
             "upgrade", needsCopy ? installation : null, "--patience", timeoutSeconds + "s"),
-        timeoutSeconds);
+        timeoutSeconds,
+        new CopyProgress(context, host));
     for (String name : machine.nodeNames()) {
       if (ManagedCluster.isUp(nodesBefore.get(name))
           && !cluster.awaitState(name, /* shouldBeUp= */ true, timeoutSeconds)) {

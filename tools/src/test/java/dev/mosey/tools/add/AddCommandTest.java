@@ -429,4 +429,16 @@ class AddCommandTest extends ToolTestBase {
     """
         .formatted(directory);
   }
+
+  @Test
+  void reportsCopyOnTerminal() throws IOException {
+    createMachine("pc1");
+    assertThat(cli.onTerminal().run("moskey add pc1").err())
+        .containsSubsequence("pc1: copying Mosey (", "pc1: copied 100%");
+    createMember("pc7");
+    writeScript("mosey/lib/mosey-tools.jar", "new tools");
+    assertThat(cli.run("moskey upgrade pc7").err()).contains("pc7: copied 100%");
+    createMachine("pc2");
+    assertThat(cli.run("moskey add pc2 -o quiet").err()).isEmpty();
+  }
 }

@@ -216,12 +216,16 @@ public record JobText(JsonValue json) {
     if (Double.isNaN(seconds)) {
       return null;
     }
+    boolean hasShortLease =
+        recoverySeconds < seconds
+            && "running".equals(json.text(JobKey.STATE))
+            && json.has(JobKey.CHECKPOINT)
+            && json.get(JobKey.OPTIONS).has("checkpoint_lease_ms");
     return Units.formatDuration(seconds)
         + (Double.isNaN(recoverySeconds)
             ? ""
-            : ": requeued within "
-                + Units.formatDuration(recoverySeconds)
-                + " if its host is lost");
+            : ": requeued within " + Units.formatDuration(recoverySeconds) + " if its host is lost")
+        + (hasShortLease ? " (short lease)" : "");
   }
 
   /** Returns the seconds from the start until the exit, or until now if the job is unfinished. */

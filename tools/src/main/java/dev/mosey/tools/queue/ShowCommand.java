@@ -1,6 +1,8 @@
 package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.job.JobOptions;
+import dev.mosey.protocol.job.NodeRequest;
+import dev.mosey.protocol.job.Resources;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
@@ -24,6 +26,28 @@ import java.util.Objects;
 final class ShowCommand {
   private static final int LABEL_WIDTH = 12;
   private static final int SUMMARY_WIDTH_MAX = 100;
+
+  /** The part of the output in which a job option appears. */
+  private enum Section {
+    COMMAND,
+    STATUS,
+    REQUEST,
+    INTERNALS;
+
+    static Section of(String option) {
+      return switch (option) {
+        case JobOptions.INPUT -> COMMAND;
+        case JobOptions.HOSTS, JobOptions.GPUS, JobOptions.CANCELLED, "kept_home", "not_live" ->
+            STATUS;
+        case JobOptions.SYSTEM,
+            JobOptions.STABLE_TREES,
+            JobOptions.MAX_FAILURES,
+            NodeRequest.NODES ->
+            REQUEST;
+        default -> INTERNALS;
+      };
+    }
+  }
 
   private ShowCommand() {}
 
@@ -53,16 +77,20 @@ final class ShowCommand {
   }
 
   private static void print(CommandContext context, JobText job) {
+    printStatus(context, job);
+    printUsage(context, job);
+    printRequest(context, job.json());
+    printInternals(context, job);
+    printAttempts(context, job.json().get(JobKey.ATTEMPTS).items());
+    printMigrations(context, job.json().get(JobKey.MOVES).items());
+  }
+
+  private static void printStatus(CommandContext context, JobText job) {
     JsonValue json = job.json();
-    Instant now = Instant.now();
     printField(context, "id", job.id());
     printField(context, "name", json.text(JobKey.NAME));
     printField(context, json.has(JobKey.CLASS_NAME) ? "program" : "command", job.commandLine());
-    printField(context, "directory", json.text(JobKey.CWD));
-    printField(
-        context,
-        "exports",
-        json.has(JobKey.EXPORTS) ? String.join(" ", json.texts(JobKey.EXPORTS)) : null);
+    printOptions(context, json, Section.COMMAND);
     String exit = job.describeExit();
     printField(context, "state", job.state() + (exit == null ? "" : ", " + exit));
     String reason = json.text(JobKey.REASON);
@@ -74,29 +102,15 @@ final class ShowCommand {
             ? null
             : context.localizeTimes(reason));
     printField(context, "note", context.localizeTimes(job.note()));
-    printField(context, "notify", json.text(JobKey.NOTIFY));
-    printField(context, "after", String.join(", ", json.texts(JobKey.AFTER)));
     printField(context, "tasks", formatTaskCounts(json));
     printField(context, "progress", job.progress());
-    printField(context, "user", json.text(JobKey.USER));
-    printField(context, "priority", json.text(JobKey.PRIORITY));
-    printField(context, "resources", formatResources(json.get(JobKey.RESOURCES)));
-    double expectedMemoryMb = json.number(JobKey.EXPECTED_MEMORY_MB);
-    printField(
-        context,
-        "expected",
-        Double.isNaN(expectedMemoryMb)
-            ? null
-            : "memory "
-                + Units.formatSize(expectedMemoryMb)
-                + " per task, based on the array's earlier tasks");
-    printField(context, "time limit", formatDuration(json.number(JobKey.TIME_LIMIT_SECONDS)));
-    printConstraints(context, json);
-    printField(context, "array", json.text(JobKey.ARRAY));
-    printField(context, "home", json.text(JobKey.HOME));
     printField(context, "host", json.text(JobKey.HOST));
-    printField(context, "incarnation", json.text(JobKey.INCARNATION));
-    printField(context, "lease", job.lease());
+    printOptions(context, json, Section.STATUS);
+  }
+
+  private static void printUsage(CommandContext context, JobText job) {
+    JsonValue json = job.json();
+    Instant now = Instant.now();
     printField(context, "submitted", context.localizeTimes(json.text(JobKey.SUBMITTED)));
     String startsIn = job.startsIn(now);
     printField(context, "starts", startsIn == null ? null : "probably in " + startsIn);
@@ -110,10 +124,53 @@ final class ShowCommand {
         "memory",
         Double.isNaN(rssBytes) ? null : Units.formatSize(rssBytes / 1024 / 1024));
     printField(context, "restarts", json.text(JobKey.RESTARTS));
-    printField(context, "move", json.text(JobKey.MOVE));
     printCheckpoint(context, json);
-    printAttempts(context, json.get(JobKey.ATTEMPTS).items());
-    printMigrations(context, json.get(JobKey.MOVES).items());
+  }
+
+  private static void printRequest(CommandContext context, JsonValue json) {
+    printField(context, "directory", json.text(JobKey.CWD));
+    printField(context, "stdout", json.text(JobKey.STDOUT_FILE));
+    printField(context, "stderr", json.text(JobKey.STDERR_FILE));
+    printField(context, "user", json.text(JobKey.USER));
+    printField(context, "priority", json.text(JobKey.PRIORITY));
+    printField(context, "resources", formatResources(json.get(JobKey.RESOURCES)));
+    double expectedMemoryMb = json.number(JobKey.EXPECTED_MEMORY_MB);
+    printField(
+        context,
+        "expected",
+        Double.isNaN(expectedMemoryMb)
+            ? null
+            : "memory "
+                + Units.formatSize(expectedMemoryMb)
+                + " per task, based on the array's earlier tasks");
+    printField(context, "time limit", formatDuration(json.number(JobKey.TIME_LIMIT_SECONDS)));
+    printField(context, "array", json.text(JobKey.ARRAY));
+    printField(context, "after", String.join(", ", json.texts(JobKey.AFTER)));
+    printField(context, "begin", context.localizeTimes(json.text(JobKey.BEGIN)));
+    printField(
+        context, "where", hasOnlyLiveLabel(json) ? null : String.join(", ", json.texts("where")));
+    printField(context, "on", String.join(", ", json.texts("on")));
+    printField(context, "not", String.join(", ", json.texts("not")));
+    printField(context, "exclusive", json.isTrue(JobKey.EXCLUSIVE) ? "yes" : null);
+    printField(context, "gpu type", json.text(JobKey.GPU_TYPE));
+    printField(context, "notify", json.text(JobKey.NOTIFY));
+    printOptions(context, json, Section.REQUEST);
+    printField(context, "move", json.text(JobKey.MOVE));
+  }
+
+  private static void printInternals(CommandContext context, JobText job) {
+    JsonValue json = job.json();
+    printField(context, "home", json.text(JobKey.HOME));
+    printField(context, "exports", String.join(" ", json.texts(JobKey.EXPORTS)));
+    printField(context, "where", hasOnlyLiveLabel(json) ? Resources.MOVES_ANY : null);
+    printField(context, "incarnation", json.text(JobKey.INCARNATION));
+    printField(context, "lease", job.lease());
+    printOptions(context, json, Section.INTERNALS);
+  }
+
+  /** The node adds this label to a live job, so it is not part of the user's request. */
+  private static boolean hasOnlyLiveLabel(JsonValue json) {
+    return json.texts("where").equals(List.of(Resources.MOVES_ANY));
   }
 
   private static void printCheckpoint(CommandContext context, JsonValue json) {
@@ -130,33 +187,26 @@ final class ShowCommand {
         isUnprotected ? "no usable checkpoint: a failure of its host loses its progress" : null);
   }
 
-  private static void printConstraints(CommandContext context, JsonValue json) {
-    for (String field : List.of("where", "on", "not")) {
-      printField(context, field, String.join(", ", json.texts(field)));
+  private static void printOptions(CommandContext context, JsonValue json, Section section) {
+    json.get(JobKey.OPTIONS).members().keySet().stream()
+        .filter(name -> Section.of(name) == section)
+        .sorted()
+        .forEach(name -> printOption(context, json, name));
+  }
+
+  private static void printOption(CommandContext context, JsonValue json, String name) {
+    String value = json.get(JobKey.OPTIONS).text(name);
+    switch (name) {
+      case "checkpoint_lease_ms" ->
+          printField(
+              context,
+              "short lease",
+              formatDuration(Long.parseLong(value) / 1e3) + ", while there is a recent checkpoint");
+      case JobOptions.GPUS -> printField(context, "gpus", describeGpus(context, new JobText(json)));
+      case JobOptions.STABLE_TREES -> printField(context, "stable", value);
+      case JobOptions.PROGRAMS, JobOptions.STABLE -> {}
+      default -> printField(context, Table.printable(name.replace('_', ' ')), value);
     }
-    printField(context, "exclusive", json.isTrue(JobKey.EXCLUSIVE) ? "yes" : null);
-    printField(context, "gpu type", json.text(JobKey.GPU_TYPE));
-    json.get(JobKey.OPTIONS)
-        .members()
-        .forEach(
-            (name, value) -> {
-              if (name.equals("checkpoint_lease_ms")) {
-                printField(
-                    context,
-                    "short lease",
-                    formatDuration(Long.parseLong(value.asText()) / 1e3)
-                        + ", while there is a recent checkpoint");
-              } else if (name.equals(JobOptions.GPUS)) {
-                printField(context, "gpus", describeGpus(context, new JobText(json)));
-              } else if (name.equals(JobOptions.STABLE_TREES)) {
-                printField(context, "stable", value.asText());
-              } else if (!name.equals(JobOptions.PROGRAMS) && !name.equals(JobOptions.STABLE)) {
-                printField(context, Table.printable(name.replace('_', ' ')), value.asText());
-              }
-            });
-    printField(context, "begin", context.localizeTimes(json.text(JobKey.BEGIN)));
-    printField(context, "stdout", json.text(JobKey.STDOUT_FILE));
-    printField(context, "stderr", json.text(JobKey.STDERR_FILE));
   }
 
   private static String describeGpus(CommandContext context, JobText task) {

@@ -374,11 +374,11 @@ class QueueToolTest extends ToolTestBase {
                 id          alpha.3
                 command     false
                 state       failed, exit 7
-                home        alpha
                 host        beta
+                processor   3m12s
+                home        alpha
                 incarnation 2
                 lease       10s
-                processor   3m12s
                 moves
                   AT                   FROM   TO    PAUSE  GAIN  GAINED  REASON
                   2030-01-01T09:00:00  alpha  beta   34ms     -       -  balance
@@ -394,6 +394,37 @@ class QueueToolTest extends ToolTestBase {
             + "\"recovery_seconds\":33.0}");
     assertThat(cli.run("mosq show alpha.3").out())
         .contains("lease       30s: requeued within 33s if its host is lost\n");
+  }
+
+  @Test
+  void showPrintsInternalsLast() {
+    node.on(
+        "GET /jobs/alpha.3",
+        """
+        {"id":"alpha.3","state":"running","host":"beta","home":"alpha","where":["live"],
+        "move":"live","incarnation":2,"restarts":0,"lease_seconds":600,"recovery_seconds":13,
+        "checkpoint":{},"stdout_file":"/a","options":{"checkpoint_lease_ms":"10000",
+        "snapshot":"f0","system":"home","system_of":"alpha","input":"b.txt","newer_key":"1"}}
+        """);
+    assertThat(cli.run("mosq show alpha.3").out())
+        .endsWith(
+            """
+            input       b.txt
+            state       running
+            host        beta
+            restarts    0
+            stdout      /a
+            system      home
+            move        live
+            home        alpha
+            where       live
+            incarnation 2
+            lease       10m00s: requeued within 13s if its host is lost (short lease)
+            short lease 10s, while there is a recent checkpoint
+            newer key   1
+            snapshot    f0
+            system of   alpha
+            """);
   }
 
   @Test

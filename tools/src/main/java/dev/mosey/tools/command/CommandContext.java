@@ -159,6 +159,13 @@ public final class CommandContext implements AutoCloseable {
     }
   }
 
+  /** Prints the warning of a node's response, unless the JSON output contains it. */
+  public void printWarning(JsonValue response) {
+    if (response.has("warning") && format() != OutputFormat.JSON) {
+      printNote("warning: " + localizeTimes(response.text("warning")));
+    }
+  }
+
   /** Prints a notice for each of the options that was given, although it has no effect here. */
   public void reportIgnored(String reason, Option... options) {
     for (Option option : options) {

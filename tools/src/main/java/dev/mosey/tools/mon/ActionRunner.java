@@ -34,7 +34,12 @@ final class ActionRunner {
   static String execute(Client client, Action action) {
     try {
       JsonValue result = client.execute(toRequest(action)).json();
-      return result.text("message", action.operation() + " " + action.subject() + ": done");
+      String message =
+          result.text("message", action.operation() + " " + action.subject() + ": done");
+      // The warning comes first, because the screen truncates the line.
+      return result.has("warning")
+          ? "warning: " + result.text("warning") + "; " + message
+          : message;
     } catch (Failure e) {
       return e.getMessage() + (e.hint() == null ? "" : " (" + e.hint() + ")");
     }

@@ -205,9 +205,7 @@ final class JobControlCommands {
       case TABLE, WIDE ->
           context.out().println(context.localizeTimes(describeResult(id, action, response)));
     }
-    if (response.has("warning") && context.format() != OutputFormat.JSON) {
-      context.printNote("warning: " + context.localizeTimes(response.text("warning")));
-    }
+    context.printWarning(response);
   }
 
   private static String describeResult(String id, String action, JsonValue response) {

@@ -201,6 +201,7 @@ public final class Killall {
 
     private void reportSuccess(JobText job, JsonValue response, String outcome) {
       responses.add(response);
+      context.printWarning(response);
       switch (context.format()) {
         case JSON -> {}
         case QUIET -> context.out().println(job.id());

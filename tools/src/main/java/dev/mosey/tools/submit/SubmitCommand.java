@@ -128,9 +128,7 @@ public final class SubmitCommand {
                 submission.body(),
                 () -> SlurmFallback.send(submission.body(), () -> send(submission, key)))
             .json();
-    if (result.has("warning") && context.format() != OutputFormat.JSON) {
-      context.printNote("warning: " + result.text("warning"));
-    }
+    context.printWarning(result);
     if (arguments.has(DRY_RUN)) {
       return printDryRun(result);
     }
@@ -188,7 +186,8 @@ public final class SubmitCommand {
       case JSON -> context.printJson(result);
       case QUIET, TABLE, WIDE -> context.out().println(id);
     }
-    if (result.isTrue("repeated") && context.format().isHumanReadable()) {
+    // Without --key, the client itself has repeated a request whose response was lost.
+    if (result.isTrue("repeated") && arguments.has(KEY) && context.format().isHumanReadable()) {
       context.printNote(id + " was already submitted with this --key");
     }
     printNote(result);

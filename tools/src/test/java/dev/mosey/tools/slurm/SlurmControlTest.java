@@ -192,4 +192,10 @@ class SlurmControlTest extends SlurmQueueFixture {
     assertThat(cli.run("scontrol hold 103").err())
         .contains("102_3 waits for 102, /a/n1.2 and v1.5");
   }
+
+  @Test
+  void updatePassesOnWarnings() {
+    node.on("POST /jobs/103/update", "{\"warning\":\"n2 is too old\"}");
+    assertThat(cli.run("scontrol update job=103 Name=b").err()).contains("n2 is too old");
+  }
 }

@@ -111,6 +111,8 @@ public final class Srun {
                             .client()
                             .submit(Request.json("POST", "/jobs?dry_run=true", request)))
                 .json();
+        context.printWarning(result);
+        context.printNoteIfAny(result.text("note"));
         context.printNote(result.text("message", result.text("node", "-")));
         return 0;
       }

@@ -42,7 +42,7 @@ final class ScreenRenderer {
           "On a node:     E  expel its processes   B  block new work   N  unblock",
           "Each action asks for confirmation; press y to proceed.",
           "",
-          "RUN  running processes/slots    AGE  time since the node's last report",
+          "RUN  running processes/slots   AGE  time since last report   TIME  CPU time",
           "h  this help   Ctrl-L  redraw   Ctrl-Z  suspend mon   q  quit");
 
   private final ClusterSnapshot cluster;

@@ -208,6 +208,19 @@ class EverydayNeedsIT {
         .forEach((script, advice) -> assertThat(run(script + " || true")).contains(advice));
   }
 
+  @Test
+  void refusalsToMigrateNameThePortForward() {
+    Prerequisites.assumeInstalled("python3");
+    forward("pinned", "-r beta python3 -m http.server -b 127.0.0.1 0");
+    for (String command :
+        List.of("mosq why pinned", "migrate pinned alpha", "migrate pinned checkpoint")) {
+      assertThat(run(command + " 2>&1 || true"))
+          .contains("--forward")
+          .doesNotContain("--move live");
+    }
+    run("mosq cancel pinned");
+  }
+
   /** The machines share one network, so only a different local port needs the tunnel. */
   private static int forward(String name, String command) {
     int port = TestPorts.allocate(1).getFirst();

@@ -1,7 +1,9 @@
 package dev.mosey.policy.eligibility;
 
+import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Attached;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
@@ -15,6 +17,11 @@ import java.util.Set;
 public final class LiveDefault {
   private static final Resources SUPPORT =
       Resources.NONE.withLabels(List.of(Resources.MOVES_ANY), 1);
+
+  /** The client sends all of these as {@code --move never}, so a node cannot tell them apart. */
+  private static final String ATTACHED_OBSTACLE =
+      "migration is off for this job: an attached job must be live (--move), without --forward,"
+          + " --lock or a terminal";
 
   private LiveDefault() {}
 
@@ -73,5 +80,22 @@ public final class LiveDefault {
         .move(MoveMode.NEVER)
         .options(spec.options().withLiveObstacle(reason))
         .build();
+  }
+
+  /** Returns why {@code --move live} alone may not let a job migrate, or null. */
+  public static String obstacle(JobSpec spec) {
+    return obstacle(spec.options(), spec.attached() != null && spec.move() == MoveMode.NEVER);
+  }
+
+  /** Like {@link #obstacle(JobSpec)}, for a job's view. */
+  public static String obstacle(JobView job) {
+    return obstacle(
+        job.options(), JobView.ATTACHED.equals(job.cantMove()) && "never".equals(job.move()));
+  }
+
+  private static String obstacle(JobOptions options, boolean isPinnedAndAttached) {
+    return options.liveObstacle() == null && isPinnedAndAttached
+        ? ATTACHED_OBSTACLE
+        : options.liveObstacle();
   }
 }

@@ -1,5 +1,6 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.TaskRangeSet;
@@ -11,6 +12,7 @@ import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.job.FrozenBy;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Handles manual freeze, thaw and checkpoint commands.
@@ -115,8 +117,10 @@ final class FreezeOrders {
               + "."
               + command.job()
               + ": its --move mode has no checkpoints",
-          "submit the job with '--move live', or with '--move checkpoint' if the program saves its"
-              + " own state");
+          Objects.requireNonNullElse(
+              LiveDefault.obstacle(job.spec()),
+              "submit the job with '--move live', or with '--move checkpoint' if the program saves"
+                  + " its own state"));
     }
     int count = HomeCommands.placedTasks(job, command.tasks()).size();
     return count == 0

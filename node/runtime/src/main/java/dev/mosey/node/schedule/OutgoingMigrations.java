@@ -18,6 +18,7 @@ import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.Eligibility.Check;
+import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.host.FileUse;
@@ -258,7 +259,7 @@ final class OutgoingMigrations {
   }
 
   private static Stay cannotMove(GuestView guest) {
-    return Stay.because(StayReason.CANNOT_MOVE, guest.spec().options().liveObstacle());
+    return Stay.because(StayReason.CANNOT_MOVE, LiveDefault.obstacle(guest.spec()));
   }
 
   private Stay withDetail(GuestView guest, Stay stay, ClockReading now) {

@@ -7,6 +7,7 @@ import dev.mosey.node.gateway.query.TaskSelection;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.home.Home;
+import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.api.JobView;
@@ -17,6 +18,7 @@ import dev.mosey.protocol.wire.Report.CheckpointFailure;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -119,7 +121,10 @@ final class FreezeApi {
           throw ApiException.refused(
               "cannot checkpoint "
                   + request.idText()
-                  + ": it was not submitted with --move live or --move checkpoint",
+                  + ": "
+                  + Objects.requireNonNullElse(
+                      LiveDefault.obstacle(request.initialJob()),
+                      "it was not submitted with --move live or --move checkpoint"),
               "run 'migrate " + request.idText() + " freeze' to suspend it on its host");
         }
         yield freeze(request, jobNumber);

@@ -18,6 +18,7 @@ import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.host.MoveOutcome;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.policy.balance.StayReason;
+import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MigrateResult;
 import dev.mosey.protocol.api.Problem;
@@ -246,10 +247,10 @@ public final class MigrateApi {
    * lose.
    */
   private ApiException migrationDisabled(String idText, JobView job) {
-    if (job.options().liveObstacle() != null) {
+    String obstacle = LiveDefault.obstacle(job);
+    if (obstacle != null) {
       return ApiException.refused(
-          idText + " cannot migrate: " + job.options().liveObstacle(),
-          "it keeps running on its node");
+          idText + " cannot migrate: " + obstacle, "it keeps running on its node");
     }
     return ApiException.refused(
         "migration is off for "

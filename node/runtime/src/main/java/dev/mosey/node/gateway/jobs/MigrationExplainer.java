@@ -12,6 +12,7 @@ import dev.mosey.node.gateway.route.Route;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.balance.WriteRate;
+import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.host.GuestView;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MoveView;
@@ -164,9 +165,10 @@ final class MigrationExplainer {
 
   private CompletableFuture<StayResponse> fetchStayReason(JobView job) {
     boolean isRunning = "running".equals(job.state());
-    if (job.options().liveObstacle() != null && (isRunning || "starting".equals(job.state()))) {
+    String obstacle = LiveDefault.obstacle(job);
+    if (obstacle != null && (isRunning || "starting".equals(job.state()))) {
       // The host's balancer reports the same reason, but only after its next round.
-      Stay stay = Stay.because(StayReason.CANNOT_MOVE, job.options().liveObstacle());
+      Stay stay = Stay.because(StayReason.CANNOT_MOVE, obstacle);
       return CompletableFuture.completedFuture(
           new StayResponse(toView(stay), Map.of(), /* changingBytes= */ null));
     }

@@ -50,4 +50,17 @@ class MigrationExplainerTest {
     assertThat(explainer.markIfLarge(view.fixed("locked"), 100).join().cantMove())
         .isEqualTo("locked");
   }
+
+  @Test
+  void namesOptionsThatPinAnAttachedJob() {
+    JobView job =
+        Json.MAPPER.convertValue(
+            Map.of("id", "alpha.1", "state", "running", "move", "never", "cant_move", "attached"),
+            JobView.class);
+    WhyView explanation =
+        Json.MAPPER.convertValue(Map.of("id", "alpha.1", "summary", "running"), WhyView.class);
+    WhyView result =
+        new MigrationExplainer(null, null).addMigrationDetails(explanation, job).join();
+    assertThat(result.summary()).contains("--forward").doesNotContain("--move live");
+  }
 }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.node.schedule.SchedulerView;
+import dev.mosey.policy.place.PlacementObstacles;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.Page;
@@ -28,8 +29,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Corrects the views of queued jobs that no node can run. The home does not know the nodes' sizes
- * and labels, so it gives every queued job a position and an estimated start time.
+ * Corrects the views of queued jobs that wait for more than free capacity. The home does not know
+ * the nodes' sizes, labels and software, so it gives every queued job a position and an estimated
+ * start time.
  */
 final class QueueOutlook {
   private static final int OBSTACLES_MAX = 3;
@@ -42,6 +44,28 @@ final class QueueOutlook {
     List<Object> constraints() {
       return Arrays.asList(
           spec.resources(), spec.on(), spec.not(), spec.origin(), spec.options(), refusals);
+    }
+  }
+
+  /**
+   * The correction for jobs with the same constraints.
+   *
+   * @param obstacle why no node can run them, or null
+   * @param isPredictable false if the start depends on a copy of software or on a closed node
+   */
+  record Outlook(Reason obstacle, boolean isPredictable) {
+    static final Outlook UNCHANGED = new Outlook(/* obstacle= */ null, /* isPredictable= */ true);
+
+    static Outlook of(List<Candidate> nodes) {
+      return new Outlook(
+          unschedulable(nodes).orElse(null),
+          !PlacementObstacles.areAllClosed(nodes)
+              && nodes.stream().noneMatch(node -> node.cause() == Cause.NODE_COPYING));
+    }
+
+    JobView applyTo(JobView job) {
+      boolean dropsEstimate = !isPredictable && job.cause() == Cause.QUEUED;
+      return withReason(dropsEstimate ? job.starting(/* estimatedStart= */ null) : job, obstacle);
     }
   }
 
@@ -73,10 +97,13 @@ final class QueueOutlook {
             demands ->
                 queries
                     .withTimeout(SCHEDULER_TIMEOUT)
-                    .queryScheduler(scheduler -> reasons(scheduler, demands)))
+                    .queryScheduler(scheduler -> outlooks(scheduler, demands)))
         .exceptionally(failure -> Map.of())
         .thenApply(
-            reasons -> jobs.stream().map(job -> withReason(job, reasons.get(job.job()))).toList());
+            outlooks ->
+                jobs.stream()
+                    .map(job -> outlooks.getOrDefault(job.job(), Outlook.UNCHANGED).applyTo(job))
+                    .toList());
   }
 
   private static boolean isExpectedToStart(JobView job) {
@@ -92,26 +119,23 @@ final class QueueOutlook {
     return demands;
   }
 
-  private Map<String, Reason> reasons(SchedulerView scheduler, Map<String, Demand> demands) {
-    Map<List<Object>, Optional<Reason>> byConstraints = new HashMap<>();
-    Map<String, Reason> reasons = new HashMap<>();
+  private Map<String, Outlook> outlooks(SchedulerView scheduler, Map<String, Demand> demands) {
+    Map<List<Object>, Outlook> byConstraints = new HashMap<>();
+    Map<String, Outlook> outlooks = new HashMap<>();
     demands.forEach(
         (id, demand) ->
-            byConstraints
-                .computeIfAbsent(
-                    demand.constraints(),
-                    key ->
-                        unschedulable(
-                            TaskExplainer.withUnreachable(
-                                scheduler.candidates(
-                                    /* job= */ null,
-                                    demand.spec(),
-                                    demand.refusals(),
-                                    /* requirements= */ null),
-                                demand.spec(),
-                                members.get())))
-                .ifPresent(reason -> reasons.put(id, reason)));
-    return reasons;
+            outlooks.put(
+                id,
+                byConstraints.computeIfAbsent(
+                    demand.constraints(), _ -> outlook(scheduler, demand))));
+    return outlooks;
+  }
+
+  private Outlook outlook(SchedulerView scheduler, Demand demand) {
+    List<Candidate> nodes =
+        scheduler.candidates(
+            /* job= */ null, demand.spec(), demand.refusals(), /* requirements= */ null);
+    return Outlook.of(TaskExplainer.withUnreachable(nodes, demand.spec(), members.get()));
   }
 
   private static Optional<Reason> unschedulable(List<Candidate> nodes) {

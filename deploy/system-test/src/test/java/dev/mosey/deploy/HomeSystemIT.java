@@ -120,6 +120,12 @@ class HomeSystemIT {
   }
 
   @Test
+  void taskSharesTheHomesFontCache() {
+    run("cd; mkdir -p .cache/matplotlib; echo fonts >.cache/matplotlib/list");
+    assertThat(run("cd; mosrun -r beta cat .cache/matplotlib/list")).isEqualTo("fonts\n");
+  }
+
+  @Test
   void taskKnowsTheHomesHostNames() {
     assertThat(run("mosrun -r beta grep licenses /etc/hosts")).isEqualTo("192.0.2.7 licenses\n");
   }

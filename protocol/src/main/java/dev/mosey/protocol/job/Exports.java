@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * @param workingDirectory the job's directory if it is exported, or null
  * @param named the directories that the submitter named with {@code --files}
  * @param aliases maps further paths that lead to a named directory to that directory
- * @param revealed the paths that are normally hidden and that the submitter has named
+ * @param revealed the paths that are normally hidden and that this job may see
  * @param uid the submitter's user id on that machine
  * @param gid the submitter's group id there
  * @param machine identifies the machine, whose job records could be opened on another one, and the
@@ -56,15 +56,19 @@ public record Exports(
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Platform(String architecture, String glibc) {}
 
-  /** Returns a copy for a job that brings its own C library. */
+  /**
+   * Returns a copy for a job that brings its home's software. It has its own C library, and the
+   * fonts that Matplotlib's cache on the home describes.
+   */
   public Exports forAnyLibrary() {
+    Stream<String> fontCache = Stream.ofNullable(home).map(path -> path + "/.cache/matplotlib");
     return new Exports(
         home,
         homeAlias,
         workingDirectory,
         named,
         aliases,
-        revealed,
+        Stream.concat(revealed.stream(), fontCache).distinct().toList(),
         uid,
         gid,
         machine,

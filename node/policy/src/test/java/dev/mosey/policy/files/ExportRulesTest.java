@@ -90,4 +90,14 @@ class ExportRulesTest {
                 "/home/ann/.ssh\0x"))
         .noneMatch(scope::allows);
   }
+
+  @Test
+  void jobWithTheHomesSoftwareSeesItsFontCache() {
+    assertThat(
+            ExportRules.hiddenPaths(
+                List.of(".ssh", ".cache/matplotlib"),
+                exports().forAnyLibrary().revealed(),
+                List.of("/home/ann")))
+        .containsExactly("/home/ann/.ssh");
+  }
 }

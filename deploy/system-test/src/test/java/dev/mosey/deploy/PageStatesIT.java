@@ -296,4 +296,59 @@ class PageStatesIT extends WebPageTestSupport {
     }
     awaitText(".login", "Log in");
   }
+
+  @Test
+  void onlyFinishedTasksFillTheProgressBar() {
+    Object array =
+        job(8, "running", Map.of("array", "1-4", "tasks", Map.of("done", 1, "running", 3)));
+    cluster.respond("jobs", Map.of("items", List.of(array)));
+    cluster.publish(Map.of("event", "job-submitted", "job", "n0.8"));
+    awaitText(rowSelector("n0.8"), "1/4");
+    assertThat(browser.findElements(By.cssSelector(rowSelector("n0.8") + " .bar span")))
+        .extracting(part -> part.getDomAttribute("class") + " " + part.getCssValue("flex-grow"))
+        .containsExactly("done 1", "waiting 3");
+  }
+
+  @Test
+  void timelineShowsFailedMigrations() {
+    String start = Instant.now().minusSeconds(60).toString();
+    cluster.respond(
+        "jobs/n0.8", job(8, "running", Map.of("host", "n0", "submitted", start, "started", start)));
+    cluster.respond("jobs/n0.8/why", Map.of("summary", "running"));
+    cluster.publish(failedMigration("n1"));
+    navigateTo("job/n0.8");
+    awaitText(".timeline", "did not migrate to n1");
+    cluster.publish(failedMigration("n2"));
+    awaitText(".timeline", "did not migrate to n2");
+    assertThat(text(".timeline")).contains("a socket is open").containsOnlyOnce("to n1");
+    assertThat(text(".timeline .spans .running")).isEqualTo("n0");
+  }
+
+  private static Map<String, Object> failedMigration(String target) {
+    return Map.of(
+        "event",
+        "move",
+        "job",
+        "n0.8",
+        "from",
+        "n0",
+        "to",
+        target,
+        "at",
+        Instant.now().toString(),
+        "state",
+        "a socket is open");
+  }
+
+  @Test
+  void actionShowsTheNodesWarning() {
+    cluster.respond("jobs/n0.8/retry", job(8, "waiting", Map.of("warning", "n2 is too old")));
+    cluster.respond("history", Map.of("items", List.of(job(8, "failed", Map.of()))));
+    browser.navigate().refresh();
+    navigateTo("jobs");
+    awaitText(".jobs", "n0.8");
+    type(rowSelector("n0.8") + " input", Keys.SPACE);
+    press("Retry");
+    awaitText("body", "n2 is too old");
+  }
 }

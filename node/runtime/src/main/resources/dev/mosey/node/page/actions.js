@@ -28,12 +28,13 @@ const replyText = ({ id, changed, message }) => local(changed === undefined ? me
  * @type {(steer: Steer, jobs: Job[], request: (job: Job) => Promise<any>, summarize: (jobs: Job[]) => string) => Promise<void>}
  */
 async function apply(steer, jobs, request, summarize) {
-  const changed = [], errors = [];
+  const changed = [], errors = [], warnings = new Set();
   let reply;
   steer.say("Updating " + describe(jobs) + " ...");
   for (const [index, job] of jobs.entries()) {
     try {
       reply = await request(job);
+      if (reply.warning) { warnings.add(local(reply.warning)); }
       // A retried job is cancelled again at once if its dependency is still unsuccessful.
       if (reply.message && (reply.changed === 0 || reply.state === "cancelled" && reply.cause === "dependency_failed")) {
         errors.push(job.id + ": " + reply.message);
@@ -52,7 +53,9 @@ async function apply(steer, jobs, request, summarize) {
     changed.length > 0 && (jobs.length === 1 && reply.message ? replyText(reply) : summarize(changed)),
     ...errors.slice(0, ERRORS_SHOWN_MAX),
     errors.length > ERRORS_SHOWN_MAX && "and " + count(errors.length - ERRORS_SHOWN_MAX, "more error"),
-  ].filter(Boolean).join("\n"), errors.length > 0);
+    ...[...warnings].slice(0, ERRORS_SHOWN_MAX),
+    warnings.size > ERRORS_SHOWN_MAX && "and " + count(warnings.size - ERRORS_SHOWN_MAX, "more warning"),
+  ].filter(Boolean).join("\n"), errors.length > 0 || warnings.size > 0);
   steer.look();
 }
 

@@ -16,8 +16,17 @@ import { label } from "./store.js";
 
 const seconds = (from, to) => (new Date(to) - new Date(from)) / 1000;
 
+const FAILED_MOVES_MAX = 10;
+
+/** Returns a task's latest failed migrations, which its home does not record. The entries may repeat. */
+function failedMoves(job, entries) {
+  const failed = entries.filter(({ id, at, outcome: result }) => id === job.id && result !== "moved" && seconds(job.submitted, at) >= 0);
+  return [...new Map(failed.map((move) => [Date.parse(move.at), move])).values()]
+    .sort((one, other) => seconds(one.at, other.at)).slice(0, FAILED_MOVES_MAX);
+}
+
 /** What happened to it, in order: [{ at, what, more, host, bad }]; host is where it was from then on. */
-export function story(job) {
+export function story(job, ledger) {
   const moves = (job.moves || []).filter((move) => move.at);
   const steps = [{ at: job.submitted, what: "submitted by " + job.user }];
   const runs = [...(job.attempts || []), ...(job.started && job.host ? [{ host: job.host, started: job.started }] : [])];
@@ -36,7 +45,7 @@ export function story(job) {
       steps.push({ at: run.ended, what: isSuspended ? "suspended" : "requeued", more: [local(run.reason)], bad: !isSuspended, isSuspended });
     }
   });
-  for (const move of moves) {
+  for (const move of [...moves, ...failedMoves(job, ledger)]) {
     const went = !move.outcome || move.outcome === "moved";
     steps.push({
       at: move.at,
@@ -46,6 +55,7 @@ export function story(job) {
         move.realised_gain_seconds !== undefined && "saved " + duration(Math.max(0, move.realised_gain_seconds))],
       host: went ? move.to : move.from,
       bad: !went,
+      isFailedMove: !went,
     });
   }
   steps.sort((one, other) => seconds(other.at, one.at));
@@ -55,11 +65,11 @@ export function story(job) {
   return steps;
 }
 
-const Timeline = ({ job }) => {
-  const steps = story(job);
+const Timeline = ({ job, ledger }) => {
+  const steps = story(job, ledger);
   const end = job.ended || new Date().toISOString();
   const all = Math.max(0.001, seconds(job.submitted, end));
-  const spans = steps.filter((step) => step.what !== job.state || !job.ended).map((step, at, list) => ({
+  const spans = steps.filter((step) => !step.isFailedMove && (step.what !== job.state || !job.ended)).map((step, at, list) => ({
     share: seconds(step.at, at + 1 < list.length ? list[at + 1].at : end) / all,
     state: step.host ? "running" : step.isSuspended ? "frozen" : "waiting",
     text: step.host || (step.isSuspended ? "suspended" : step.mayHideAttempts ? "waiting or earlier attempts" : "waiting"),
@@ -144,7 +154,7 @@ export const Job = ({ watch, steer }) => {
     div({ class: "about" },
       section({ class: "panel" }, h2("Details"), h(Facts, { job }),
         why && !isOver(job) && details({ open: PENDING.includes(job.state) }, summary("Scheduling"), p({ class: "why" }, local(why.summary)))),
-      h(Timeline, { job })),
+      h(Timeline, { job, ledger: [...steer.store.moves, ...watch.moves ?? []] })),
     usage && h(Usage, { usage }),
     started.length > 0 && h(List, { name: "Active tasks", heading: h2, noun: "task", columns: TASK_COLUMNS, items: started }));
 };

@@ -1,7 +1,7 @@
 // Renders a job's state, progress and outcome.
 import { duration, local, until } from "./format.js";
 import { span } from "./html.js";
-import { countByGroup, countTasks, FINISHED, isOver, stateName } from "./states.js";
+import { ACTIVE, countByGroup, countTasks, FINISHED, isOver, stateName } from "./states.js";
 
 /** @typedef {import("./states.js").Job} Job */
 
@@ -34,7 +34,9 @@ export function progressBar(job) {
   if (share === undefined) { return null; }
   const percent = Math.floor(100 * share + 1e-9);
   const text = job.tasks ? countTasks(job, FINISHED) + "/" + countTasks(job) : percent + "%";
-  const parts = job.tasks ? Object.entries(countByGroup([job])) : [[job.state, percent], ["waiting", 100 - percent]];
+  const parts = job.tasks
+    ? [...Object.entries(countByGroup([job])).filter(([state]) => FINISHED.includes(state)), ["waiting", countTasks(job, ACTIVE)]]
+    : [[job.state, percent], ["waiting", 100 - percent]];
   return span({ class: "progress", role: "progressbar", "aria-label": "Progress of " + job.id, "aria-valuenow": percent, "aria-valuetext": text },
     span({ class: "bar" }, parts.map(([state, size]) => size > 0 && span({ class: state, style: { flexGrow: size } }))),
     span(text));

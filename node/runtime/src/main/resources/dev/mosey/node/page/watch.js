@@ -34,6 +34,8 @@ export class Watch {
   files = new Files();
   /** What it has used in the course of time: { at, cpu_seconds, rss_bytes }. */
   usage = null;
+  /** Its migrations, including failed ones. They are read once, since that queries every node; later ones arrive as events. */
+  moves = null;
   #readings = 0;
   #ended = false;
 
@@ -78,6 +80,7 @@ export class Watch {
     const { job } = this;
     if (job.host) { this.usage = await get("/jobs/" + this.id + "/usage").catch(() => this.usage); }
     if (job.out && isMine(job)) { await this.files.read(this.id).catch(() => undefined); }
+    if (!job.array) { this.moves ??= await get("/moves?id=" + job.id).then((page) => page.items, () => null); }
   }
 
   async #readElements() {

@@ -1024,12 +1024,17 @@ def _stable_trees(stable: Iterable[str]) -> str:
     for value in values or filter(None, os.environ.get("MOSEY_STABLE", "").split(":")):
         if value in ("packages", "none"):
             trees.append(value)
-        elif os.path.isdir(value) and ":" not in os.path.abspath(value):
-            trees.append(os.path.abspath(value))
-        elif values:
-            raise ValueError(f"stable: {value!r} is not a directory, or its path contains ':'")
+            continue
+        if not os.path.isdir(value):
+            problem = f"{value!r} is not a directory"
+        elif ":" in os.path.abspath(value):
+            problem = f"the path {os.path.abspath(value)!r} contains ':'"
         else:
-            warnings.warn(f"MOSEY_STABLE: ignoring {value!r}, not a usable directory", stacklevel=3)
+            trees.append(os.path.abspath(value))
+            continue
+        if values:
+            raise ValueError(f"stable: {problem}")
+        warnings.warn(f"MOSEY_STABLE: {problem}; ignoring it", stacklevel=3)
     return ":".join(trees)
 
 
@@ -1117,6 +1122,7 @@ class Executor(concurrent.futures.Executor):
         self._lock = threading.Condition()
         self._waiting: deque[_Call] = deque()
         self._running: set[str] = set()
+        self._reported: set[str] = set()
         self._threads = 0
         self._seconds: float | None = None  # that a call takes
         self._batch_seconds = _SECONDS_TOGETHER
@@ -1286,7 +1292,13 @@ class Executor(concurrent.futures.Executor):
             fields["files_home"] = self._files_home
         if self._node.named or self._files_home:  # the home may not have our folder
             fields["collect"] = True
-        job = self._node.submit(fields, key)
+        answer = self._node.submit(fields, key)
+        job = str(answer["id"])
+        try:
+            self._report(answer)
+        except Warning:  # A filter has made it an error, so the calls fail.
+            self._cancel(job)
+            raise
         with self._lock:
             self._running.add(job)
         if self._stop.is_set():
@@ -1297,6 +1309,14 @@ class Executor(concurrent.futures.Executor):
         finally:
             with self._lock:
                 self._running.discard(job)
+
+    def _report(self, answer: dict[str, Any]) -> None:
+        """Issues each of the node's warnings and notes once, although every batch repeats them."""
+        with self._lock:
+            for text in (answer.get("warning"), answer.get("note")):
+                if text and text not in self._reported:
+                    warnings.warn(text, stacklevel=2)
+                    self._reported.add(text)
 
     def _pack(self, key: str, calls: list[_Call]) -> tuple[list[_Call], bytes]:
         indexes: dict[bytes, int] = {}  # Equal pickles are sent once.
@@ -1906,12 +1926,12 @@ class _Node:
             self._kept[name] = time.time() + _BLOB_SECONDS
         return {"sha256": name, "bytes": len(content)}
 
-    def submit(self, fields: dict[str, Any], key: str) -> str:
+    def submit(self, fields: dict[str, Any], key: str) -> dict[str, Any]:
         """Always to the same home, which takes a key once: so no call is made twice."""
         while True:
             answer = json.loads(self.ask("POST", f"jobs?home={self._home}", fields, key))
             if "id" in answer:
-                return str(answer["id"])
+                return dict(answer)
             self._home = answer["home"]  # that node keeps no jobs
 
 

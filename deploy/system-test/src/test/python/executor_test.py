@@ -81,6 +81,39 @@ def begin_and_await(begun, name):
     return await_file(name)
 
 
+class NodeWarnings(unittest.TestCase):
+    def test_a_warning_is_reported_once_for_many_jobs(self):
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            with mosey.Executor(stable="/etc", max_tasks_per_child=1) as pool:
+                self.assertEqual(list(pool.map(abs, range(3))), [0, 1, 2])
+        self.assertEqual(sum("--stable" in str(each.message) for each in caught), 1)
+
+    def test_a_note_that_is_an_error_fails_the_call_and_cancels_its_job(self):
+        with warnings.catch_warnings():
+            warnings.simplefilter("error", UserWarning)
+            with mosey.Executor(where=["missing"], name="warned") as pool:
+                try:
+                    for _ in range(2):
+                        self.assertIsInstance(pool.submit(abs, 1).exception(30), UserWarning)
+                    self.assertNotIn(b"warned", subprocess.check_output(["mosq", "ls"]))
+                finally:
+                    pool.terminate_workers()
+
+    def test_an_ordinary_call_has_no_warning(self):
+        with warnings.catch_warnings():
+            warnings.simplefilter("error", UserWarning)
+            with mosey.Executor() as pool:
+                self.assertEqual(pool.submit(abs, -1).result(60), 1)
+
+    def test_an_invalid_stable_tree_has_one_cause(self):
+        with tempfile.TemporaryDirectory(suffix="a:b") as folder:
+            with self.assertRaisesRegex(ValueError, "^stable: the path .* contains ':'$"):
+                mosey.Executor(stable=folder)
+        with self.assertRaisesRegex(ValueError, "is not a directory$"):
+            mosey.Executor(stable="/missing")
+
+
 class Calls(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

@@ -242,6 +242,8 @@ class JobLimitsIT {
     List<String> nodes = nodeNames(LARGEST_FIELD_BYTES);
     String id = submit(Map.of("not", nodes)).id();
     assertThat(getAsBob("/jobs/" + id).path("not").size()).isEqualTo(nodes.size());
+    change(id, "update", Map.of("not", nodeNames(SPEC_BYTES_MAX)))
+        .assertRefused("refused", Integer.toString(SPEC_BYTES_MAX));
     assertUsable(id);
     change(id, "retry", Map.of("not", nodes.reversed(), "on", List.of("beta"))).ok();
     change(id, "release", Map.of()).ok();

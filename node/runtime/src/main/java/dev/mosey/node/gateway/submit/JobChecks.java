@@ -1,6 +1,7 @@
 package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.cluster.SizeLimits;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.script.JobScan;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** The checks of {@link Admission} that need no I/O. A base is the stored job, or null. */
 @NullMarked
 final class JobChecks {
-  private static final int SPEC_BYTES_MAX = 256 * 1024;
+
   private static final int NAMES_MAX = 5;
   private static final int NAME_LENGTH_MAX = 100;
 
@@ -32,9 +33,9 @@ final class JobChecks {
   /** A larger job that an earlier version has accepted may keep its size. */
   static void requireSize(JobSpec spec, @Nullable JobSpec base) {
     int bytes = Json.bytes(spec).length;
-    if (bytes > SPEC_BYTES_MAX && (base == null || bytes > Json.bytes(base).length)) {
+    if (bytes > SizeLimits.SPEC_BYTES_MAX && (base == null || bytes > Json.bytes(base).length)) {
       throw ApiException.refused(
-          "the job specification exceeds the limit of " + SPEC_BYTES_MAX + " bytes",
+          "the job specification exceeds the limit of " + SizeLimits.SPEC_BYTES_MAX + " bytes",
           "list fewer nodes and patterns, and put long values in a file");
     }
   }

@@ -15,6 +15,7 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.policy.home.HomeMachine;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.api.JobView;
@@ -112,12 +113,7 @@ public final class UpdateApi {
         .thenApply(
             spec ->
                 spec.orElseThrow(
-                    () ->
-                        new ApiException(
-                            409,
-                            "ended",
-                            id.job() + " has already finished",
-                            "submit the job again")))
+                    () -> JobsApi.toApiException(HomeMachine.evictedRefusal(id.job()))))
         .thenCompose(base -> prepare(Draft.Occasion.UPDATE, id, base, request))
         .thenCompose(
             change ->

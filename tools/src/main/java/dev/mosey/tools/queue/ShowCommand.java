@@ -203,7 +203,7 @@ final class ShowCommand {
               "short lease",
               formatDuration(Long.parseLong(value) / 1e3) + ", while there is a recent checkpoint");
       case JobOptions.GPUS -> printField(context, "gpus", describeGpus(context, new JobText(json)));
-      case JobOptions.STABLE_TREES -> printField(context, "stable", value);
+      case JobOptions.STABLE_TREES -> printField(context, "stable", value.replace(":", ", "));
       case JobOptions.PROGRAMS, JobOptions.STABLE -> {}
       default -> printField(context, Table.printable(name.replace('_', ' ')), value);
     }

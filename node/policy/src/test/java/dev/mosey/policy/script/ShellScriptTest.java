@@ -71,7 +71,8 @@ class ShellScriptTest {
   @Test
   void acceptsAnyText() {
     String[] pieces =
-        "a| |\n|'|\"|`|\\|$|(|)|{|}|<|>|<<|&|;|#|=|*|case |in |esac|for |[[ |$'|${|\"$(|case a in a) "
+        ("a| |\n|'|\"|`|\\|$|(|)|{|}|<|>|<<|&|;|#|=|*"
+                + "|case |in |esac|for |[[ |$'|${|\"$(|case a in a) ")
             .split("\\|");
     Random random = new Random(1);
     Stream<String> mixed =

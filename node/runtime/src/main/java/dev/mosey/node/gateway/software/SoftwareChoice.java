@@ -293,7 +293,10 @@ public final class SoftwareChoice {
   private @Nullable String doubtWarning(JobSpec spec, JobScan scan, List<String> excluded)
       throws IOException {
     // A live job cannot run setuid programs either.
-    String fix = spec.slurm() == null ? "submit with --system host --move never" : "submit with MOSEY_SYSTEM=host MOSEY_MOVE=never";
+    String fix =
+        spec.slurm() == null
+            ? "submit with --system host --move never"
+            : "submit with MOSEY_SYSTEM=host MOSEY_MOVE=never";
     String obstacle =
         findObstacle(
             installedPrograms(spec, scan, program -> !program.isCertain()),

@@ -53,7 +53,7 @@ class HomeSystemIT {
                 cp /usr/share/zoneinfo/Asia/Tokyo etc/localtime
                 echo 192.0.2.7 licenses >>etc/hosts
                 mkdir -m 777 opt/data; echo mine >opt/own
-                install -m 4755 usr/bin/id usr/bin/admin
+                install -m 4755 usr/bin/id usr/bin/admin; cp usr/bin/true usr/bin/rsync
                 # As on Fedora: a relative include, and libraries where Debian does not look.
                 mkdir -p usr/lib64 etc/ld.so.conf.d
                 echo 'include ld.so.conf.d/*.conf' >etc/ld.so.conf
@@ -273,6 +273,7 @@ class HomeSystemIT {
 
   @Test
   void retryReportsOutdatedSoftwareAndCanUseTheCurrent() throws IOException {
+    run("mosq submit --hold -J late cat /opt/late");
     run("mosq submit --wait --on beta -a 1-2 cat /opt/late || [ $? = 1 ]");
     String retry = "mosq retry last --failed %s 2>&1; mosq wait last || echo still fails";
     assertThat(run(retry.formatted(""))).doesNotContain("snapshot");
@@ -282,5 +283,7 @@ class HomeSystemIT {
     assertThat(run(retry.formatted("--current-software")))
         .doesNotContain("snapshot", "still fails");
     assertThat(run("mosq logs last")).contains("installed");
+    assertThat(run("mosq update late --current-software; mosq release late; mosq logs -f late"))
+        .endsWith("installed\n");
   }
 }

@@ -331,12 +331,14 @@ srun -N1 -n1 -w gamma bash -c "$show" c
         """
         id=$(sbatch --parsable --hold -o out --mem-per-cpu=50 \\
           --wrap 'echo $SLURM_NNODES $SLURM_NTASKS $(srun hostname | wc -l)')
+        for n in 20 2; do scontrol update JobId=$id NumTasks=$n; squeue -h -j $id -o '%D %C'; done
         scontrol update JobId=$id NumTasks=6 2>&1 | grep -o 'needs 2 nodes'
         scontrol release $id; mosq wait $id >&2; cat out
         id=$(sbatch --parsable --hold -N 1 --wrap true)
         scontrol update JobId=$id NumTasks=6 2>&1 | grep -o 'no node can'
         squeue -h -j $id -o %D; scancel $id
         """;
-    assertThat(run("alpha", script)).containsExactly("needs 2 nodes", "2 6 6", "no node can", "1");
+    assertThat(run("alpha", script))
+        .containsExactly("5 20", "1 2", "needs 2 nodes", "2 6 6", "no node can", "1");
   }
 }

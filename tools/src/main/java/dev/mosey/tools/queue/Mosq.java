@@ -217,10 +217,9 @@ public final class Mosq {
             RetryCommand.RUNNING,
             RetryCommand.DEPENDENTS,
             RetryCommand.HOLD,
-            RetryCommand.CURRENT_SOFTWARE,
             JobControlCommands.YES)
         .optionGroup(
-            "Changes, as with 'mosq update'; dependents are not changed", UpdateOptions.all())
+            "Changes, as with 'mosq update'; dependents get only the software", UpdateOptions.all())
         .examples(
             "mosq retry alpha.17 -t 4h -m 16G",
             "mosq retry alpha.18 --failed",

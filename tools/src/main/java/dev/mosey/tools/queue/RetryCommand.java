@@ -28,11 +28,6 @@ final class RetryCommand {
 
   static final Option HOLD = Option.flag("--hold", "Hold the tasks until 'mosq release'.");
 
-  static final Option CURRENT_SOFTWARE =
-      Option.flag(
-          "--current-software",
-          "Use the software that is installed now, instead of the job's snapshot.");
-
   private final CommandContext context;
 
   /** The unfinished arrays that were selected for their failures. Their other tasks are kept. */
@@ -72,7 +67,9 @@ final class RetryCommand {
     JsonValue.Members body = new JsonValue.Members();
     body.entries().putAll(changes);
     return body.put("hold", context.arguments().has(HOLD) ? true : null)
-        .put("current_software", context.arguments().has(CURRENT_SOFTWARE) ? true : null)
+        .put(
+            "current_software",
+            context.arguments().has(UpdateOptions.CURRENT_SOFTWARE) ? true : null)
         .put("failed_only", context.arguments().has(FAILED) || unfinishedArrayIds.contains(id))
         .put("running", context.arguments().has(RUNNING) ? true : null); // older nodes lack it
   }

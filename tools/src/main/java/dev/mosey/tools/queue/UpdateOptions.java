@@ -26,6 +26,11 @@ final class UpdateOptions {
               Values.words(
                   "time-limit", "begin", "after", "on", "not", "where", "exclusive", "gpu-type"));
 
+  static final Option CURRENT_SOFTWARE =
+      Option.flag(
+          "--current-software",
+          "Use the software that is installed now, instead of the job's snapshot.");
+
   private UpdateOptions() {}
 
   static Option[] all() {
@@ -51,6 +56,7 @@ final class UpdateOptions {
       SubmitOptions.AFTER_START,
       SubmitOptions.SINGLETON,
       MAX_RUNNING,
+      CURRENT_SOFTWARE,
       CLEAR
     };
   }
@@ -61,6 +67,7 @@ final class UpdateOptions {
     context.arguments().all(CLEAR).forEach(field -> clear(body, field));
     SubmitCommand.updatableFields(context).entries().forEach(body::put);
     body.put("max_running", context.arguments().number(MAX_RUNNING, 0, Integer.MAX_VALUE));
+    body.put("current_software", context.arguments().has(CURRENT_SOFTWARE) ? true : null);
     return body;
   }
 

@@ -13,6 +13,7 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.NodeRequest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -134,7 +135,8 @@ final class UpdateAdmission {
   private static Decision checkStartedTasks(
       Job job, JobId id, JobOptions options, TaskRangeSet retried) {
     JobOptions current = job.spec().options();
-    boolean changesNodes = options.nodeCount() != current.nodeCount();
+    boolean changesNodes =
+        !NodeRequest.of(options, options.nodeCount()).equals(NodeRequest.of(job.spec()));
     if (!changesNodes && Objects.equals(options.snapshot(), current.snapshot())) {
       return null;
     }
@@ -144,10 +146,10 @@ final class UpdateAdmission {
         return Decision.refused(
             "not-pending",
             "cannot change the "
-                + (changesNodes ? "number of nodes" : "software")
+                + (changesNodes ? "nodes" : "software")
                 + " of "
                 + id
-                + " while other tasks of it are running or frozen",
+                + " while its tasks are running or frozen",
             "wait for them, or restart them with 'mosq retry --running'");
       }
     }

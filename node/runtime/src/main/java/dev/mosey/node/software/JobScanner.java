@@ -1,7 +1,5 @@
 package dev.mosey.node.software;
 
-import dev.mosey.node.host.workload.CommandLine;
-import dev.mosey.node.user.UserPath;
 import dev.mosey.policy.script.JobScan;
 import dev.mosey.policy.script.JobScan.Program;
 import dev.mosey.policy.script.ShellCommand;
@@ -10,10 +8,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,7 +30,6 @@ public final class JobScanner {
   /** The most text that is read of all scripts together. */
   public static final int BYTES_MAX = 1 << 20;
 
-  private static final int NAMES_MAX = 1_000;
   private static final int DEPTH_MAX = 40;
   private static final int WRAPPER_WORDS_MAX = 40;
   private static final int SHEBANG_BYTES_MAX = 255;
@@ -47,7 +42,7 @@ public final class JobScanner {
 
   private static final Set<String> WRAPPERS =
       Set.of(
-          ("command env exec flock ionice mpiexec mpirun nice nohup numactl setsid srun stdbuf"
+          ("command env eval exec flock ionice mpiexec mpirun nice nohup numactl setsid srun stdbuf"
                   + " taskset time timeout xargs")
               .split(" "));
   private static final Pattern NOT_A_NAME = Pattern.compile("-|\\d|\\w+=");
@@ -74,9 +69,9 @@ public final class JobScanner {
     }
   }
 
-  private final Path cwd;
+  private final CommandLookup lookup;
   private final Map<String, String> environment;
-  private final Map<String, Optional<Path>> filesByName = new HashMap<>();
+
   private final Set<Program> programs = new LinkedHashSet<>();
   private final Set<String> missing = new LinkedHashSet<>();
   private final Set<String> optionalNames = new HashSet<>();
@@ -95,7 +90,7 @@ public final class JobScanner {
   private boolean knowsPaths = true;
 
   private JobScanner(Path cwd, Map<String, String> environment) {
-    this.cwd = cwd;
+    this.lookup = new CommandLookup(cwd, environment);
     this.environment = environment;
   }
 
@@ -123,7 +118,7 @@ public final class JobScanner {
         scanner.words,
         scanner.ownWords,
         scanner.hereDocuments,
-        scanner.isComplete);
+        scanner.isComplete && !scanner.lookup.isExhausted());
   }
 
   private void addWords(List<String> added, Context context) {
@@ -144,11 +139,8 @@ public final class JobScanner {
     Optional<Path> file = find(name);
     if (file.isPresent()) {
       addFile(file.get(), context.ownIf(isPath && !name.contains("bin/")));
-    } else if (context.isCertain()
-        && context.isOwn()
-        && isComplete
-        && (isPath ? knowsPaths : knowsNames)) {
-      missing.add(name);
+    } else {
+      addMissing(name, isPath ? knowsPaths : knowsNames, context);
     }
     if (WRAPPERS.contains(command.name())) {
       knowsNames &= !command.mayProvideCommands();
@@ -156,6 +148,12 @@ public final class JobScanner {
       addWrapped(line, context);
     } else if (isShell(command.name())) {
       addShellArguments(command, context);
+    }
+  }
+
+  private void addMissing(String name, boolean isKnown, Context context) {
+    if (isKnown && isComplete && context.isCertain() && context.isOwn()) {
+      missing.add(name);
     }
   }
 
@@ -232,8 +230,16 @@ public final class JobScanner {
         ownWords.remove(word);
       }
       addShellCode(word, context);
-    } else if (shellFiles.add(word)) {
-      addShellCode(readStart(word, bytesLeft), context);
+    } else if (ShellCommand.isLiteral(word) && shellFiles.add(word)) {
+      lookup
+          .script(word)
+          .ifPresentOrElse(
+              file -> addShellCode(readStart(file, bytesLeft), context),
+              () ->
+                  addMissing(
+                      word.contains("/") ? word : "./" + word,
+                      knowsPaths && options.isEmpty() && find(word).isEmpty(),
+                      context));
     }
   }
 
@@ -275,11 +281,16 @@ public final class JobScanner {
         script.functions().isEmpty()
             || script.commands().stream().noneMatch(ShellCommand::mayProvideCommands);
     for (int i = 0; i < script.commands().size(); i++) {
-      ShellCommand command = script.commands().get(i);
+      ShellCommand written = script.commands().get(i);
+      ShellCommand command =
+          new ShellCommand(
+              written.assignments(), written.words().stream().map(lookup::expand).toList());
       Context inner = context.inner().certainIf(i < script.certainCount());
       knowsNames &= !command.mayProvideCommands();
       if (command.isLookup()) {
         optionalNames.addAll(command.words());
+      } else if (List.of("cd", "pushd").contains(command.name())) {
+        lookup.changeDirectory(command.words().getLast());
       } else if (!command.isBuiltin()) {
         String name = command.words().getFirst();
         if (environment.containsKey("BASH_FUNC_" + name + "%%")) {
@@ -298,24 +309,9 @@ public final class JobScanner {
   }
 
   private Optional<Path> find(String name) {
-    if (filesByName.size() >= NAMES_MAX && !filesByName.containsKey(name)) {
-      isComplete = false;
-      return Optional.empty();
-    }
-    return filesByName.computeIfAbsent(name, this::search);
-  }
-
-  private Optional<Path> search(String name) {
-    String searchPath =
-        name.contains("/") ? "" : environment.getOrDefault("PATH", CommandLine.PATH_DEFAULT);
-    try {
-      return Stream.of(searchPath.split(":", -1))
-          .map(directory -> UserPath.of(cwd.resolve(directory).resolve(name)))
-          .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
-          .findFirst();
-    } catch (InvalidPathException notAName) {
-      return Optional.empty();
-    }
+    Optional<Path> file = lookup.program(name);
+    isComplete &= !lookup.isExhausted();
+    return file;
   }
 
   private void addFile(Path file, Context context) {
@@ -332,22 +328,18 @@ public final class JobScanner {
       }
       return;
     }
-    String start = readStart(file.toString(), SHEBANG_BYTES_MAX);
+    String start = readStart(file, SHEBANG_BYTES_MAX);
     // The machine's scripts name many programs that they rarely run.
     if (start.startsWith("#!") && addInterpreter(start, context) && !program.isInstalled()) {
-      addShellCode(readStart(file.toString(), bytesLeft), context);
+      addShellCode(readStart(file, bytesLeft), context);
     }
   }
 
   /** Returns "" for a file that cannot be read, which the job itself reports. */
-  private String readStart(String path, int bytes) {
-    try {
-      Path file = UserPath.of(cwd.resolve(path));
-      try (InputStream in =
-          Files.isRegularFile(file) ? Files.newInputStream(file) : InputStream.nullInputStream()) {
-        return new String(in.readNBytes(bytes), StandardCharsets.UTF_8);
-      }
-    } catch (IOException | InvalidPathException unreadable) {
+  private String readStart(Path file, int bytes) {
+    try (InputStream in = Files.newInputStream(file)) {
+      return new String(in.readNBytes(bytes), StandardCharsets.UTF_8);
+    } catch (IOException unreadable) {
       return "";
     }
   }

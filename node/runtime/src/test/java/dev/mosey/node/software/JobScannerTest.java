@@ -31,7 +31,13 @@ class JobScannerTest {
         List.of("job"),
         script,
         root,
-        Map.of("PATH", root + "/bin:/usr/bin:/bin", "BASH_FUNC_exported%%", "() { :; }"));
+        Map.of(
+            "HOME",
+            root.toString(),
+            "PATH",
+            root + "/bin:/usr/bin:/bin",
+            "BASH_FUNC_exported%%",
+            "() { :; }"));
   }
 
   private List<Boolean> certaintyOfTool(String script) throws IOException {
@@ -52,6 +58,11 @@ class JobScannerTest {
         "flock lock tool",
         "./inner",
         "sh inner",
+        "eval tool",
+        "~/inner",
+        "sh \"${HOME}\"/inner",
+        "cd bin && ../inner",
+        "(cd bin); ./inner",
         "#!/usr/bin/env tool"
       })
   void findsCommandForCertain(String script) throws IOException {
@@ -106,6 +117,7 @@ class JobScannerTest {
         "cd x; ls | typo",
         "timeout 5 typo",
         "sh -c typo",
+        "sh typo",
         "set -e; ./typo",
         "#!/usr/bin/env typo",
         "typo; source x"

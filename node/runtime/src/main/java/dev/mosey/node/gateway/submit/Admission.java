@@ -164,7 +164,7 @@ public final class Admission {
         case NODE_COUNT, CHARGE -> draft.setsPlacement();
         case GPU_NAMES -> draft.sets(JobSpec::resources);
         case SOFTWARE ->
-            draft.is(Occasion.RETRY_WITH_CURRENT_SOFTWARE)
+            draft.renewsSoftware()
                 || (draft.spec().options().usesHomeSystem() ? reachesHome() : draft.isNew());
         case THREADS -> draft.isNew() || ThreadDefault.setsCores(draft.request());
         case OUTSIDE_PATHS -> !hasDirectoryWarning && (draft.isNew() || exportsToOtherHosts());
@@ -184,7 +184,7 @@ public final class Admission {
         case IDENTITY -> (draft.isNew() && isOnHome) || exportsToOtherHosts();
         case OUTPUT_DIRECTORY -> reachesHome() || draft.isRetry();
         case PLACEHOLDERS -> draft.isNew();
-        case SNAPSHOT -> draft.is(Occasion.RETRY);
+        case SNAPSHOT -> draft.isRetry() && !draft.renewsSoftware();
       };
     }
 
@@ -274,7 +274,7 @@ public final class Admission {
 
     private JobSpec withSoftware(JobSpec spec) {
       SoftwareChoice.Result result =
-          draft.isRetry()
+          draft.renewsSoftware()
               ? software.renew(spec, inputs.environment(), inputs.scan())
               : software.apply(
                   spec, inputs.environment(), inputs.scan(), draft.is(Occasion.DRY_RUN));

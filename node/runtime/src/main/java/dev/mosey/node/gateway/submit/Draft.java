@@ -27,8 +27,7 @@ final class Draft {
     /** Another node has admitted the job, except for the steps that need its home. */
     FORWARDED,
     UPDATE,
-    RETRY,
-    RETRY_WITH_CURRENT_SOFTWARE
+    RETRY
   }
 
   private static final SubmitRequest NO_FIELDS =
@@ -41,6 +40,7 @@ final class Draft {
   private final JobOptions requestedOptions;
   private final List<String> warnings = new ArrayList<>();
   private JobSpec spec;
+  private boolean renewsSoftware;
 
   private Draft(
       Occasion occasion,
@@ -68,9 +68,12 @@ final class Draft {
   /** Applies an update's or a retry's changes, if there are any, to a stored job. */
   static Draft changed(
       Occasion occasion, NodeName home, JobSpec base, @Nullable JobChanges changes, Instant now) {
-    return changes == null
-        ? new Draft(occasion, home, NO_FIELDS, base, base)
-        : new Draft(occasion, home, changes.values(), base, changes.applyTo(base, now));
+    if (changes == null) {
+      return new Draft(occasion, home, NO_FIELDS, base, base);
+    }
+    Draft draft = new Draft(occasion, home, changes.values(), base, changes.applyTo(base, now));
+    draft.renewsSoftware = changes.renewsSoftware();
+    return draft;
   }
 
   boolean is(Occasion... occasions) {
@@ -83,7 +86,7 @@ final class Draft {
   }
 
   boolean isRetry() {
-    return is(Occasion.RETRY, Occasion.RETRY_WITH_CURRENT_SOFTWARE);
+    return is(Occasion.RETRY);
   }
 
   /** True if the job is new, or the request changes this part of it. */
@@ -91,12 +94,16 @@ final class Draft {
     return isNew() || (base != null && !part.apply(base).equals(part.apply(spec)));
   }
 
+  boolean renewsSoftware() {
+    return renewsSoftware;
+  }
+
   boolean setsNodeNames() {
     return sets(JobSpec::on) || sets(JobSpec::not);
   }
 
   boolean setsPlacement() {
-    return setsNodeNames() || sets(JobSpec::resources);
+    return setsNodeNames() || sets(JobSpec::resources) || sets(job -> job.options().nodeCount());
   }
 
   NodeName home() {

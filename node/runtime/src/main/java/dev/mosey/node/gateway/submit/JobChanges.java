@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 /** The validated body of an update request. The fields have the same meaning as in a submission. */
 final class JobChanges {
   private static final String MAX_RUNNING = "max_running";
+  private static final String CURRENT_SOFTWARE = "current_software";
   private static final String SLURM = "slurm";
 
   /** The fields that can change until the job finishes. */
@@ -36,6 +37,7 @@ final class JobChanges {
                   "priority",
                   "time_limit_seconds",
                   MAX_RUNNING,
+                  CURRENT_SOFTWARE,
                   "retries",
                   "node_loss",
                   "slurm.comment",
@@ -75,12 +77,18 @@ final class JobChanges {
   private final List<String> fields = new ArrayList<>();
   private final SubmitRequest values;
   private final JsonNode maxRunning;
+  private final boolean renewsSoftware;
 
   /** Parses a request, and rejects fields that are unknown or cannot be changed. */
   JobChanges(ApiRequest request) {
     ObjectNode body = request.parseBody(ObjectNode.class);
     addFields(body, "");
     maxRunning = body.remove(MAX_RUNNING);
+    JsonNode currentSoftware = body.remove(CURRENT_SOFTWARE);
+    if (currentSoftware != null && !currentSoftware.isBoolean()) {
+      throw ApiException.badRequest("'" + CURRENT_SOFTWARE + "' must be true or false");
+    }
+    renewsSoftware = currentSoftware != null && currentSoftware.booleanValue();
     values = request.withBody(Json.bytes(body)).parseBody(SubmitRequest.class);
     if (fields.isEmpty()) {
       throw ApiException.badRequest(
@@ -121,6 +129,10 @@ final class JobChanges {
         .putObject(MAX_RUNNING)
         .put("type", "integer")
         .put("description", "How many tasks of an array may run at once; 0 for no limit");
+    properties
+        .putObject(CURRENT_SOFTWARE)
+        .put("type", "boolean")
+        .put("description", "Use the software that is installed on the home now");
     return schema;
   }
 
@@ -133,12 +145,17 @@ final class JobChanges {
     return values;
   }
 
+  boolean renewsSoftware() {
+    return renewsSoftware;
+  }
+
   boolean needsPendingTasks() {
     return fields.stream().anyMatch(PENDING_FIELDS::contains);
   }
 
   /** Returns the changed specification, or throws an {@link ApiException} for an invalid value. */
-  JobSpec applyTo(JobSpec spec, Instant now) {
+  JobSpec applyTo(JobSpec stored, Instant now) {
+    JobSpec spec = changesRanks() ? NodeCounts.withoutAddedNodes(stored) : stored;
     if (spec.options().isMultiNode()) {
       requireSameShape(NodeRequest.of(spec));
     }
@@ -164,17 +181,21 @@ final class JobChanges {
 
   /** Amounts per node can change, but not those that follow the ranks. */
   private void requireSameShape(NodeRequest shape) {
-    if (fields.stream()
+    if (changesRanks()
+        || fields.stream()
             .anyMatch(
                 field ->
-                    field.matches("slurm[.](ntasks|cpus_per_task)")
-                        || (field.startsWith("slurm.mem_per_")
-                            && !shape.divided().contains(Resources.MEMORY_MB)))
+                    field.startsWith("slurm.mem_per_")
+                        && !shape.divided().contains(Resources.MEMORY_MB))
         || (values.resources() != null
             && !Collections.disjoint(values.resources().keySet(), shape.divided()))) {
       throw ApiException.refused(
           "cannot change the number or size of a multi-node job's tasks", "submit the job again");
     }
+  }
+
+  private boolean changesRanks() {
+    return fields.contains("slurm.ntasks") || fields.contains("slurm.cpus_per_task");
   }
 
   private boolean setsMemory() {

@@ -75,6 +75,26 @@ final class NodeCounts {
         spec.move().moves() && !spec.options().liveIfPossible());
   }
 
+  /**
+   * Undoes {@link #widen} for a batch job that accepts one node, so that admission chooses again.
+   */
+  static JobSpec withoutAddedNodes(JobSpec spec) {
+    NodeRequest shape = NodeRequest.of(spec);
+    if (shape.nodes() == 1
+        || spec.attached() != null
+        || spec.options().requested().nodeCount() > 1
+        || shape.divided().contains(Resources.GPU)) {
+      return spec;
+    }
+    return spec.toBuilder()
+        .resources(shape.submittedFor(spec.resources()))
+        .options(
+            spec.options()
+                .withNodeCount(1)
+                .withLiveObstacle("the job had several nodes before an update"))
+        .build();
+  }
+
   /** Returns the options that sbatch would send for the job's current number of tasks. */
   private static JobOptions currentRequest(JobSpec spec) {
     JobOptions requested = spec.options().requested().withFailuresMax(spec.options().failuresMax());

@@ -37,12 +37,10 @@ final class RetryApi {
               "running",
               "Also kill and retry running tasks",
               "hold",
-              "Hold the requeued tasks",
-              "current_software",
-              "Use the software that is installed on the home now"));
+              "Hold the requeued tasks"));
 
   @JsonIgnoreProperties(ignoreUnknown = true)
-  record RetryRequest(Boolean failedOnly, Boolean running, Boolean hold, Boolean currentSoftware) {}
+  record RetryRequest(Boolean failedOnly, Boolean running, Boolean hold) {}
 
   private final JobsApi jobs;
   private final UpdateApi updates;
@@ -73,10 +71,7 @@ final class RetryApi {
         original.body().length > 0 ? original : original.withBody(Json.bytes(Map.of()));
     RetryRequest flags = request.parseBody(RetryRequest.class);
     ObjectNode changes = request.parseBody(ObjectNode.class).remove(FLAGS.keySet());
-    Occasion occasion =
-        Boolean.TRUE.equals(flags.currentSoftware())
-            ? Occasion.RETRY_WITH_CURRENT_SOFTWARE
-            : Occasion.RETRY;
+
     ApiRequest update = changes.isEmpty() ? null : request.withBody(Json.bytes(changes));
     return updates
         .currentSpec(id)
@@ -86,18 +81,17 @@ final class RetryApi {
                     ? retry(
                         id, flags, /* update= */ null) // The home explains why it lacks the job.
                     : updates
-                        .prepare(occasion, id, base.get(), update)
+                        .prepare(Occasion.RETRY, id, base.get(), update)
                         .thenCompose(change -> apply(id, flags, change, update != null)));
   }
 
   private CompletableFuture<ApiResponse> apply(
-      TaskSelection id, RetryRequest flags, UpdateApi.Change change, boolean hasFields) {
-    BooksCommand.Update update = change.command();
-    boolean isChanged = hasFields || !update.spec().equals(update.base());
+      TaskSelection id, RetryRequest flags, UpdateApi.Change change, boolean isChanged) {
     if (isChanged && !id.isWholeJob()) {
       change.draft().warn("the changes apply to all later starts of tasks of " + id.job());
     }
-    return retry(id, flags, isChanged ? update : null).thenApply(change.draft()::withWarnings);
+    return retry(id, flags, isChanged ? change.command() : null)
+        .thenApply(change.draft()::withWarnings);
   }
 
   private CompletableFuture<ApiResponse> retry(

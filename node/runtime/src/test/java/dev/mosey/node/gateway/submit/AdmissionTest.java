@@ -72,7 +72,7 @@ class AdmissionTest {
                           job(fields),
                           occasion == Occasion.DRY_RUN);
                   case FORWARDED -> Draft.forwarded(ALPHA, job(fields));
-                  case UPDATE, RETRY, RETRY_WITH_CURRENT_SOFTWARE ->
+                  case UPDATE, RETRY ->
                       Draft.changed(
                           occasion,
                           ALPHA,

@@ -1,0 +1,98 @@
+package dev.mosey.node.software;
+
+import dev.mosey.node.host.workload.CommandLine;
+import dev.mosey.node.user.UserPath;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Finds the files that the words of a job's scripts name, for {@link JobScanner}; blocks. */
+final class CommandLookup {
+  private static final int NAMES_MAX = 1_000;
+  private static final int DIRECTORIES_MAX = 8;
+
+  /** The expansions whose values are known without running the script. */
+  private static final Pattern PREFIX =
+      Pattern.compile("(?:~|\\$\\{?(HOME|PWD|SLURM_SUBMIT_DIR)}?)(?=/|$)");
+
+  private final Path cwd;
+  private final Map<String, String> environment;
+  private final Map<String, Optional<Path>> programs = new HashMap<>();
+
+  /** The possible current directories, newest first. A subshell's cd does not last. */
+  private final List<String> directories = new ArrayList<>();
+
+  private int searchCount;
+
+  CommandLookup(Path cwd, Map<String, String> environment) {
+    this.cwd = cwd;
+    this.environment = environment;
+    directories.add(cwd.toString());
+  }
+
+  /** Expands the home, current or submission directory at the start of a word. */
+  String expand(String word) {
+    Matcher prefix = PREFIX.matcher(word);
+    if (!prefix.lookingAt()) {
+      return word;
+    }
+    String variable = Objects.requireNonNullElse(prefix.group(1), "HOME");
+    return (variable.equals("PWD") ? "." : environment.getOrDefault(variable, prefix.group()))
+        + word.substring(prefix.end());
+  }
+
+  void changeDirectory(String name) {
+    search(directories.stream(), name, Files::isDirectory)
+        .ifPresent(
+            directory -> {
+              if (directories.size() == DIRECTORIES_MAX) {
+                directories.remove(DIRECTORIES_MAX - 2); // The working directory stays last.
+              }
+              directories.addFirst(directory.normalize().toString());
+              programs.keySet().removeIf(program -> program.indexOf('/') > 0);
+            });
+  }
+
+  Optional<Path> program(String name) {
+    Stream<String> parents =
+        name.contains("/")
+            ? directories.stream()
+            : Stream.of(environment.getOrDefault("PATH", CommandLine.PATH_DEFAULT).split(":", -1));
+    return programs.computeIfAbsent(
+        name,
+        _ -> search(parents, name, file -> Files.isRegularFile(file) && Files.isExecutable(file)));
+  }
+
+  Optional<Path> script(String name) {
+    return search(directories.stream(), name, Files::isRegularFile);
+  }
+
+  /** True if a name was not searched, because there were too many. */
+  boolean isExhausted() {
+    return searchCount > NAMES_MAX;
+  }
+
+  private Optional<Path> search(Stream<String> parents, String name, Predicate<Path> filter) {
+    searchCount++;
+    try {
+      return isExhausted()
+          ? Optional.empty()
+          : parents
+              .map(parent -> UserPath.of(cwd.resolve(parent).resolve(name)))
+              .filter(filter)
+              .findFirst();
+    } catch (InvalidPathException notAName) {
+      return Optional.empty();
+    }
+  }
+}

@@ -150,7 +150,7 @@ final class UpdateAdmission {
                 + " of "
                 + id
                 + " while its tasks are running or frozen",
-            "wait for them, or restart them with 'mosq retry --running'");
+            "wait until they have finished, or cancel the job and give the change to 'mosq retry'");
       }
     }
     return null;

@@ -23,7 +23,7 @@ final class CommandLookup {
 
   /** The expansions whose values are known without running the script. */
   private static final Pattern PREFIX =
-      Pattern.compile("(?:~|\\$\\{?(HOME|PWD|SLURM_SUBMIT_DIR)}?)(?=/|$)");
+      Pattern.compile("(?:~|\\$\\{?(HOME|PWD|SLURM_SUBMIT_DIR)(?::-[^}]*+)?}?)(?=/|$)");
 
   private final Path cwd;
   private final Map<String, String> environment;
@@ -33,6 +33,7 @@ final class CommandLookup {
   private final List<String> directories = new ArrayList<>();
 
   private int searchCount;
+  private boolean knowsDirectory = true;
 
   CommandLookup(Path cwd, Map<String, String> environment) {
     this.cwd = cwd;
@@ -53,14 +54,21 @@ final class CommandLookup {
 
   void changeDirectory(String name) {
     search(directories.stream(), name, Files::isDirectory)
-        .ifPresent(
+        .ifPresentOrElse(
             directory -> {
               if (directories.size() == DIRECTORIES_MAX) {
                 directories.remove(DIRECTORIES_MAX - 2); // The working directory stays last.
               }
               directories.addFirst(directory.normalize().toString());
               programs.keySet().removeIf(program -> program.indexOf('/') > 0);
-            });
+              knowsDirectory |= name.startsWith("/");
+            },
+            () -> knowsDirectory = false);
+  }
+
+  /** False for a relative path after a change to an unknown directory. */
+  boolean isCertain(String path) {
+    return knowsDirectory || path.startsWith("/");
   }
 
   Optional<Path> program(String name) {

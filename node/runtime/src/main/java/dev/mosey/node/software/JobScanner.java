@@ -138,7 +138,11 @@ public final class JobScanner {
     boolean isPath = name.contains("/");
     Optional<Path> file = find(name);
     if (file.isPresent()) {
-      addFile(file.get(), context.ownIf(isPath && !name.contains("bin/")));
+      addFile(
+          file.get(),
+          context
+              .certainIf(!isPath || lookup.isCertain(name))
+              .ownIf(isPath && !name.contains("bin/")));
     } else {
       addMissing(name, isPath ? knowsPaths : knowsNames, context);
     }
@@ -234,7 +238,9 @@ public final class JobScanner {
       lookup
           .script(word)
           .ifPresentOrElse(
-              file -> addShellCode(readStart(file, bytesLeft), context),
+              file ->
+                  addShellCode(
+                      readStart(file, bytesLeft), context.certainIf(lookup.isCertain(word))),
               () ->
                   addMissing(
                       word.contains("/") ? word : "./" + word,

@@ -59,6 +59,7 @@ class JobScannerTest {
         "./inner",
         "sh inner",
         "eval tool",
+        "cd $D; cd ${HOME:-.}/bin; ../inner",
         "~/inner",
         "sh \"${HOME}\"/inner",
         "cd bin && ../inner",
@@ -76,6 +77,7 @@ class JobScannerTest {
         "srun -J tool ls",
         "srun -J tool $PROGRAM",
         "nice $PROGRAM tool",
+        "cd $D; bin/tool",
         "print(1)\ntool"
       })
   void guessIsUncertain(String script) throws IOException {

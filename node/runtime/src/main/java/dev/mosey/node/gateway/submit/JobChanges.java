@@ -190,7 +190,8 @@ final class JobChanges {
         || (values.resources() != null
             && !Collections.disjoint(values.resources().keySet(), shape.divided()))) {
       throw ApiException.refused(
-          "cannot change the number or size of a multi-node job's tasks", "submit the job again");
+          "cannot change the number or size of this multi-node job's tasks",
+          "submit the job again");
     }
   }
 

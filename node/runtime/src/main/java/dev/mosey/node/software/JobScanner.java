@@ -45,7 +45,7 @@ public final class JobScanner {
           ("command env eval exec flock ionice mpiexec mpirun nice nohup numactl setsid srun stdbuf"
                   + " taskset time timeout xargs")
               .split(" "));
-  private static final Pattern NOT_A_NAME = Pattern.compile("-|\\d|\\w+=");
+  private static final Pattern NOT_A_NAME = Pattern.compile("-|\\w+=|\\d[\\d.,:-]*[smhdKMGT]?$");
 
   /** The word after such a word of a wrapper may be a value instead of the command. */
   private static final Pattern TAKES_VALUE = Pattern.compile("--?[a-zA-Z][a-zA-Z-]*|flock|taskset");

@@ -144,10 +144,12 @@ class JobScannerTest {
         "exported",
         "$X; {}",
         "time cd x",
+        "srun 3dtool input",
         "nice --name other ls",
         "installed"
       })
   void doesNotReportCommandThatMayExistLater(String script) throws IOException {
+    program("bin/3dtool", "");
     program("bin/installed", "#!/bin/sh\nother\n");
     assertThat(scan(script).missing()).isEmpty();
   }

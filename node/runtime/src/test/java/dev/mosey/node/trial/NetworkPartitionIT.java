@@ -94,6 +94,8 @@ final class NetworkPartitionIT {
     // The lease expires before the cluster notices that the host is gone. While no other node has
     // capacity, the task must wait instead of being placed on that host again.
     String thirdNode = host.name().equals("beta") ? "gamma" : "beta";
+    // The probe runs on alpha, so it cannot allow for the slow first start of another daemon.
+    alpha.awaitFinished(alpha.submit(executionLog.countingJob(0, 0).on(thirdNode)));
     alpha.controlNode(thirdNode, "block");
     StartLatencyProbe latencyProbe = new StartLatencyProbe(cluster.node("alpha"), executionLog);
     cluster.network().partition(host.name());

@@ -23,6 +23,8 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
@@ -40,6 +43,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  */
 @ResourceLock(Installation.USERS_LOCK)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Isolated("the largest jobs occupy both cores")
 class JobLimitsIT {
   private static final String ANN = "mosey-limit-a";
   private static final String BOB = "mosey-limit-b";
@@ -69,6 +73,8 @@ class JobLimitsIT {
     }
     Map<String, String> environment = mosey.environment();
     environment.put("MOSD_USERS_SHARED", "on");
+    // One test suspends alpha to imitate a busy home, which would still send heartbeats.
+    environment.put("MOSD_CLUSTER_HEARTBEAT_PAUSE", "10s");
     environment.put("MOSD_BOOKS_JOBS_MAX", Integer.toString(JOBS_MAX));
     environment.put("MOSD_BOOKS_EACH_USER_TIME", "1h");
     environment.put("MOSD_BOOKS_EACH_USER_CORES", "4");
@@ -235,6 +241,24 @@ class JobLimitsIT {
     return IntStream.range(0, bytes / (first + ",").length())
         .mapToObj(i -> Integer.toString(first + 3 * i + i % 2))
         .collect(Collectors.joining(","));
+  }
+
+  @Test
+  void changeWaitsForABusyHome() {
+    String id = submit(Map.of()).id();
+    String pid = Long.toString(mosey.daemon("alpha").pid());
+    mosey.run("kill", "-STOP", pid).ok();
+    // The pause exceeds mosd.gateway.call-timeout.
+    CompletableFuture<Void> resumed =
+        CompletableFuture.runAsync(
+            () -> mosey.run("kill", "-CONT", pid).ok(),
+            CompletableFuture.delayedExecutor(4000, TimeUnit.MILLISECONDS));
+    try {
+      cancel(id);
+    } finally {
+      resumed.join();
+    }
+    assertThat(getAsBob("/jobs/" + id).path("state").asText()).isEqualTo("cancelled");
   }
 
   @Test

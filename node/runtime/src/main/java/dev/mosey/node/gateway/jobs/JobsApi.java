@@ -227,8 +227,14 @@ public final class JobsApi {
       NodeName home = id.job().home();
       return clusterQueries.isSelf(home)
           ? localHandler.apply(request, id)
-          : clusterQueries.forward(home, request, longPollTimeout(request));
+          : clusterQueries.forward(home, request, extraTimeout(request));
     };
+  }
+
+  /** A change may take as long as on its home, where it can cancel many tasks or scan software. */
+  private Duration extraTimeout(ApiRequest request) {
+    return longPollTimeout(request)
+        .plus(request.method().equals("POST") ? queries.timeout() : Duration.ZERO);
   }
 
   private static Duration longPollTimeout(ApiRequest request) {

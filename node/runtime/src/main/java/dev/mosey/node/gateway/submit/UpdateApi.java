@@ -109,7 +109,8 @@ public final class UpdateApi {
           "single array tasks cannot be updated", "specify the whole job: " + id.job());
     }
     List<String> fields = new JobChanges(request).fields();
-    return currentSpec(id)
+    return jobs.requireJob(id)
+        .thenCompose(_ -> currentSpec(id))
         .thenApply(
             spec ->
                 spec.orElseThrow(
@@ -138,10 +139,9 @@ public final class UpdateApi {
         .thenCompose(resolved -> admit(occasion, id.job(), base, new JobChanges(resolved)));
   }
 
-  /** Returns an empty result for a job that is only in the history. */
+  /** Returns an empty result for a job that the job records lack. */
   CompletableFuture<Optional<JobSpec>> currentSpec(TaskSelection id) {
-    return jobs.requireJob(new TaskSelection(id.job(), ProcessId.SINGLE, ProcessId.SINGLE))
-        .thenCompose(job -> queries.queryHome(view -> view.spec(id.job().number())));
+    return queries.queryHome(view -> view.spec(id.job().number()));
   }
 
   private CompletableFuture<Change> admit(

@@ -96,6 +96,7 @@ class JobLimitsIT {
             "127.0.0.1:" + environment.get("MOSD_PORT"))
         .ok();
     betaUrl = mosey.url("beta");
+    TOKENS.put("root", mosey.run("moskey", "show", "--token").ok().line());
     for (String user : List.of(ANN, BOB)) {
       TOKENS.put(user, run(user, "beta", "moskey token --days 1").ok().line());
     }
@@ -254,7 +255,8 @@ class JobLimitsIT {
             () -> mosey.run("kill", "-CONT", pid).ok(),
             CompletableFuture.delayedExecutor(4000, TimeUnit.MILLISECONDS));
     try {
-      cancel(id);
+      // For other users, beta would first look up the owner, which a busy home still answers.
+      post("root", "/jobs/" + id + "/cancel", Json.bytes(Map.of())).ok();
     } finally {
       resumed.join();
     }

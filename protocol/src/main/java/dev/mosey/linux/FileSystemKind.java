@@ -23,7 +23,7 @@ public enum FileSystemKind {
   /** Served by a process whose storage may be anywhere. Includes all other {@code fuse.*} types. */
   USER_SPACE("fuse virtiofs"),
 
-  /** A placeholder that mounts another file system on access. */
+  /** An automounter's mount point, which mounts another file system on access. */
   AUTOMOUNT("autofs");
 
   private final List<String> types;

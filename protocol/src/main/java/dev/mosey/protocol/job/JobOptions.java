@@ -341,7 +341,7 @@ public record JobOptions(@JsonValue Map<String, String> values) {
 
   /** Returns a copy with these {@link #requested} options. */
   public JobOptions withRequested(JobOptions requested) {
-    return with(OptionKey.REQUESTED, requested.equals(only(USER_NAMES)) ? null : requested);
+    return with(OptionKey.REQUESTED, requested);
   }
 
   /** Returns the options that the job's owner may see. */

@@ -176,7 +176,7 @@ public final class OptionKey<T> {
   public static final OptionKey<String> SYSTEM_OF =
       declare("system_of", OptionType.TEXT, Setter.DEFAULTS, Audience.OWNER, Version.V0_3);
 
-  /** The submitter's options, if admission has completed or changed any of them. */
+  /** The submitter's options before admission. Jobs of version 0.3 and earlier lack the key. */
   public static final OptionKey<JobOptions> REQUESTED =
       declare("requested", OptionType.OPTIONS, Setter.ADMISSION, Audience.DAEMONS, Version.ANY);
 

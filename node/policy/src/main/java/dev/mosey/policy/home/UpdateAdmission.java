@@ -39,7 +39,7 @@ final class UpdateAdmission {
     this.now = now;
   }
 
-  /** Decides an update, which is part of a retry if that makes tasks pending again. */
+  /** Decides an update. If it is part of a retry, {@code retried} has the requeued tasks. */
   Decision decide(Job job, BooksCommand.Update update, TaskRangeSet retried) {
     List<BooksEvent> events = new ArrayList<>();
     if (!update.spec().equals(job.spec())) {

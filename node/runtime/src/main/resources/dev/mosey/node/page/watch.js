@@ -34,7 +34,7 @@ export class Watch {
   files = new Files();
   /** What it has used in the course of time: { at, cpu_seconds, rss_bytes }. */
   usage = null;
-  /** Its migrations, including failed ones. They are read once, since that queries every node; later ones arrive as events. */
+  /** The task's migrations, including failed ones. They are read once, since that queries every node; later ones arrive as events. */
   moves = null;
   #readings = 0;
   #ended = false;

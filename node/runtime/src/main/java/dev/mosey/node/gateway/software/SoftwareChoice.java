@@ -147,11 +147,12 @@ public final class SoftwareChoice {
       if (!isDryRun) {
         onSubmitted.accept(result.spec().options().snapshot());
       }
-      String doubt = doubtWarning(spec, scan, service.settings().exclude());
-      return doubt == null
+      String warning = uncertainMatchWarning(spec, scan, service.settings().exclude());
+      return warning == null
           ? result
           : new Result(
-              result.spec(), result.warning() == null ? doubt : result.warning() + "; " + doubt);
+              result.spec(),
+              result.warning() == null ? warning : result.warning() + "; " + warning);
     } catch (IOException e) {
       if (!hasDiskSpace.get()) {
         throw JobsApi.toApiException(Home.diskFullRefusal(self));
@@ -290,7 +291,7 @@ public final class SoftwareChoice {
   }
 
   /** Warns of a program that would keep the job at home if it were certain to run. */
-  private @Nullable String doubtWarning(JobSpec spec, JobScan scan, List<String> excluded)
+  private @Nullable String uncertainMatchWarning(JobSpec spec, JobScan scan, List<String> excluded)
       throws IOException {
     // A live job cannot run setuid programs either.
     String fix =

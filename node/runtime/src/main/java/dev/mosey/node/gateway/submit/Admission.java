@@ -168,7 +168,7 @@ public final class Admission {
                 || (draft.spec().options().usesHomeSystem() ? reachesHome() : draft.isNew());
         case THREADS -> draft.isNew() || ThreadDefault.setsCores(draft.request());
         case OUTSIDE_PATHS -> !hasDirectoryWarning && (draft.isNew() || exportsToOtherHosts());
-        case REQUEST -> draft.sets(JobSpec::options);
+        case REQUEST -> draft.isNew() || draft.spec().options().has(OptionKey.REQUESTED);
       };
     }
 

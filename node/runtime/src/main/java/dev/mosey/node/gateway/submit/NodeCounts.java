@@ -69,7 +69,11 @@ final class NodeCounts {
    * A batch job with one node may get more after a change, as far as its submitter allowed that.
    */
   static NodeCounts ofStoredJob(JobSpec spec) {
-    boolean isFixed = spec.options().isMultiNode() || spec.attached() != null;
+    // An earlier version did not record whether the user requested exactly one node.
+    boolean isFixed =
+        spec.options().isMultiNode()
+            || spec.attached() != null
+            || !spec.options().has(OptionKey.REQUESTED);
     return new NodeCounts(
         isFixed ? JobOptions.NONE : currentRequest(spec),
         spec.move().moves() && !spec.options().liveIfPossible());

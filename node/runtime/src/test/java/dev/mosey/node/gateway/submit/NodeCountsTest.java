@@ -9,6 +9,7 @@ import dev.mosey.policy.balance.NodeState;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.NodeRequest;
@@ -16,6 +17,7 @@ import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.json.Json;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -82,5 +84,15 @@ class NodeCountsTest {
     JobSpec spec = GuestSamples.spec(MoveMode.NEVER, Resources.of(ranks, 0));
     assertThat(counts(ranks).awaitsLargeNode(spec, List.of(node(4, true), node(16, false))))
         .isEqualTo(waits);
+  }
+
+  @Test
+  void jobOfAnEarlierVersionKeepsItsOneNode() {
+    JobSpec earlier =
+        PlaceholderRulesTest.submit("'command':['x'],'resources':{'cores':6},'slurm':{'ntasks':6}");
+    JobSpec current =
+        earlier.toBuilder().options(earlier.options().withRequested(JobOptions.NONE)).build();
+    assertThat(NodeCounts.ofStoredJob(earlier).hasChoice(earlier)).isFalse();
+    assertThat(NodeCounts.ofStoredJob(current).hasChoice(current)).isTrue();
   }
 }

@@ -166,6 +166,12 @@ final class Listings {
       items.add(new Listing.Item(name, cookie, attributes.id().inode(), type));
     }
     boolean isLast = reply.readBoolean();
+    // A home of version 0.3.0 sends no types for denied entries.
+    items.replaceAll(
+        item ->
+            item.type() == UNKNOWN_TYPE && reply.hasMore()
+                ? new Listing.Item(item.name(), item.cookie(), item.inode(), reply.readInt())
+                : item);
     if (start == 0) {
       if (isLast) {
         missingNames.forEach(

@@ -14,6 +14,7 @@ import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -73,8 +74,10 @@ final class DirectoryOperations {
         readEntries(directory); // sshfs crashes if a scan does not begin at the start.
       }
       Libc.LSEEK.call(directory.number(), cookie, 0);
-      boolean isLast = appendEntries(directory, target, reply);
+      List<Integer> deniedTypes = new ArrayList<>();
+      boolean isLast = appendEntries(directory, target, reply, deniedTypes);
       reply.put("").put(isLast);
+      deniedTypes.forEach(type -> reply.put((long) type));
       if (!isLast && ChangeFeed.isRemote(tree, directory)) {
         scans.keep(target, directory);
       }
@@ -86,7 +89,8 @@ final class DirectoryOperations {
         Flags.SYS_GETDENTS64, directory.number(), entries.address(), entries.bytes().capacity());
   }
 
-  private boolean appendEntries(Descriptor directory, Target target, Frame reply) {
+  private boolean appendEntries(
+      Descriptor directory, Target target, Frame reply, List<Integer> deniedTypes) {
     ByteBuffer bytes = entries.bytes();
     int count = 0;
     while (true) {
@@ -105,7 +109,10 @@ final class DirectoryOperations {
           entry = tree.entry(directory, target, name);
           isListed = entry != null || name.equals(".") || name.equals("..");
         } catch (Errno notSearchable) {
-          isListed = true; // Reading the names needs only read permission.
+          isListed = true; // Reading the names and types needs only read permission.
+          if (!name.equals(".") && !name.equals("..")) {
+            deniedTypes.add(bytes.get(offset + 18) << 12); // d_type, as the bits of a mode
+          }
         }
         if (isListed) {
           Attributes.write(reply.put(name).put(bytes.getLong(offset + 8)), entry);

@@ -24,7 +24,8 @@ public enum Op {
   BARRIER(false),
   /**
    * Target, cookie → attributes, is watched, then (name, cookie, attributes)…, "", is last. The dot
-   * entries, and those that the user may not look up, have no attributes.
+   * entries, and those that the user may not look up, have no attributes. The file types of the
+   * latter follow.
    */
   LIST(false),
   /** Target, name → is watched, attributes of the directory and of the entry. */

@@ -46,6 +46,13 @@ class DirectoryPermissionsTest {
   }
 
   @Test
+  void unsearchableDirectoryListsTheTypesOfItsEntries() throws IOException {
+    mount.runAtHome("mkdir -p typed/sub; touch typed/file; ln -s file typed/link; chmod 444 typed");
+    assertThat(mount.run("beta", "ls --file-type typed 2>&1 || true"))
+        .isEqualToNormalizingWhitespace("file link@ sub/");
+  }
+
+  @Test
   void entriesReturnWithSearchPermission() throws IOException {
     String script =
         """

@@ -52,7 +52,8 @@ final class CommandLookup {
         + word.substring(prefix.end());
   }
 
-  void changeDirectory(String name) {
+  /** Returns false if the current directory is now unknown. */
+  boolean changeDirectory(String name) {
     search(directories.stream(), name, Files::isDirectory)
         .ifPresentOrElse(
             directory -> {
@@ -64,6 +65,7 @@ final class CommandLookup {
               knowsDirectory |= name.startsWith("/");
             },
             () -> knowsDirectory = false);
+    return knowsDirectory;
   }
 
   /** False for a relative path after a change to an unknown directory. */

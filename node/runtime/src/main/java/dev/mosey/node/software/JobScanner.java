@@ -45,6 +45,11 @@ public final class JobScanner {
           ("command env eval exec flock ionice mpiexec mpirun nice nohup numactl setsid srun stdbuf"
                   + " taskset time timeout xargs")
               .split(" "));
+
+  /** These commands create no program. The empty name stands for assignments. */
+  private static final Set<String> CREATE_NO_PROGRAM =
+      Set.of("", "cd", "date", "echo", "export", "hostname", "mkdir", "printf", "pwd", "set");
+
   private static final Pattern NOT_A_NAME = Pattern.compile("-|\\w+=|\\d[\\d.,:-]*[smhdKMGT]?$");
 
   /** The word after such a word of a wrapper may be a value instead of the command. */
@@ -86,7 +91,7 @@ public final class JobScanner {
   /** False once the job may have changed its {@code PATH}, or defined commands elsewhere. */
   private boolean knowsNames = true;
 
-  /** False once the job may have created files or changed its directory. */
+  /** False once the job may have created programs, or changed to an unknown directory. */
   private boolean knowsPaths = true;
 
   private JobScanner(Path cwd, Map<String, String> environment) {
@@ -244,9 +249,16 @@ public final class JobScanner {
               () ->
                   addMissing(
                       word.contains("/") ? word : "./" + word,
-                      knowsPaths && options.isEmpty() && find(word).isEmpty(),
+                      knowsPaths && options.isEmpty() && find(word).isEmpty() && isNamedOnce(word),
                       context));
     }
+  }
+
+  /** False if a redirection may write the file. A shell also runs files that are not executable. */
+  private boolean isNamedOnce(String path) {
+    String name = path.substring(path.lastIndexOf('/') + 1);
+    return words.stream().filter(word -> word.equals(name) || word.endsWith("/" + name)).count()
+        < 2;
   }
 
   private static boolean hasFlag(String option, char letter) {
@@ -292,11 +304,13 @@ public final class JobScanner {
           new ShellCommand(
               written.assignments(), written.words().stream().map(lookup::expand).toList());
       Context inner = context.inner().certainIf(i < script.certainCount());
-      knowsNames &= !command.mayProvideCommands();
+      // A program such as conda must itself be found before it can provide others.
+      boolean isPlainProgram = !command.isBuiltin() && command.assignments().isEmpty();
+      knowsNames &= isPlainProgram || !command.mayProvideCommands();
       if (command.isLookup()) {
         optionalNames.addAll(command.words());
       } else if (List.of("cd", "pushd").contains(command.name())) {
-        lookup.changeDirectory(command.words().getLast());
+        knowsPaths &= lookup.changeDirectory(command.words().getLast());
       } else if (!command.isBuiltin()) {
         String name = command.words().getFirst();
         if (environment.containsKey("BASH_FUNC_" + name + "%%")) {
@@ -309,7 +323,8 @@ public final class JobScanner {
               .isBuiltin()) {
         addWrapped(command.words(), inner);
       }
-      knowsPaths &= List.of("", "set", "export", "echo").contains(command.name());
+      knowsNames &= !command.mayProvideCommands();
+      knowsPaths &= CREATE_NO_PROGRAM.contains(command.name());
     }
     knowsNames = knewNames;
   }

@@ -122,7 +122,10 @@ class JobScannerTest {
         "sh typo",
         "set -e; ./typo",
         "#!/usr/bin/env typo",
-        "typo; source x"
+        "typo; source x",
+        "typo load x; other",
+        "cd \"$HOME\"; mkdir -p out; date; ./typo",
+        "echo starting >log; sh typo"
       })
   void reportsMissingCommand(String script) throws IOException {
     assertThat(scan(script).missing()).singleElement().asString().endsWith("typo");
@@ -139,6 +142,9 @@ class JobScannerTest {
         "#!/bin/bash -l\nother",
         "tool; ./built",
         "cd x; ./built",
+        "echo ls >written.sh; sh ./written.sh",
+        "PATH=x other",
+        "eval 'other x'",
         "f() { other; }; source x; f",
         "command -v other && other",
         "exported",
@@ -150,6 +156,8 @@ class JobScannerTest {
       })
   void doesNotReportCommandThatMayExistLater(String script) throws IOException {
     program("bin/3dtool", "");
+    program("bin/module", "");
+    program("bin/conda", "");
     program("bin/installed", "#!/bin/sh\nother\n");
     assertThat(scan(script).missing()).isEmpty();
   }

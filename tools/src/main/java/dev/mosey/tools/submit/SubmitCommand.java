@@ -186,14 +186,17 @@ public final class SubmitCommand {
       case JSON -> context.printJson(result);
       case QUIET, TABLE, WIDE -> context.out().println(id);
     }
-    // Without --key, the client itself has repeated a request whose response was lost.
-    if (result.isTrue("repeated") && arguments.has(KEY) && context.format().isHumanReadable()) {
-      context.printNote(id + " was already submitted with this --key");
-    }
     printNote(result);
   }
 
   private void printNote(JsonValue result) {
+    // Without --key, the client itself has repeated a request whose response was lost.
+    if (result.isTrue("repeated") && arguments.has(KEY) && context.format().isHumanReadable()) {
+      context.printNote(
+          result.text("id")
+              + " was already submitted with this --key; it keeps its earlier environment, --env"
+              + " and --begin");
+    }
     if (result.has("note") && context.format() != OutputFormat.JSON) {
       context.printNote(result.text("note"));
     }

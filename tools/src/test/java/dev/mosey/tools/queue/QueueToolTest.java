@@ -13,6 +13,8 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class QueueToolTest extends ToolTestBase {
   static final String PENDING_JOB =
@@ -158,6 +160,14 @@ class QueueToolTest extends ToolTestBase {
     } catch (java.security.NoSuchAlgorithmException e) {
       throw new AssertionError(e);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--hold", "--wait", "--follow"})
+  void repeatedKeyReportsThatAnotherEnvironmentIsIgnored(String option) {
+    node.on("POST /jobs", 201, "{\"id\":\"alpha.19\",\"repeated\":true}");
+    assertThat(cli.run("mosq submit --key k --env LR=0.5 " + option + " true").err())
+        .contains("alpha.19 was already submitted", "--env");
   }
 
   @Test

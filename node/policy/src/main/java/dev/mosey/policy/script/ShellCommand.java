@@ -55,6 +55,7 @@ public record ShellCommand(List<String> assignments, List<String> words) {
   /** True if the command only tests whether its arguments are commands. */
   public boolean isLookup() {
     return List.of("which", "type", "hash").contains(name())
+        || (name().equals("declare") && words.size() > 1 && words.get(1).matches("-[fF]"))
         || (name().equals("command") && words.size() > 1 && words.get(1).matches("-p?[vV]"));
   }
 

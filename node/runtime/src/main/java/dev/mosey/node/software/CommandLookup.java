@@ -87,6 +87,11 @@ final class CommandLookup {
     return search(directories.stream(), name, Files::isRegularFile);
   }
 
+  /** Also true for a device such as {@code /dev/stdin}, and for a name that was not searched. */
+  boolean exists(String name) {
+    return search(directories.stream(), name, Files::exists).isPresent() || isExhausted();
+  }
+
   /** True if a name was not searched, because there were too many. */
   boolean isExhausted() {
     return searchCount > NAMES_MAX;

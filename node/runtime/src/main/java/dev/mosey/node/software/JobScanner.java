@@ -48,7 +48,8 @@ public final class JobScanner {
 
   /** These commands create no program. The empty name stands for assignments. */
   private static final Set<String> CREATE_NO_PROGRAM =
-      Set.of("", "cd", "date", "echo", "export", "hostname", "mkdir", "printf", "pwd", "set");
+      Set.of(
+          "", "cd", "date", "echo", "exit", "export", "hostname", "mkdir", "printf", "pwd", "set");
 
   private static final Pattern NOT_A_NAME = Pattern.compile("-|\\w+=|\\d[\\d.,:-]*[smhdKMGT]?$");
 
@@ -311,6 +312,8 @@ public final class JobScanner {
         optionalNames.addAll(command.words());
       } else if (List.of("cd", "pushd").contains(command.name())) {
         knowsPaths &= lookup.changeDirectory(command.words().getLast());
+      } else if (List.of(".", "source").contains(command.name()) && command.words().size() > 1) {
+        addSourcedFile(command.words().get(1), inner);
       } else if (!command.isBuiltin()) {
         String name = command.words().getFirst();
         if (environment.containsKey("BASH_FUNC_" + name + "%%")) {
@@ -327,6 +330,15 @@ public final class JobScanner {
       knowsPaths &= CREATE_NO_PROGRAM.contains(command.name());
     }
     knowsNames = knewNames;
+  }
+
+  /**
+   * Only tests that the file exists. The shell searches {@code PATH} for a name without a slash.
+   */
+  private void addSourcedFile(String path, Context context) {
+    if (knowsPaths && path.contains("/") && ShellCommand.isLiteral(path) && !lookup.exists(path)) {
+      addMissing(path, isNamedOnce(path), context);
+    }
   }
 
   private Optional<Path> find(String name) {

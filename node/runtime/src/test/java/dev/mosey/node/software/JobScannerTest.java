@@ -124,6 +124,8 @@ class JobScannerTest {
         "#!/usr/bin/env typo",
         "typo; source x",
         "typo load x; other",
+        "cd bin || exit 1; ./typo",
+        "source ~/typo; other",
         "cd \"$HOME\"; mkdir -p out; date; ./typo",
         "echo starting >log; sh typo"
       })
@@ -136,6 +138,9 @@ class JobScannerTest {
       strings = {
         "module load x; other",
         ". env/bin/activate; other",
+        "[ -f ~/optional ] && . ~/optional",
+        "source on-path; other",
+        "declare -F ml && ml gcc",
         "conda activate x; other",
         "export PATH=x:$PATH; other",
         "env PATH=x other",
@@ -158,6 +163,8 @@ class JobScannerTest {
     program("bin/3dtool", "");
     program("bin/module", "");
     program("bin/conda", "");
+    Files.createDirectories(root.resolve("env/bin"));
+    Files.createFile(root.resolve("env/bin/activate"));
     program("bin/installed", "#!/bin/sh\nother\n");
     assertThat(scan(script).missing()).isEmpty();
   }

@@ -57,6 +57,28 @@ class LiveByDefaultIT {
     return output;
   }
 
+  /** The mount that hides the snapshots can be as new as the job, within one clock tick. */
+  @Test
+  void jobThatHasReadTheMountTableLeavesAHostWithAnotherLoginName() throws IOException {
+    String script =
+        """
+        store=$(grep -o '/[^ ]*/snapshots-1 tmpfs' /proc/self/mounts); store=${store% *}
+        touch "$store" || exit
+        ready; echo finished
+        """;
+    Files.writeString(mosey.homeFile("alpha", "by-default/job"), PRELUDE + script);
+    String id = run("mosq submit --on gamma sh job").ok().line();
+    try {
+      mosey.await(
+          id + " to be ready",
+          () -> mosey.run("mosq", "logs", "--stderr", id).out(),
+          output -> output.contains("ready"));
+      mosey.run("migrate", id, "beta").ok();
+    } finally {
+      assertThat(finish(id)).isEqualTo("finished\n");
+    }
+  }
+
   @Test
   void drainFailsAndKeepsProcessThatTargetsRefuse() throws IOException {
     String id = start("mosq submit --not alpha", "exec 3>/tmp/part.$$; ready; echo finished");

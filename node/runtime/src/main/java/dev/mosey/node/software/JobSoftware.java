@@ -30,6 +30,11 @@ public interface JobSoftware {
    * @param substitutes further paths, with the directories of this host that they show
    */
   record View(Path root, List<String> covered, List<String> kept, Map<String, String> substitutes) {
+    /** Returns the directory of all snapshots. The root is {@code STORE/ID/root}. */
+    public Path store() {
+      return root.resolve("../..").normalize();
+    }
+
     /** Returns the file that tasks see as {@code /etc/hosts}; blocks. */
     public static Path hostsFileOf(@Nullable View view) {
       Path merged = view == null ? null : view.root().resolveSibling("hosts");

@@ -259,6 +259,10 @@ public final class CriuCheckpointer extends Checkpointer {
       request.spec().exports().directories().forEach(path -> command.addAll(List.of("-x", path)));
     }
     command.addAll(List.of("-x", request.visiblePath(request.directory()).toString()));
+    if (request.snapshot() != null) {
+      // The task's mount table names the new tmpfs that hides this directory.
+      command.addAll(List.of("-x", request.visiblePath(request.snapshot().store()).toString()));
+    }
     String keys = request.environment().get(JobSoftware.HOST_KEYS_VARIABLE);
     if (keys != null) {
       // A restored job has its first host's environment, so the tools read this in /proc/1/cmdline.

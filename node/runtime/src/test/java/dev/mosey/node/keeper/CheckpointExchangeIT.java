@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
  * Passes checkpoints both ways, without daemons, between an AMD CPU under Linux 6.12 with Mosey's
  * AppArmor profile, and an Intel CPU with more registers under Linux 6.1 without the profile.
  */
-@Tag("extended")
+@Tag("long")
 @Timeout(1200)
 class CheckpointExchangeIT {
   /** A loop around {@code sleep} would now and then be saved in its loader, and be refused. */

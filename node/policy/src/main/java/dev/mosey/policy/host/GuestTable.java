@@ -51,6 +51,7 @@ final class GuestTable {
   final Set<NodeName> unreachableHomes = new HashSet<>();
 
   final BlockedGuests blocked = new BlockedGuests();
+  final FailureStreak failures = new FailureStreak();
   final GpuOccupancy gpus = new GpuOccupancy();
 
   /** Guests that were accepted before a slot was free. */
@@ -121,6 +122,7 @@ final class GuestTable {
     copy.capacity = capacity;
     copy.mode = mode;
     copy.blocked.copyFrom(blocked);
+    copy.failures.copyFrom(failures);
     copy.gpus.copyFrom(gpus);
     copy.unreachableHomes.addAll(unreachableHomes);
     copy.extensionLog = extensionLog == null ? null : extensionLog.copy();
@@ -252,6 +254,7 @@ final class GuestTable {
       guests.remove(guest.id());
     }
     updateAllocation(previous.phase().usesCapacity(), previous.spec(), -1);
+    failures.onDropped(guest.id());
     if (previous.phase().usesCapacity()) {
       onSlotReleased(guest.id());
     }
@@ -302,7 +305,11 @@ final class GuestTable {
   }
 
   int freeSlots() {
-    return Math.max(0, capacity.slots() - usedSlots + blocked.count());
+    return Math.max(0, capacity.slots() - unavailableSlots());
+  }
+
+  private int unavailableSlots() {
+    return usedSlots - blocked.count() + failures.withheldSlots();
   }
 
   boolean hasCapacity(JobSpec spec) {
@@ -311,7 +318,7 @@ final class GuestTable {
         request.exclusive() || blocked.subtractFrom(allocatedResources).exclusive()
             ? 1
             : capacity.slots();
-    return usedSlots - blocked.count() < slots
+    return unavailableSlots() < slots
         && request.consumable().fits(freeResources())
         && request.lackedBy(capacity.resources()) == null;
   }

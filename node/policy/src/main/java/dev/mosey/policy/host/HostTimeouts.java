@@ -43,6 +43,7 @@ final class HostTimeouts {
 
   void tick() {
     new LeaseExtension(transition).tick();
+    table.failures.tick(transition);
     table.allGuests().forEach(this::checkGuest);
     if (transition.now.bootMillis() - table.lastResendMillis
         >= table.settings.reportIntervalMillis()) {

@@ -26,9 +26,6 @@ final class PrefetchQueue {
   /** An unknown run time counts as infinite, which disables prefetching. */
   private static final double UNKNOWN = Double.POSITIVE_INFINITY;
 
-  /** A broken host must not fail a queue of tasks before its homes can exclude it. */
-  private static final int FAILURES_MAX = 3;
-
   private final Map<ProcessId, Integer> queuedGuests;
 
   /** When each guest that has left the queue got its slot, in epoch milliseconds. */
@@ -36,7 +33,6 @@ final class PrefetchQueue {
 
   private double meanRunTimeMillis;
   private long lastExitEpochMillis;
-  private int consecutiveFailures;
 
   /** Creates an empty queue with no run time estimate. */
   PrefetchQueue() {
@@ -51,7 +47,6 @@ final class PrefetchQueue {
   PrefetchQueue copy() {
     PrefetchQueue copy = new PrefetchQueue(new LinkedHashMap<>(queuedGuests), meanRunTimeMillis);
     copy.lastExitEpochMillis = lastExitEpochMillis;
-    copy.consecutiveFailures = consecutiveFailures;
     copy.dequeuedAtMillis.putAll(dequeuedAtMillis);
     return copy;
   }
@@ -64,12 +59,7 @@ final class PrefetchQueue {
    * Adds the time for which a finished guest held its slot to the average. Entering a mount can
    * take much longer than the program itself.
    */
-  void recordRunTime(Guest guest, long exitEpochMillis, boolean hasSucceeded) {
-    consecutiveFailures = hasSucceeded ? 0 : Math.min(FAILURES_MAX, consecutiveFailures + 1);
-    if (consecutiveFailures == FAILURES_MAX) {
-      resetEstimate();
-      return;
-    }
+  void recordRunTime(Guest guest, long exitEpochMillis) {
     long preparingSinceMillis =
         Math.max(guest.arrivedAtMillis(), guest.startedAtMillis() - PREPARATION_MILLIS_MAX);
     long startEpochMillis = dequeuedAtMillis.getOrDefault(guest.id(), preparingSinceMillis);
@@ -145,7 +135,7 @@ final class PrefetchQueue {
         iterator.remove();
         String reason = table.self.node() + " is not accepting guests";
         transition.refuse(guest.toBuilder(), RefusalCode.BLOCKED, reason);
-      } else if (consecutiveFailures == FAILURES_MAX) {
+      } else if (table.failures.isActive()) {
         iterator.remove();
         transition.refuse(
             guest.toBuilder(), RefusalCode.FULL, "tasks keep failing on " + table.self.node());

@@ -1,6 +1,5 @@
 package dev.mosey.policy.host;
 
-import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.Cause;
@@ -198,8 +197,12 @@ final class WorkloadEventHandler {
       builder.outputTaken(event.outputAcknowledged());
       builder.endedAtMillis(event.epochMillis());
       if (guest.startedAtMillis() > 0) {
-        table.prefetchQueue.recordRunTime(
-            guest, event.epochMillis(), ExitClassifier.of(event.exit()) == ExitClassifier.SUCCESS);
+        table.failures.onExit(guest.id(), exit, transition.now.bootMillis());
+        if (table.failures.isActive()) {
+          table.prefetchQueue.resetEstimate();
+        } else {
+          table.prefetchQueue.recordRunTime(guest, event.epochMillis());
+        }
       }
       transition.finishAttempt(
           builder,

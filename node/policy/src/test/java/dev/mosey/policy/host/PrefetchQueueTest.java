@@ -69,17 +69,31 @@ class PrefetchQueueTest {
   }
 
   private void runToCompletion(int taskIndex, long durationMillis) {
+    run(taskIndex, durationMillis, Exit.code(0));
+  }
+
+  private void run(int taskIndex, long durationMillis, Exit exit) {
     long startEpochMillis = nowMillis + 1_000_000_000;
     handle(new HostInput.WorkloadStarted(id(taskIndex), 1, startEpochMillis));
     nowMillis += durationMillis;
     handle(
         new HostInput.WorkloadExited(
-            id(taskIndex),
-            1,
-            Exit.code(0),
-            OutputEnds.NONE,
-            startEpochMillis + durationMillis,
-            true));
+            id(taskIndex), 1, exit, OutputEnds.NONE, startEpochMillis + durationMillis, true));
+  }
+
+  private void failInTurn(int... taskIndexes) {
+    for (int taskIndex : taskIndexes) {
+      assertThat(host.freeSlots()).isOne();
+      start(taskIndex);
+      run(taskIndex, 5, Exit.code(1));
+    }
+  }
+
+  private void drop(int taskIndex) {
+    List<Order> orders = List.of(new Order.Drop(id(taskIndex), 1));
+    handle(
+        new HostInput.OrdersReceived(
+            new Orders(BOOKS, ++seq, JobFixtures.BETA, 0, orders, Map.of())));
   }
 
   private Phase phase(int taskIndex) {
@@ -99,6 +113,39 @@ class PrefetchQueueTest {
     start(1, 2);
     assertThat(phase(1)).isEqualTo(Phase.STARTING);
     assertThat(host.guest(id(2), 1).refusal()).isEqualTo(RefusalCode.FULL);
+  }
+
+  @Test
+  void failingHostTakesNoTaskUntilTheHomeKnowsOfTheLastFailure() {
+    failInTurn(1, 2, 3);
+    assertThat(host.freeSlots()).isZero();
+    start(4);
+    assertThat(host.guest(id(4), 1).refusal()).isEqualTo(RefusalCode.FULL);
+
+    drop(3);
+    failInTurn(5);
+    assertThat(host.freeSlots()).isZero();
+  }
+
+  @Test
+  void failingHostDoesNotWaitForAnAbsentHome() {
+    failInTurn(1, 2, 3);
+    nowMillis += 1_000;
+    handle(new HostInput.Tick());
+    assertThat(host.freeSlots()).isZero();
+    nowMillis += 4_000;
+    handle(new HostInput.Tick());
+    assertThat(host.freeSlots()).isOne();
+  }
+
+  @Test
+  void successEndsARunOfFailures() {
+    failInTurn(1, 2, 3);
+    drop(3);
+    start(4);
+    runToCompletion(4, 5);
+    failInTurn(5, 6);
+    assertThat(host.freeSlots()).isOne();
   }
 
   @Test

@@ -346,6 +346,8 @@ class HomeFilesIT {
     String id =
         runInProject("mosq submit --exclusive --on beta -- sh -c '" + script + "'").ok().line();
     awaitGate(id, "started");
+    // Only the home's answer to the start report lets the host extend the lease.
+    mosey.await("the start report", () -> mosey.state(id), "running"::equals);
 
     mosey.powerOff("alpha");
     try {

@@ -23,6 +23,7 @@ public final class Errno extends RuntimeException {
   public static final int ENODATA = 61;
   public static final int EOPNOTSUPP = 95;
   public static final int ESTALE = 116;
+  public static final int EDQUOT = 122;
 
   private static final long serialVersionUID = 1;
 

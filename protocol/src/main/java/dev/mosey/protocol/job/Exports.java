@@ -76,6 +76,22 @@ public record Exports(
         toPartners);
   }
 
+  /** Returns a copy for a job in another of these directories. */
+  public Exports withWorkingDirectory(String directory) {
+    return new Exports(
+        home,
+        homeAlias,
+        directory,
+        named,
+        aliases,
+        revealed,
+        uid,
+        gid,
+        machine,
+        platform,
+        toPartners);
+  }
+
   /** Returns the exported directories, without those that lie inside another. */
   public List<String> directories() {
     return outermost(Stream.concat(Stream.ofNullable(home), named.stream()).toList());

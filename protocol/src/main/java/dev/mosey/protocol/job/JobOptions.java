@@ -33,6 +33,18 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** In {@link #STABLE}, stands for the directories of installed packages. */
   public static final String STABLE_PACKAGES = "packages";
 
+  /** The option that names the node that gets the job with a copy of its files. */
+  public static final String SUBMIT_HOME = "submit_home";
+
+  /** The option that lists the paths to leave out of that copy, separated by colons. */
+  public static final String NO_COPY = "no_copy";
+
+  /** The option that names the job whose copy a job shares. */
+  public static final String COPY_OF = "copy_of";
+
+  /** In the view of a job with a copy, the state of its results. */
+  public static final String RESULTS = "results";
+
   /** The key of {@link #programs}. */
   public static final String PROGRAMS = "programs";
 

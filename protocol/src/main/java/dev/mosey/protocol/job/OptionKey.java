@@ -47,13 +47,16 @@ public final class OptionKey<T> {
     /** A home that does not know the option may ignore it. */
     ANY,
     /** Version 0.3. */
-    V0_3;
+    V0_3,
+    /** Version 0.4. */
+    V0_4;
 
     /** True if a node that publishes these resources is new enough. */
     public boolean isMetBy(Resources published) {
       return switch (this) {
         case ANY -> true;
         case V0_3 -> published.get(Resources.VERSION_0_3) > 0;
+        case V0_4 -> published.get(Resources.VERSION_0_4) > 0;
       };
     }
   }
@@ -62,6 +65,17 @@ public final class OptionKey<T> {
   public enum Machine {
     HOME,
     HOST
+  }
+
+  /** The values of {@link #RESULTS}. */
+  public enum Results {
+    /** The job may write more. */
+    UNFINISHED,
+    /** The job has finished, and the submitter's machine has yet to take them. */
+    PENDING,
+    /** The last return was incomplete, for the reason in the job's note. */
+    BLOCKED,
+    RETURNED
   }
 
   /** The values of {@link #MPI_CHOICES}. */
@@ -108,6 +122,41 @@ public final class OptionKey<T> {
           JobOptions.STABLE,
           OptionType.TEXT.separatedBy(":"),
           Setter.SUBMITTER,
+          Audience.OWNER,
+          Version.ANY);
+
+  /** The node that gets the job with a copy of its files. */
+  public static final OptionKey<NodeName> SUBMIT_HOME =
+      declare(
+          JobOptions.SUBMIT_HOME, OptionType.NODE, Setter.SUBMITTER, Audience.OWNER, Version.V0_4);
+
+  /** The paths that are left out of that copy. */
+  public static final OptionKey<List<String>> NO_COPY =
+      declare(
+          JobOptions.NO_COPY,
+          OptionType.TEXT.separatedBy(":"),
+          Setter.SUBMITTER,
+          Audience.OWNER,
+          Version.V0_4);
+
+  /** The job from inside which this one is submitted, if that works on a copy. */
+  public static final OptionKey<String> COPY_OF =
+      declare(JobOptions.COPY_OF, OptionType.TEXT, Setter.SUBMITTER, Audience.OWNER, Version.V0_4);
+
+  /** The node whose files were copied. It runs none of the job's tasks. */
+  public static final OptionKey<NodeName> COPIED_FROM =
+      declare("copied_from", OptionType.NODE, Setter.ADMISSION, Audience.OWNER, Version.V0_4);
+
+  /** The home's file that describes the job's copy, and locates it. */
+  public static final OptionKey<String> COPY_VIEW =
+      declare("copy_view", OptionType.TEXT, Setter.ADMISSION, Audience.OWNER, Version.V0_4);
+
+  /** The state of the results in the job's copy. */
+  public static final OptionKey<Results> RESULTS =
+      declare(
+          JobOptions.RESULTS,
+          OptionType.choice(Results.class),
+          Setter.VIEW,
           Audience.OWNER,
           Version.ANY);
 

@@ -7,6 +7,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.NodeRequest;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import java.util.EnumMap;
@@ -27,6 +28,8 @@ public final class Eligibility {
   public enum Check {
     /** The node shares or can mount the job's working directory. */
     DIRECTORY,
+    /** The node can work on the job's copy, and is not the machine that may be turned off. */
+    COPY,
     /** The node is among those of {@code --on}. */
     NAMED_NODES,
     /** The node is not among those of {@code --not}. */
@@ -86,6 +89,9 @@ public final class Eligibility {
         node ->
             reasonFor(
                 DirectoryRules.exclusion(spec.origin(), node.name()), NodeReasons::noDirectory));
+    spec.options()
+        .get(OptionKey.COPIED_FROM)
+        .ifPresent(origin -> rules.put(Check.COPY, node -> findCopyObstacle(origin, node)));
     rules.put(
         Check.NAMED_NODES,
         node ->
@@ -102,6 +108,13 @@ public final class Eligibility {
       rules.put(Check.SYSTEM, node -> findMissingSystem(spec.options(), node));
     }
     return new Eligibility(rules);
+  }
+
+  private static @Nullable Reason findCopyObstacle(NodeName origin, NodeProfile node) {
+    if (node.name().equals(origin)) {
+      return NodeReasons.HANDED_OVER;
+    }
+    return node.totalAmount(Resources.VERSION_0_4) == 0 ? NodeReasons.NO_COPIES : null;
   }
 
   private static @Nullable Reason findMissingSystem(JobOptions options, NodeProfile node) {

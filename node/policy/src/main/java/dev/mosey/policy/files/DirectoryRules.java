@@ -102,6 +102,11 @@ public final class DirectoryRules {
         : obstacle(exclusion.verdict(), origin, exclusion.cannotMount());
   }
 
+  /** True if the node's tasks use the job's files without a mount, because they are its own. */
+  public static boolean ownsFiles(NodeName node, JobSpec spec) {
+    return node.equals(spec.origin().node()) && CopyLayout.viewOf(spec) == null;
+  }
+
   /** Formats the reason why a node cannot mount a job's exports. */
   public static String cannotMount(DirectoryOrigin origin, String reason) {
     return "cannot mount the files of " + origin.node() + ": " + reason;

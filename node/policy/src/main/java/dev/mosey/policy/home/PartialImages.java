@@ -1,5 +1,6 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.TaskKey;
 import dev.mosey.policy.home.books.TaskState;
@@ -91,12 +92,13 @@ final class PartialImages {
     return migrations > MIGRATIONS_PER_CHECKPOINT_MAX
         || state.moves().reversed().stream()
             .limit(migrations)
-            .anyMatch(move -> !mountsAlike(spec.origin(), move.from().node(), move.to().node()));
+            .anyMatch(move -> !mountsAlike(spec, move.from().node(), move.to().node()));
   }
 
-  private static boolean mountsAlike(DirectoryOrigin origin, NodeName source, NodeName target) {
-    return !source.equals(origin.node())
-        && !target.equals(origin.node())
+  private static boolean mountsAlike(JobSpec spec, NodeName source, NodeName target) {
+    DirectoryOrigin origin = spec.origin();
+    return !DirectoryRules.ownsFiles(source, spec)
+        && !DirectoryRules.ownsFiles(target, spec)
         && origin.sharedWith().contains(source) == origin.sharedWith().contains(target);
   }
 

@@ -38,6 +38,11 @@ public final class NodeReasons {
   public static final Reason NO_SNAPSHOTS =
       new Reason(Cause.NODE_UNSUITABLE, "needs a newer Mosey for --system home");
 
+  public static final Reason NO_COPIES =
+      new Reason(Cause.NODE_UNSUITABLE, "needs a newer Mosey for --home");
+  public static final Reason HANDED_OVER =
+      new Reason(Cause.NODE_EXCLUDED, "has handed the job over with --home");
+
   private NodeReasons() {}
 
   /** The job's program works only with its home's real system. */

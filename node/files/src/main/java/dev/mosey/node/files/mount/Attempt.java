@@ -33,6 +33,9 @@ final class Attempt {
   /** The last hidden path that the attempt looked up, or "". */
   String hiddenPath = "";
 
+  /** The paths that {@link OmittedPaths} has reported. */
+  final Set<String> omittedPaths = new LinkedHashSet<>();
+
   boolean isAttached;
 
   /** False with a home of version 0.2.0, which lacks MERGE and the later requests. */

@@ -107,6 +107,7 @@ final class HomeLink {
   private final String mountId;
   private final Map<Long, Call> unanswered = new LinkedHashMap<>();
   private final List<Frame> deferredFrames = new ArrayList<>();
+  private final OmittedPaths omitted = new OmittedPaths();
   private Listener listener;
   private ReliableStream stream = new ReliableStream();
   private FrameSocket socket;
@@ -165,6 +166,10 @@ final class HomeLink {
   List<Call> unansweredCalls(Attempt attempt) {
     listener.beforeRequest();
     return unanswered.values().stream().filter(call -> call.attempt == attempt).toList();
+  }
+
+  OmittedPaths omitted() {
+    return omitted;
   }
 
   List<String> hiddenPaths() {
@@ -312,7 +317,13 @@ final class HomeLink {
     long received = welcome.readLong();
     String boot = welcome.readString();
     bootNanos = welcome.readLong();
-    hiddenPaths = welcome.readStrings();
+    List<String> paths = welcome.readStrings();
+    hiddenPaths = paths.stream().filter(path -> !path.startsWith(Op.OMITTED_MARK)).toList();
+    omitted.set(
+        paths.stream()
+            .filter(path -> path.startsWith(Op.OMITTED_MARK))
+            .map(path -> path.substring(Op.OMITTED_MARK.length()))
+            .toList());
     if (nonce != 0 && session != nonce) {
       if (welcome.hasMore() && welcome.readBoolean()) {
         applySavedReplies(welcome);

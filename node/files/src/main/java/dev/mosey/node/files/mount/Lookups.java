@@ -213,22 +213,25 @@ final class Lookups {
           request,
           directory.isRemoved() || directory.attributes.links() == 0 ? Errno.ENOENT : errno);
     } else {
-      device.replyEntry(
-          request, hiddenNames.find(request, directory, name), /* isWatched= */ false);
+      Inode link = hiddenNames.find(request, directory, name);
+      home.omitted().onLookup(request, directory, name, /* exists= */ link != null);
+      device.replyEntry(request, link, /* isWatched= */ false);
     }
   }
 
   private void replyFound(FuseRequest request, Inode directory, String name, Inode inode) {
+    boolean mayCache = !home.omitted().onLookup(request, directory, name, /* exists= */ true);
     if (inode.lastWrite == null) {
       // A name that only the KernelRefresher has used is checked again at a task's first use.
-      device.replyEntry(request, inode, directory.isWatched() && request.attempt != null);
+      device.replyEntry(
+          request, inode, mayCache && directory.isWatched() && request.attempt != null);
     } else {
       // An older size would make the kernel cut off data that has already been written.
       writes.afterWrites(
           inode,
           () -> {
             if (directory.listing != null && directory.listing.entries.get(name) == inode) {
-              device.replyEntry(request, inode, directory.isWatched());
+              device.replyEntry(request, inode, mayCache && directory.isWatched());
             } else {
               lookup(request, directory, name);
             }

@@ -214,6 +214,7 @@ public final class Mount {
   private void serveDaemon() {
     if (FrameSocket.isOpen(control)) {
       connectedMillis = now();
+      home.omitted().takeReports().forEach(control::send);
       if (poller.isReady(CONTROL_SLOT)) {
         control.flush();
         control.receive((frame, unused) -> onControlMessage(frame));

@@ -205,7 +205,8 @@ final class Opens {
     if (directory.listing != null && !directory.isWatched()) {
       directory.listing.isPageCurrent = false;
     }
-    int flags = directory.isWatched() ? FOPEN_CACHE_DIR | Handles.FOPEN_KEEP_CACHE : 0;
+    boolean mayCache = directory.isWatched() && !home.omitted().isIncomplete(directory);
+    int flags = mayCache ? FOPEN_CACHE_DIR | Handles.FOPEN_KEEP_CACHE : 0;
     device.begin().putLong(directoryLocks.onOpen(request, directory)).putInt(flags).putInt(0);
     device.send(request);
   }

@@ -261,8 +261,12 @@ final class RequestDispatcher {
       case FuseRequest.ACCESS -> lookups.access(request, inode, in.getInt());
       case FuseRequest.GETXATTR, FuseRequest.LISTXATTR -> xattrs.read(request, inode, in);
       case FuseRequest.STATFS -> lookups.statfs(request, inode);
-      case FuseRequest.READDIR ->
-          lookups.readDirectory(request, inode, skip(in, 8).getLong(), in.getInt());
+      case FuseRequest.READDIR -> {
+        if (home.omitted().isIncomplete(inode)) {
+          home.omitted().onListing(attempts.of(request.pid), inode);
+        }
+        lookups.readDirectory(request, inode, skip(in, 8).getLong(), in.getInt());
+      }
       case FuseRequest.READLINK -> lookups.readLink(request, inode);
       case FuseRequest.OPEN -> {
         int flags = in.getInt();

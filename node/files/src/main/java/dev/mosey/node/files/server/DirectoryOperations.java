@@ -231,7 +231,7 @@ final class DirectoryOperations {
         }
         undo.beforeCreation(path + "/" + name, /* isDirectory= */ false);
         String linkTarget = request.readString();
-        Libc.SYMLINKAT.call(tree.otherName(linkTarget), directoryFd, tree.name(name));
+        Libc.SYMLINKAT.call(tree.literal(linkTarget), directoryFd, tree.name(name));
         return describeAdded(directory, name, Flags.S_IFLNK | 0777, linkTarget);
       }
       case LINK -> {

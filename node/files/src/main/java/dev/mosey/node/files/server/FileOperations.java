@@ -148,6 +148,7 @@ final class FileOperations {
     if (!isOnlyWriter && PageMerge.hasConflict(runs, original, changed, current)) {
       throw new Errno(Op.CONFLICT);
     }
+    tree.root().charge(changed.limit());
     undo.beforeChange(file, offset, offset + changed.limit());
     runWriter.write(file, offset, changed, runs);
     Attributes.write(reply, tree.describe(file)).put(offset).put(isOnlyWriter);
@@ -170,6 +171,7 @@ final class FileOperations {
   /** Writes at an offset or at {@link Op#APPEND}, and returns the actual offset. */
   long write(Descriptor file, long offset, ByteBuffer bytes) {
     int length = bytes.remaining();
+    tree.root().charge(length);
     data.bytes().put(0, bytes, 0, length);
     undo.beforeChange(file, Math.max(0, offset), offset < 0 ? 0 : offset + length);
     for (long bytesWritten = 0; bytesWritten < length; ) {
@@ -251,6 +253,7 @@ final class FileOperations {
     long mode = request.readLong();
     long offset = request.readLong();
     long length = request.readLong();
+    tree.root().charge((mode & ~FALLOC_FL_KEEP_SIZE) == 0 ? length : 0);
     undo.beforeChange(file, offset, (mode & ~FALLOC_FL_KEEP_SIZE) == 0 ? offset : offset + length);
     Libc.FALLOCATE.call(file.number(), mode, offset, length);
     Attributes.write(reply, tree.describe(file));

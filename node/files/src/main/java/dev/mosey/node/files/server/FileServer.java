@@ -2,14 +2,21 @@ package dev.mosey.node.files.server;
 
 import dev.mosey.linux.HelperHeap;
 import dev.mosey.linux.Poller;
+import dev.mosey.node.files.copy.CopyView;
+import dev.mosey.node.files.tree.CopyQuota;
+import dev.mosey.node.files.tree.ExportRoot;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.undo.UndoLog;
 import dev.mosey.node.files.undo.UndoLogs;
 import dev.mosey.node.files.wire.Control;
+import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.FrameSocket;
+import dev.mosey.policy.files.CopyLayout;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +25,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
 /** The main thread of a file server. Executes the daemon's commands and forwards inotify events. */
 public final class FileServer {
@@ -50,6 +58,7 @@ public final class FileServer {
       Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
   private final AtomicInteger rollbacks = new AtomicInteger();
   private final Map<String, MountSession> sessions = new ConcurrentHashMap<>();
+  private final Map<List<Object>, CopyQuota> quotas = new HashMap<>();
   private final Poller poller = new Poller(2);
   private final HelperHeap heap = new HelperHeap();
   private FrameSocket control;
@@ -191,11 +200,14 @@ public final class FileServer {
     background.execute(
         () -> {
           UndoLog log = undoLogs.of(frame.readString());
+          String mark = frame.readString();
+          boolean wasRecorded = frame.readBoolean();
+          List<String> directories = frame.readStrings();
+          String prefix =
+              FileNames.of(CopyLayout.rootOf(frame.hasMore() ? frame.readString() : ""));
+          ExportRoot root = new ExportRoot(prefix, List.of(), /* quota= */ null);
           String failureReason =
-              log.resume(
-                  frame.readString(),
-                  frame.readBoolean(),
-                  new ExportTree(frame.readStrings(), List.of()));
+              log.resume(mark, wasRecorded, new ExportTree(root, directories, List.of(), Map::of));
           poller.post(() -> daemon.send(reply.put(failureReason == null ? "" : failureReason)));
           rollbacks.decrementAndGet();
         });
@@ -207,6 +219,21 @@ public final class FileServer {
     Grants.Client client = new Grants.Client(frame.readString(), frame.readString());
     List<String> directories = frame.readStrings();
     List<String> hiddenPaths = frame.readStrings();
+    ExportRoot root = ExportRoot.MACHINE;
+    if (frame.hasMore()) {
+      String viewFile = frame.readString();
+      try {
+        CopyView view = CopyView.load(Path.of(viewFile));
+        hiddenPaths =
+            Stream.concat(view.hidden().stream(), view.concealed().stream())
+                .map(FileNames::text)
+                .toList();
+        root = rootOfCopy(CopyLayout.rootOf(viewFile), view, frame.readLong(), frame.readLong());
+      } catch (IOException e) {
+        System.err.println("mosey: cannot serve the copy of a job's files: " + e);
+        return;
+      }
+    }
     FrameSocket socket =
         isExiting ? null : FrameSocket.connect(Frame.of(Control.SERVER_DATA).put(ticket));
     if (socket == null) {
@@ -223,10 +250,20 @@ public final class FileServer {
               watches,
               savedSessions,
               initialVersions,
+              root,
               directories,
               hiddenPaths);
       sessions.put(key, session);
       session.adopt(socket);
     }
+  }
+
+  private ExportRoot rootOfCopy(String root, CopyView view, long quotaBytes, long reserveBytes) {
+    return new ExportRoot(
+        FileNames.of(root),
+        view.omitted(),
+        quotas.computeIfAbsent(
+            List.of(root, quotaBytes),
+            _ -> new CopyQuota(Path.of(root), quotaBytes, reserveBytes)));
   }
 }

@@ -2,6 +2,7 @@ package dev.mosey.node.files.server;
 
 import dev.mosey.linux.Errno;
 import dev.mosey.linux.Poller;
+import dev.mosey.node.files.tree.ExportRoot;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.tree.NestedMounts;
 import dev.mosey.node.files.undo.UndoLogs;
@@ -13,10 +14,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 
 /** Serves one mount on a thread of its own, over any number of successive connections. */
 final class MountSession {
@@ -63,13 +66,15 @@ final class MountSession {
       Watches watches,
       SavedSessions savedSessions,
       InitialVersions initialVersions,
+      ExportRoot root,
       List<String> directories,
       List<String> hiddenPaths) {
     MountSession session = new MountSession(savedSessions, initialVersions);
     Thread.ofPlatform()
         .daemon()
         .name("session-" + client.host())
-        .start(() -> session.run(client, grants, undoLogs, watches, directories, hiddenPaths));
+        .start(
+            () -> session.run(client, grants, undoLogs, watches, root, directories, hiddenPaths));
     return session;
   }
 
@@ -138,10 +143,11 @@ final class MountSession {
       Grants grants,
       UndoLogs undoLogs,
       Watches watches,
+      ExportRoot root,
       List<String> directories,
       List<String> hiddenPaths) {
-    NestedMounts mounts = new NestedMounts(directories);
-    tree = new ExportTree(directories, hiddenPaths, mounts::remotePathsById);
+    NestedMounts mounts = new NestedMounts(root.isCopy() ? List.of() : directories);
+    tree = new ExportTree(root, directories, hiddenPaths, mounts::remotePathsById);
     feed = new ChangeFeed(tree, watches, mounts, stream::send, () -> poller.post(() -> {}));
     handler =
         new RequestHandler(
@@ -215,7 +221,7 @@ final class MountSession {
     long knownNonce = hello.readLong();
     long received = knownNonce == nonce ? hello.readLong() : 0;
     Frame welcome = new Frame().put(nonce).put(stream.receivedCount()).put(bootId());
-    welcome.put(bootNanos()).put(tree.scope().hidden());
+    welcome.put(bootNanos()).put(hiddenAndOmittedPaths());
     if (knownNonce != 0 && knownNonce != nonce) {
       savedSessions.appendTo(welcome, knownNonce);
       savedNonce = knownNonce;
@@ -223,6 +229,15 @@ final class MountSession {
     socket.queue(welcome, 0);
     stream.resume(socket::queue, received);
     isHandshakeDone = true;
+  }
+
+  /** A mount replaces a hidden path with its host's own, but must not do so for an omitted one. */
+  private List<String> hiddenAndOmittedPaths() {
+    Set<String> omitted = Set.copyOf(tree.root().omitted());
+    return Stream.concat(
+            tree.scope().hidden().stream().filter(path -> !omitted.contains(path)),
+            omitted.stream().map(path -> Op.OMITTED_MARK + path))
+        .toList();
   }
 
   private void disconnect() {

@@ -44,6 +44,7 @@ public final class ExportTree {
   private final NativeBuffer openHow = new NativeBuffer(OPEN_HOW_BYTES);
   private final NativeBuffer result = new NativeBuffer(PATH_BYTES);
   private final int user = (int) Libc.GETUID.call();
+  private final ExportRoot root;
   private final List<String> directories;
   private final List<String> hiddenPaths;
   private final Supplier<Map<Long, String>> remoteMounts;
@@ -57,14 +58,16 @@ public final class ExportTree {
   private long hiddenLinksExpiry = Long.MIN_VALUE;
 
   public ExportTree(List<String> directories, List<String> hiddenPaths) {
-    this(directories, hiddenPaths, Map::of);
+    this(ExportRoot.MACHINE, directories, hiddenPaths, Map::of);
   }
 
   /** The supplier returns {@link NestedMounts#remotePathsById}. */
   public ExportTree(
+      ExportRoot root,
       List<String> directories,
       List<String> hiddenPaths,
       Supplier<Map<Long, String>> remoteMounts) {
+    this.root = root;
     this.directories = directories;
     this.hiddenPaths = hiddenPaths;
     this.remoteMounts = remoteMounts;
@@ -74,11 +77,15 @@ public final class ExportTree {
 
   /** Returns a tree of the same files, for another thread. */
   public ExportTree copy() {
-    return new ExportTree(directories, hiddenPaths, remoteMounts);
+    return new ExportTree(root, directories, hiddenPaths, remoteMounts);
   }
 
   public static String procPath(int descriptor) {
     return "/proc/self/fd/".concat(Integer.toString(descriptor));
+  }
+
+  public ExportRoot root() {
+    return root;
   }
 
   public ExportScope scope() {
@@ -87,11 +94,16 @@ public final class ExportTree {
 
   /** Returns a name as a C string, which is valid until the next call of this object. */
   public long name(String text) {
-    return name.putName(text);
+    return name.putName(root.onDisk(text));
   }
 
   /** Like {@link #name(String)}, for the second path argument of a system call. */
   public long otherName(String text) {
+    return otherName.putName(root.onDisk(text));
+  }
+
+  /** Like {@link #otherName}, for a text that is stored as it is, such as the target of a link. */
+  public long literal(String text) {
     return otherName.putName(text);
   }
 
@@ -101,13 +113,15 @@ public final class ExportTree {
       return;
     }
     hiddenLinks = Set.of();
-    List<String> resolvedHiddenPaths = HiddenFiles.withRealPaths(hiddenPaths, directories);
+    // A copy has no hidden files, and its paths mean nothing on this machine.
+    List<String> resolvedHiddenPaths =
+        root.isCopy() ? hiddenPaths : HiddenFiles.withRealPaths(hiddenPaths, directories);
     scope =
         new ExportScope(
             directories.stream().map(FileNames::of).toList(),
             resolvedHiddenPaths.stream().map(FileNames::of).toList());
     Set<FileId> fileIds = new HashSet<>();
-    for (String path : HiddenFiles.filesIn(resolvedHiddenPaths)) {
+    for (String path : HiddenFiles.filesIn(root.isCopy() ? List.of() : resolvedHiddenPaths)) {
       Attributes file = find(Flags.AT_FDCWD, FileNames.of(path));
       if (file != null && !file.isDirectory() && file.links() > 1) {
         fileIds.add(file.id());
@@ -208,7 +222,7 @@ public final class ExportTree {
 
   /** Returns the current path of an open file. */
   public String pathOf(Descriptor file) {
-    return linkTarget(readLink(Flags.AT_FDCWD, procPath(file.number())));
+    return root.fromDisk(linkTarget(readLink(Flags.AT_FDCWD, procPath(file.number()))));
   }
 
   /** Returns whether the host may see or create this entry of a directory. */

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** Finds the other names under which hidden files could be reached. */
-final class HiddenFiles {
+public final class HiddenFiles {
   private static final int DEPTH = 3;
   private static final int ENTRIES_MAX = 500;
 
@@ -22,7 +22,7 @@ final class HiddenFiles {
    * Adds the real paths of hidden paths that lead through symbolic links, and the targets of links
    * among keys, as dotfile managers create them.
    */
-  static List<String> withRealPaths(List<String> hiddenPaths, List<String> exports) {
+  public static List<String> withRealPaths(List<String> hiddenPaths, List<String> exports) {
     Set<String> paths = new LinkedHashSet<>(hiddenPaths);
     for (String path : hiddenPaths) {
       String realPath = realPath(path);
@@ -49,7 +49,7 @@ final class HiddenFiles {
   }
 
   /** Returns the paths of the files near the top of the hidden paths. */
-  static List<String> filesIn(List<String> hiddenPaths) {
+  public static List<String> filesIn(List<String> hiddenPaths) {
     List<String> files = new ArrayList<>();
     for (String path : hiddenPaths) {
       try (Stream<Path> descendants = Files.walk(Path.of(path), DEPTH)) {

@@ -66,6 +66,6 @@ public final class Xattrs {
     if (!isServed(name)) {
       throw new Errno(Errno.EOPNOTSUPP);
     }
-    return tree.otherName(name);
+    return tree.literal(name);
   }
 }

@@ -218,7 +218,7 @@ final class Rollback {
         Errno.EEXIST,
         switch (type) {
           case Flags.S_IFLNK ->
-              Libc.SYMLINKAT.tryCall(tree.otherName(linkTarget), cwdFd, tree.name(path));
+              Libc.SYMLINKAT.tryCall(tree.literal(linkTarget), cwdFd, tree.name(path));
           case Flags.S_IFDIR -> Libc.MKDIRAT.tryCall(cwdFd, tree.name(path), 0700);
           default ->
               Libc.SYSCALL.tryCall(Flags.SYS_MKNODAT, cwdFd, tree.name(path), type | 0600, 0);

@@ -32,9 +32,15 @@ public enum Control {
    * To a server: task, attempt, host, exports key, image or "". An empty host revokes the grant.
    */
   GRANT,
-  /** To a server: ticket, mount id, host, exports key, directories and hidden paths. */
+  /**
+   * To a server: ticket, mount id, host, exports key, directories and hidden paths. For a copy,
+   * also the file of its view, its quota and the disk's reserve.
+   */
   CONNECT,
-  /** To a server: ticket, task, mark, was recorded, directories. Rolls the task's files back. */
+  /**
+   * To a server: ticket, task, mark, was recorded, directories, the view of a copy or "". Rolls the
+   * task's files back.
+   */
   RESUME,
   /** From a server: the ticket of a {@link #RESUME}, and why it has failed or "". */
   RESUMED,
@@ -49,7 +55,9 @@ public enum Control {
    */
   WAITS,
   /** From a server: a task whose undo log needs its directory, which only the daemon can create. */
-  UNDO_NEEDED;
+  UNDO_NEEDED,
+  /** From a mount: attempt key, and a path that it has used although that was not copied. */
+  OMITTED;
 
   /** Helpers run in the directory of this socket, on which their daemon listens. */
   public static final String SOCKET = "files.socket";

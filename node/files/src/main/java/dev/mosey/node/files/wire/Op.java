@@ -134,6 +134,9 @@ public enum Op {
   /** Nodes whose versions differ do not mount each other's files. */
   public static final int PROTOCOL_VERSION = 2;
 
+  /** Among the hidden paths of a copy's welcome, marks those that were merely not copied. */
+  public static final String OMITTED_MARK = "?";
+
   /** In place of the offset of a write. */
   public static final long APPEND = -1;
 

@@ -3,6 +3,7 @@ package dev.mosey.node.software.store;
 import dev.mosey.linux.Flags;
 import dev.mosey.linux.Libc;
 import dev.mosey.linux.NativeBuffer;
+import dev.mosey.node.files.wire.RawPaths;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.stream.LongStream;

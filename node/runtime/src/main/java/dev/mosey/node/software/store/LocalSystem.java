@@ -1,6 +1,7 @@
 package dev.mosey.node.software.store;
 
 import dev.mosey.linux.MountTable;
+import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.policy.files.ExportRules;
 import java.io.IOException;
 import java.nio.file.Files;

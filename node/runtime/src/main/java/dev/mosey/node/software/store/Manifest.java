@@ -1,5 +1,6 @@
 package dev.mosey.node.software.store;
 
+import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.policy.software.SnapshotRules;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;

@@ -6,6 +6,7 @@ import dev.mosey.linux.Errno;
 import dev.mosey.linux.Flags;
 import dev.mosey.linux.Libc;
 import dev.mosey.linux.NativeBuffer;
+import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.policy.software.SnapshotRules;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

@@ -4,6 +4,7 @@ import dev.mosey.linux.Errno;
 import dev.mosey.linux.Flags;
 import dev.mosey.linux.Libc;
 import dev.mosey.linux.NativeBuffer;
+import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.node.software.store.Manifest.Item;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,6 +3,7 @@ package dev.mosey.node.software.store;
 import dev.mosey.linux.Flags;
 import dev.mosey.linux.Libc;
 import dev.mosey.linux.NativeBuffer;
+import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.node.store.disk.JsonFile;
 import dev.mosey.policy.software.SnapshotRules;
 import dev.mosey.policy.software.StorePolicy;
@@ -351,10 +352,14 @@ public final class SnapshotStore {
     }
     Trees.delete(target);
     Files.move(directory.resolve(copy.snapshot()), target, StandardCopyOption.ATOMIC_MOVE);
+    syncEntries();
+    return true;
+  }
+
+  private void syncEntries() throws IOException {
     try (FileChannel parent = FileChannel.open(directory)) {
       parent.force(/* metaData= */ true);
     }
-    return true;
   }
 
   /** Forgets a copy if its home has since stored other files under the same id. Does not block. */
@@ -372,6 +377,7 @@ public final class SnapshotStore {
     Files.deleteIfExists(directory.resolve(snapshot.id()).resolve(SUMMARY));
     Trees.delete(directory.resolve(snapshot.id()));
     Files.move(unfinished, directory.resolve(snapshot.id()), StandardCopyOption.ATOMIC_MOVE);
+    syncEntries(); // The machine that has handed a snapshot over may be off after a power cut.
     copies.put(snapshot.id(), new Stored(snapshot, System.currentTimeMillis()));
   }
 

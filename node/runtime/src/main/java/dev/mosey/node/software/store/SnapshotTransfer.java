@@ -3,6 +3,7 @@ package dev.mosey.node.software.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.node.stream.BlobConnectionPool.Duplex;
 import dev.mosey.node.stream.BlobServer;
 import java.io.DataInputStream;

@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.mosey.linux.Flags;
 import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.node.software.store.Manifest.Item;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.software.HostsFile;

@@ -3,6 +3,7 @@ package dev.mosey.node.software.store;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.node.software.store.Manifest.Item;
 import dev.mosey.protocol.id.Sha256;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package dev.mosey.node.software.store;
 
 import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.node.software.store.Manifest.Item;
 import dev.mosey.policy.software.HostsFile;
 import dev.mosey.protocol.image.Trees;

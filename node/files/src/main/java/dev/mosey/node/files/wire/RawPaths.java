@@ -1,4 +1,4 @@
-package dev.mosey.node.software.store;
+package dev.mosey.node.files.wire;
 
 import java.net.URI;
 import java.net.URLDecoder;
@@ -7,12 +7,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /** Converts paths to strings with one character for each byte. Only URIs expose a path's bytes. */
-final class RawPaths {
+public final class RawPaths {
   private static final Path ROOT = Path.of("/");
 
   private RawPaths() {}
 
-  static String of(Path path) {
+  public static String of(Path path) {
     String text = path.toString();
     if (isAscii(text)) {
       return text;
@@ -23,7 +23,7 @@ final class RawPaths {
         .substring(path.isAbsolute() ? 0 : 1);
   }
 
-  static Path toPath(String raw) {
+  public static Path toPath(String raw) {
     if (isAscii(raw)) {
       return Path.of(raw);
     }
@@ -35,7 +35,7 @@ final class RawPaths {
   }
 
   /** Returns the place of an absolute path below another root directory. */
-  static Path below(Path root, String raw) {
+  public static Path below(Path root, String raw) {
     return root.resolve(toPath(raw.substring(1)));
   }
 

@@ -1,0 +1,104 @@
+package dev.mosey.node.files.copy;
+
+import dev.mosey.linux.Errno;
+import dev.mosey.linux.Libc;
+import dev.mosey.node.files.copy.CopyEvent.Kind;
+import dev.mosey.node.files.wire.RawPaths;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.FileDescriptor;
+import java.io.FileInputStream;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.function.Consumer;
+
+/**
+ * Runs one side of a transfer, as the owner of the files. The daemon connects standard input and
+ * output to the other side, and reads {@link CopyEvent}s from standard error.
+ */
+public final class CopyHelper {
+  private CopyHelper() {}
+
+  public static void main(String[] arguments) {
+    // Linking native calls takes as long as scanning thousands of files.
+    Thread.ofPlatform().daemon().start(Libc.GETUID::call);
+    PrintStream events =
+        new PrintStream(
+            new FileOutputStream(FileDescriptor.err),
+            /* autoFlush= */ true,
+            StandardCharsets.UTF_8);
+    run(
+        new FileInputStream(FileDescriptor.in),
+        new FileOutputStream(FileDescriptor.out),
+        event -> events.println(event.line()));
+  }
+
+  /** Ends with {@link Kind#DONE}, or with {@link Kind#FAILED} unless it was interrupted. */
+  static void run(InputStream input, OutputStream output, Consumer<CopyEvent> events) {
+    DataInputStream in = Wire.buffered(input);
+    DataOutputStream out = Wire.buffered(output);
+    boolean isHome = false;
+    try {
+      CopyRequest request = CopyRequest.read(in);
+      isHome =
+          request.task() instanceof CopyRequest.Store
+              || request.task() instanceof CopyRequest.Offer;
+      try {
+        execute(request, in, out, events);
+      } catch (FileSystemException e) {
+        throw new CopyException(
+            e.getFile() + ": " + CopyException.causeOf(e), "correct this, and try again");
+      } catch (Errno e) {
+        throw new CopyException(
+            "cannot flush the files to disk (errno " + e.number() + ")", "check the disk");
+      }
+      events.accept(CopyEvent.of(Kind.DONE));
+    } catch (CopyException e) {
+      events.accept(CopyEvent.of(Kind.FAILED, e.reason(), e.hint()));
+      if (isHome) {
+        tellOrigin(out, e);
+      }
+    } catch (IOException interruption) {
+      // The daemon reports this, and the next transfer continues.
+    }
+  }
+
+  private static void tellOrigin(DataOutputStream out, CopyException failure) {
+    try {
+      Wire.writeFailure(out, failure);
+    } catch (IOException gone) {
+      // The origin sees an interruption.
+    }
+  }
+
+  private static void execute(
+      CopyRequest request, DataInputStream in, DataOutputStream out, Consumer<CopyEvent> events)
+      throws IOException {
+    Path directory = Files.createDirectories(RawPaths.toPath(request.directory()));
+    Tree.setMode(directory, 0700);
+    try (FileChannel lock =
+        FileChannel.open(
+            directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      lock.lock(); // The helper of a killed daemon may still be finishing.
+      OriginSide origin = new OriginSide(request.home(), directory, in, out, events);
+      HomeSide home = new HomeSide(request.home(), directory, in, out, events);
+      switch (request.task()) {
+        case CopyRequest.Upload upload -> origin.upload(upload.selection());
+        case CopyRequest.Collect collect -> origin.collect(collect.selection());
+        case CopyRequest.Fetch fetch -> origin.fetch(fetch);
+        case CopyRequest.Store store -> home.store(store);
+        case CopyRequest.Offer offer -> home.offer(offer.sinceMillis());
+      }
+      out.flush();
+    }
+  }
+}

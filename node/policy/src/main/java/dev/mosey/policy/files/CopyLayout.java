@@ -1,0 +1,48 @@
+package dev.mosey.policy.files;
+
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.OptionKey;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Locates the files of a job that works on a copy, on its home's disk. */
+@NullMarked
+public final class CopyLayout {
+  /** Holds a directory for each copy. The number is the format's version. */
+  public static final String DIRECTORY = "copies-1";
+
+  /** In a copy's directory, stands for the root directory of the submitter's machine. */
+  public static final String ROOT = "root";
+
+  /** In a copy's directory, holds a file for each set of copied paths. */
+  public static final String VIEWS = "views";
+
+  private static final Pattern INSIDE_COPY =
+      Pattern.compile("(.*?/" + DIRECTORY + "/([0-9a-f]{32}))/.*", Pattern.DOTALL);
+
+  private CopyLayout() {}
+
+  /** Returns the job's file in {@link #VIEWS}, or null if the job does not work on a copy. */
+  public static @Nullable String viewOf(JobSpec spec) {
+    return spec.options().get(OptionKey.COPY_VIEW).orElse(null);
+  }
+
+  /** Returns the ID of the copy that contains this file of the home, or null. */
+  public static @Nullable String idOf(@Nullable String file) {
+    Matcher copy = INSIDE_COPY.matcher(file == null ? "" : file);
+    return copy.matches() ? copy.group(2) : null;
+  }
+
+  /** Returns the {@link #ROOT} of the copy that contains this file of the home, or "". */
+  public static String rootOf(@Nullable String file) {
+    Matcher copy = INSIDE_COPY.matcher(file == null ? "" : file);
+    return copy.matches() ? copy.group(1) + "/" + ROOT : "";
+  }
+
+  /** Returns where the home has one of a job's paths. A null path stays null. */
+  public static @Nullable String onHome(JobSpec spec, @Nullable String path) {
+    return path == null || path.isEmpty() ? path : rootOf(viewOf(spec)) + path;
+  }
+}

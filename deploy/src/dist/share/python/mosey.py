@@ -1290,6 +1290,8 @@ class Executor(concurrent.futures.Executor):
         }
         if self._files_home:
             fields["files_home"] = self._files_home
+            if "MOSEY_COPY" in os.environ:
+                fields["options"] = {**fields.get("options", {}), "copy_of": os.environ["MOSEY_COPY"]}
         if self._node.named or self._files_home:  # the home may not have our folder
             fields["collect"] = True
         answer = self._node.submit(fields, key)

@@ -168,6 +168,7 @@ class JsonIT {
     check("mosq show alpha.3");
     check("mosq why alpha.3");
     check("moskillall -CONT");
+    checkFailure("mosq results alpha.1");
   }
 
   @Test

@@ -74,25 +74,6 @@ class RoutineEventsIT {
     assertThat(mosey.json("mosq", "show", id).path("note").asText()).startsWith("restarted");
   }
 
-  /** Follows "Leave work with a machine that stays on" in docs/users/jobs.md. */
-  @Test
-  void workLeftWithAnotherNodeFinishesWhileLaptopIsOff() {
-    String id =
-        shell(
-            "beta",
-            "mkdir trip; cd trip; echo data >input; mosq submit --not alpha -a 1-60 -- sh -c 'until"
-                + " [ -e closed ]; do sleep 0.5; done; cp input result{}'");
-    mosey.powerOff("alpha");
-    try {
-      shell("beta", "touch trip/closed; mosq wait " + id);
-    } finally {
-      mosey.powerOn("alpha");
-    }
-
-    assertThat(mosey.state(id)).isEqualTo("done");
-    assertThat(shell("beta", "cat trip/result*").lines()).hasSize(60).containsOnly("data");
-  }
-
   @Test
   void arrayCountsAllTasksThatRepeatedWork() {
     String submit =

@@ -135,6 +135,33 @@ class RunAsIT {
   }
 
   @Test
+  void copyOnAnotherHomeIsPrivateToItsOwner() {
+    String submit =
+        "mkdir trip; cd trip; echo secret >input; mosq submit --home beta --system host -o quiet"
+            + " --wait --stdout out -- sh -c 'cp input result; id -un'";
+    String id = outputAs(ANN, submit).strip();
+    assertThat(outputAs(ANN, "cd trip; cat result out; stat -c %U result out"))
+        .isEqualTo("secret\n" + (ANN + "\n").repeat(3));
+
+    String copy =
+        mosey.run("find", mosey.folder().toString(), "-path", "*/copies-1/*/trip/input").line();
+    assertThat(outputAs(ANN, "cat " + copy)).isEqualTo("secret\n");
+    assertThat(runAs(BOB, "cat " + copy).err()).contains("Permission denied");
+    for (String option : List.of("--to stolen", "--discard --yes")) {
+      assertThat(runAs(BOB, "mosq results " + id + " " + option).err()).contains("owner");
+    }
+    assertThat(home(BOB).resolve("stolen")).doesNotExist();
+    String ownCopy =
+        "mkdir trip; cd trip; mosq submit --home beta --system host --follow -- ls -A ";
+    assertThat(runAs(BOB, ownCopy + home(ANN) + "/trip").err()).contains("Permission denied");
+    String borrowing =
+        ownCopy
+            .replace("mkdir trip; ", "")
+            .replace("ls -A ", "sh -c 'MOSEY_COPY=%s mosq submit true'");
+    assertThat(runAs(BOB, borrowing.formatted(id)).err()).contains("not a job of yours");
+  }
+
+  @Test
   void usersShareSnapshotThatNoneCanChange() {
     String view =
         "mosq submit --follow --system home --on beta -- sh -c 'id -un; ls /etc/profile"

@@ -1,5 +1,6 @@
 package dev.mosey.tools.follow;
 
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.output.Units;
@@ -24,7 +25,8 @@ final class EditedScripts {
   static Optional<String> note(JobText job) {
     Instant started = Units.parseInstant(job.json().text(JobKey.STARTED));
     String directory = job.json().text(JobKey.CWD);
-    if (!job.isArray() || job.taskCount() < 2 || started == null || directory == null) {
+    boolean hasCopy = job.json().get(JobKey.OPTIONS).has(JobOptions.RESULTS);
+    if (hasCopy || !job.isArray() || job.taskCount() < 2 || started == null || directory == null) {
       return Optional.empty();
     }
     return programs(job.json().texts(JobKey.COMMAND))

@@ -148,7 +148,7 @@ public final class WaitCommand {
     return status;
   }
 
-  private static void printNote(CommandContext context, JobText job) {
+  static void printNote(CommandContext context, JobText job) {
     // The summary of a successful job omits the exit reason, so the note is never a duplicate.
     String note = job.state().equals("done") ? job.json().text(JobKey.NOTE) : job.note();
     if (note != null && context.format() != OutputFormat.JSON) {
@@ -204,7 +204,7 @@ public final class WaitCommand {
       JobText job = new JobText(response.json());
       if (job.isFinished()) {
         progressLine.clear();
-        return job;
+        return ResultsCommand.awaitReturn(context, job, () -> checkTimeout(id));
       }
       drawProgress(job);
     }

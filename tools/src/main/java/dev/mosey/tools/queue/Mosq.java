@@ -7,6 +7,7 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.follow.LogsCommand;
+import dev.mosey.tools.follow.ResultsCommand;
 import dev.mosey.tools.follow.WaitCommand;
 import dev.mosey.tools.job.JobFilter;
 import dev.mosey.tools.job.JobIds;
@@ -91,6 +92,7 @@ public final class Mosq {
                     .does(JobControlCommands::release),
                 update(),
                 retry(),
+                results(),
                 signal(),
                 exec().does(execAction)))
         .verbGroup("Change the queue order", queueOrderCommands())
@@ -285,6 +287,24 @@ public final class Mosq {
             LogsCommand.TO)
         .examples("mosq logs last", "mosq logs -f alpha.17", "mosq logs alpha.18 --to results")
         .does(withNameHint(LogsCommand::run));
+  }
+
+  private static Command<CommandContext> results() {
+    return CommandContext.command("results", "Fetch the results of a job that has another home")
+        .details(
+            "A job that was submitted with --home works on a copy of your files. Its results return"
+                + " by themselves when tasks finish. This command fetches them now, also while the"
+                + " job runs, together with those of your other jobs on that home.")
+        .operands(Operand.one("ID", Values.ID, "A job, a job name or 'last'."))
+        .options(JobIds.BY_NAME, ResultsCommand.TO, ResultsCommand.DISCARD, ResultsCommand.YES)
+        .exits(
+            "0:success",
+            "1:the request was refused",
+            "2:invalid usage",
+            "3:no node is reachable",
+            "125:some results cannot return")
+        .examples("mosq results last", "mosq results server.17 --to results")
+        .does(withNameHint(ResultsCommand::run));
   }
 
   private static Command<CommandContext> waitCommand() {

@@ -37,10 +37,17 @@ final class ShowCommand {
     static Section of(String option) {
       return switch (option) {
         case JobOptions.INPUT -> COMMAND;
-        case JobOptions.HOSTS, JobOptions.GPUS, JobOptions.CANCELLED, "kept_home", "not_live" ->
+        case JobOptions.HOSTS,
+            JobOptions.GPUS,
+            JobOptions.CANCELLED,
+            JobOptions.RESULTS,
+            "copied_from",
+            "kept_home",
+            "not_live" ->
             STATUS;
         case JobOptions.SYSTEM,
             JobOptions.STABLE_TREES,
+            JobOptions.NO_COPY,
             JobOptions.MAX_FAILURES,
             NodeRequest.NODES ->
             REQUEST;
@@ -204,7 +211,7 @@ final class ShowCommand {
               formatDuration(Long.parseLong(value) / 1e3) + ", while there is a recent checkpoint");
       case JobOptions.GPUS -> printField(context, "gpus", describeGpus(context, new JobText(json)));
       case JobOptions.STABLE_TREES -> printField(context, "stable", value.replace(":", ", "));
-      case JobOptions.PROGRAMS, JobOptions.STABLE -> {}
+      case JobOptions.PROGRAMS, JobOptions.STABLE, JobOptions.SUBMIT_HOME, "copy_view" -> {}
       default -> printField(context, Table.printable(name.replace('_', ' ')), value);
     }
   }

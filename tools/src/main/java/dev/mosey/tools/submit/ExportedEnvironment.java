@@ -21,6 +21,7 @@ public final class ExportedEnvironment {
           "MOSEY_TASK",
           "MOSEY_ENTRY",
           "MOSEY_HOME",
+          "MOSEY_COPY",
           "MOSEY_HOST",
           "MOSEY_HOST_KEY_DIR",
           "MOSEY_GROUPS_PID",

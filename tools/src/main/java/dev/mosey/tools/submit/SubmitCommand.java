@@ -15,6 +15,7 @@ import dev.mosey.protocol.option.Parsed;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.follow.Transfers;
 import dev.mosey.tools.follow.WaitCommand;
 import dev.mosey.tools.job.JobIds;
 import dev.mosey.tools.json.JsonValue;
@@ -98,9 +99,21 @@ public final class SubmitCommand {
   }
 
   private Response send(Submission submission, String key) {
+    Response response =
+        Transfers.await(
+            context,
+            transfer -> post(submission, key, arguments.has(DRY_RUN) ? "dry_run=true" : transfer),
+            () -> {});
+    boolean shouldRetry =
+        (response.status() == WorkingDirectory.BAD_REQUEST
+                && new PlaceholderFields(arguments).downgrade(submission.body()))
+            || (response.status() / 100 == 4 && submission.tasks().downgrade(submission.body()));
+    return shouldRetry ? send(submission, key) : response;
+  }
+
+  private Response post(Submission submission, String key, String query) {
     Request request =
-        Request.json(
-                "POST", arguments.has(DRY_RUN) ? "/jobs?dry_run=true" : "/jobs", submission.body())
+        Request.json("POST", query.isEmpty() ? "/jobs" : "/jobs?" + query, submission.body())
             .with("Idempotency-Key", key);
     if (submission.tasks().list() != null) {
       request =
@@ -108,12 +121,7 @@ public final class SubmitCommand {
               .with("entries", submission.tasks().list().file())
               .withExtraTimeout(LIST_EXTRA_TIMEOUT);
     }
-    Response response = context.client().submit(request);
-    boolean shouldRetry =
-        (response.status() == WorkingDirectory.BAD_REQUEST
-                && new PlaceholderFields(arguments).downgrade(submission.body()))
-            || (response.status() / 100 == 4 && submission.tasks().downgrade(submission.body()));
-    return shouldRetry ? send(submission, key) : response;
+    return context.client().submit(request);
   }
 
   private int submit(Submission submission) {
@@ -371,6 +379,7 @@ public final class SubmitCommand {
     body.put("out", arguments.has(OUT) ? arguments.all(OUT) : null);
     body.put("require_out", arguments.has(REQUIRE_OUT) ? true : null);
     body.put("notify", arguments.text(NOTIFY));
+    HomeOption.describe(body, context);
     StableOption.describe(body, context);
     SystemOption.describe(body, context, !arguments.has(JAR));
     return body;

@@ -264,6 +264,8 @@ public final class SubmitOptions {
             EXPORT,
             CWD,
             WorkingDirectory.FILES,
+            HomeOption.HOME,
+            HomeOption.NO_COPY,
             StableOption.STABLE,
             SystemOption.SYSTEM,
             STDIN,

@@ -2,6 +2,7 @@ package dev.mosey.tools.submit;
 
 import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.protocol.job.DirectoryMarker;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.caller.Caller;
@@ -78,6 +79,12 @@ public final class WorkingDirectory {
             .map(Path::of)
             .anyMatch(HomeMount::contains)) {
       body.put("files_home", HomeMount.home(caller));
+      String copy = caller.variable("MOSEY_COPY");
+      if (copy != null) {
+        JsonValue.Members options = new JsonValue.Members().put(JobOptions.COPY_OF, copy);
+        options.entries().putAll(body.get("options").members());
+        body.put("options", options);
+      }
     }
   }
 

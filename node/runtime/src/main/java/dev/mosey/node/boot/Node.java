@@ -30,6 +30,7 @@ import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.blob.BlobStore;
+import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.node.store.journal.StoreSetup;
 import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.stream.Attachments;
@@ -183,6 +184,9 @@ final class Node {
     }
     this.gateway = createGateway(actors);
     gatewayFuture.complete(gateway);
+    if (!dependencies.deputy()) {
+      blobServer.serveCopies((_, in, out, socket) -> gateway.copies().serve(in, out, socket));
+    }
     scheduleChecks(trimmer);
     routeMessages();
     this.placementGate =
@@ -304,6 +308,7 @@ final class Node {
         users,
         helperDirectory(),
         List.of(data, dependencies.settings().keyDirectory()),
+        2 * StoreSettings.from(dependencies.settings().effectiveConfig()).space().reserveBytes(),
         fetcher::open,
         blockingExecutor);
   }

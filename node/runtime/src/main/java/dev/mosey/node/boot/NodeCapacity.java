@@ -62,6 +62,8 @@ final class NodeCapacity {
                 Resources.PLACEHOLDER_SUPPORT,
                 Resources.PLENTY,
                 Resources.VERSION_0_3,
+                Resources.PLENTY,
+                Resources.VERSION_0_4,
                 Resources.PLENTY));
   }
 

@@ -266,10 +266,12 @@ public final class ClusterLifecycle {
   /** Returns the endpoint at which the node serves streams, or empty if unknown. */
   public Optional<StreamEndpoint> streamEndpointOf(NodeName name) {
     MembershipView.Node node = view.nodes().get(name);
-    if (node == null || node.hello() == null) {
+    // A node mounts a copy from itself as other hosts do, and has no hello of its own.
+    boolean isSelf = name.equals(view.self());
+    if (node == null || (node.hello() == null && !isSelf)) {
       return Optional.empty();
     }
-    boolean sharedPort = node.hello().capabilities().contains(HelloExchange.ONE_PORT);
+    boolean sharedPort = isSelf || node.hello().capabilities().contains(HelloExchange.ONE_PORT);
     String address = sharedPort ? node.address() : node.hello().streamAddress();
     int colon = address.lastIndexOf(':');
     if (colon < 0) {

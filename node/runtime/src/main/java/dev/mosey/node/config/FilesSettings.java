@@ -12,6 +12,7 @@ public record FilesSettings(
     Duration keepMounted,
     int watchesMax,
     long rollbackBytes,
+    long copyQuotaBytes,
     boolean checkGlibc) {
 
   static FilesSettings read(ConfigSection section) {
@@ -22,6 +23,7 @@ public record FilesSettings(
         section.duration("keep-mounted"),
         section.integer("watches-max"),
         section.bytes("rollback-bytes"),
+        section.bytes("copy-quota"),
         section.flag("check-glibc"));
   }
 

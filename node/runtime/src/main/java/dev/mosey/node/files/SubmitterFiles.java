@@ -2,6 +2,7 @@ package dev.mosey.node.files;
 
 import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.files.wire.Op;
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.partner.Partners;
@@ -20,7 +21,7 @@ import java.util.function.Supplier;
  * mounts a shared directory that only the submitter's account can write.
  */
 public final class SubmitterFiles implements JobFiles {
-  private record Key(String user, DirectoryOrigin origin) {}
+  private record Key(String user, DirectoryOrigin origin, String copyView) {}
 
   private final ExpiringCache<Key, Access> recentMounts =
       new ExpiringCache<>(Duration.ofSeconds(1), () -> System.nanoTime() / 1_000_000);
@@ -47,11 +48,11 @@ public final class SubmitterFiles implements JobFiles {
   @Override
   public CompletableFuture<Access> prepare(JobSpec spec) {
     DirectoryOrigin origin = spec.origin();
-    if (origin == null || origin.node().equals(self)) {
+    if (origin == null || DirectoryRules.ownsFiles(self, spec)) {
       return LOCAL.prepare(spec);
     }
     // The tasks of an array share the check.
-    Key key = new Key(spec.user(), origin);
+    Key key = new Key(spec.user(), origin, CopyLayout.viewOf(spec));
     Access recent = recentMounts.get(key);
     if (recent != null && recent.mount().reserve()) {
       return CompletableFuture.completedFuture(recent);
@@ -67,8 +68,10 @@ public final class SubmitterFiles implements JobFiles {
   }
 
   private CompletableFuture<Access> check(JobSpec spec, DirectoryOrigin origin) {
-    return verifier
-        .verdict(spec)
+    // No node shares a copy, not even its home.
+    return (CopyLayout.viewOf(spec) == null
+            ? verifier.verdict(spec)
+            : CompletableFuture.completedFuture(Verdict.DIFFERENT))
         .thenComposeAsync(
             verdict ->
                 verdict == Verdict.SAME && verifier.needsMountToWrite(origin)

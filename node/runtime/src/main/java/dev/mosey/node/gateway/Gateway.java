@@ -7,9 +7,12 @@ import dev.mosey.node.config.GatewaySettings;
 import dev.mosey.node.config.MultiUserSettings;
 import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.files.SubmitterFiles;
+import dev.mosey.node.files.daemon.ExportPlanner;
 import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.files.daemon.Resumption;
 import dev.mosey.node.gateway.auth.KeyApi;
+import dev.mosey.node.gateway.copy.Copies;
+import dev.mosey.node.gateway.copy.StoredCopies;
 import dev.mosey.node.gateway.doctor.DoctorApi;
 import dev.mosey.node.gateway.doctor.FactCollector;
 import dev.mosey.node.gateway.events.Events;
@@ -21,6 +24,7 @@ import dev.mosey.node.gateway.jobs.DirectoriesApi;
 import dev.mosey.node.gateway.jobs.FileAccessExplainer;
 import dev.mosey.node.gateway.jobs.HistoryTotalsApi;
 import dev.mosey.node.gateway.jobs.JobsApi;
+import dev.mosey.node.gateway.jobs.LastHandovers;
 import dev.mosey.node.gateway.jobs.MigrateApi;
 import dev.mosey.node.gateway.jobs.MovesApi;
 import dev.mosey.node.gateway.jobs.ProcessApi;
@@ -52,6 +56,9 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.software.SoftwareApi;
 import dev.mosey.node.gateway.submit.Admission;
+import dev.mosey.node.gateway.submit.CopyAdmission;
+import dev.mosey.node.gateway.submit.HandoverPlanner;
+import dev.mosey.node.gateway.submit.HandoverSubmissions;
 import dev.mosey.node.gateway.submit.SubmitApi;
 import dev.mosey.node.gateway.submit.SubmitDirectoryCheck;
 import dev.mosey.node.gateway.submit.SubmitRules;
@@ -166,6 +173,8 @@ public final class Gateway {
   private final DirectoriesApi directories;
   private final JobFiles jobFiles;
   private final SoftwareApi software;
+  private final Copies copies;
+  private final LastHandovers lastHandovers;
   private final RollbackApi rollback;
   private final ActorSystem<?> system;
   private final Api api = new Api();
@@ -185,6 +194,8 @@ public final class Gateway {
     this.clusterQueries = createClusterQueries(self, dependencies);
     this.system = system;
     this.software = registerSoftware(dependencies);
+    this.copies = createCopies(dependencies);
+    this.lastHandovers = new LastHandovers(dependencies.dataDirectory().resolve("last-handovers"));
     this.reader = createReader(dependencies);
     HistoryTotalsApi historyTotals = new HistoryTotalsApi(reader, clusterQueries, peerGateways);
     this.jobs =
@@ -194,7 +205,8 @@ public final class Gateway {
             clusterQueries,
             historyTotals,
             new FileAccessExplainer(clusterQueries, dependencies.files().mounts()),
-            new HostFallback(clusterQueries, api));
+            new HostFallback(clusterQueries, api),
+            lastHandovers);
     this.numberAllocator = createNumberAllocator(dependencies.dataDirectory());
     JobNumbers numbers = registerNumbers();
     ForgetNodeApi forgetNodeApi =
@@ -264,13 +276,24 @@ public final class Gateway {
     return softwareApi;
   }
 
+  private Copies createCopies(Dependencies dependencies) {
+    return new Copies(
+        dependencies.dataDirectory(),
+        dependencies.files(),
+        dependencies.software(),
+        dependencies.users(),
+        queries,
+        clusterQueries,
+        blockingExecutor);
+  }
+
   private HomeReader createReader(Dependencies dependencies) {
     return new HomeReader(
         queries,
         dependencies.history(),
         dependencies.output(),
         new TaskInputs(dependencies.blobs().store()),
-        software::withNote,
+        job -> copies.withState(software.withNote(job)),
         clusterQueries::nodes,
         blockingExecutor);
   }
@@ -306,6 +329,7 @@ public final class Gateway {
   private void upkeep() {
     numberAllocator.announce();
     software.upkeep();
+    copies.upkeep();
     refreshActivity().thenAcceptAsync(HomeActivity::save, blockingExecutor);
   }
 
@@ -381,7 +405,9 @@ public final class Gateway {
                 settings.files(),
                 dependencies.isDeputy()),
             software.choice(dependencies.users(), dependencies.hasDiskSpace()),
+            createCopyAdmission(dependencies),
             blockingExecutor);
+    copies.register(api, jobs);
     SubmitRules rules =
         new SubmitRules(
             settings.leaseShort(),
@@ -394,6 +420,7 @@ public final class Gateway {
             dependencies.isHome(),
             rules,
             admission,
+            new HandoverSubmissions(copies, lastHandovers, blockingExecutor),
             dependencies.blobs(),
             jobs,
             numbers,
@@ -403,6 +430,18 @@ public final class Gateway {
         .register(api);
     new UpdateApi(queries, jobs, numbers, clusterQueries, dependencies.clock(), admission)
         .register(api);
+  }
+
+  private CopyAdmission createCopyAdmission(Dependencies dependencies) {
+    ExportPlanner planner = dependencies.files().planner();
+    return new CopyAdmission(
+        copies,
+        new HandoverPlanner(planner, directories.verifier(), dependencies.users(), clusterQueries),
+        planner,
+        dependencies.users(),
+        queries,
+        jobs,
+        clusterQueries.self());
   }
 
   private JobFiles createJobFiles(Dependencies dependencies) {
@@ -425,6 +464,10 @@ public final class Gateway {
   /** Returns the service that gives this host's tasks access to their files. */
   public JobFiles jobFiles() {
     return jobFiles;
+  }
+
+  public StoredCopies copies() {
+    return copies.stored();
   }
 
   public SoftwareApi software() {

@@ -12,6 +12,7 @@ import dev.mosey.node.home.output.SlurmOutputFiles;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.HomeEffect;
@@ -195,13 +196,18 @@ final class HomeOutput {
     ProcessId id = delivery.process();
     boolean isSlurmJob = spec.slurm() != null;
     boolean isCollected = spec.staging() != null && spec.staging().collected() != null;
+    String directory = CopyLayout.onHome(spec, spec.cwd());
     return new OutputCopies.CopyRequest(
         id,
         spec.user(),
-        isSlurmJob ? null : taskEntries.outputFile(spec, id, spec.stdoutFile()),
-        isSlurmJob ? null : taskEntries.outputFile(spec, id, spec.stderrFile()),
-        spec.cwd(),
-        isCollected && !Files.isDirectory(Path.of(spec.cwd())) ? null : delivery.files(),
+        isSlurmJob
+            ? null
+            : CopyLayout.onHome(spec, taskEntries.outputFile(spec, id, spec.stdoutFile())),
+        isSlurmJob
+            ? null
+            : CopyLayout.onHome(spec, taskEntries.outputFile(spec, id, spec.stderrFile())),
+        directory,
+        isCollected && !Files.isDirectory(Path.of(directory)) ? null : delivery.files(),
         spec.env());
   }
 

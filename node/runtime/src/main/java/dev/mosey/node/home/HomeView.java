@@ -7,6 +7,7 @@ import dev.mosey.node.home.history.JobViews;
 import dev.mosey.node.home.history.ListCursor;
 import dev.mosey.node.home.history.NumberedJob;
 import dev.mosey.node.home.history.RowBatch;
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.policy.home.BooksView;
 import dev.mosey.policy.home.HomeLinks;
 import dev.mosey.policy.home.books.Books;
@@ -27,7 +28,9 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
 import java.time.Instant;
@@ -35,10 +38,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -107,14 +110,29 @@ public final class HomeView {
     return view.excludedHosts();
   }
 
-  /** Returns the snapshots of the unfinished jobs. */
-  public List<String> snapshotsInUse() {
-    return books.jobs().stream()
-        .filter(job -> !job.isEnded())
-        .map(job -> job.spec().options().snapshot())
-        .filter(Objects::nonNull)
-        .distinct()
-        .toList();
+  /** Maps the snapshots of unfinished jobs to whether they are of this machine's software. */
+  public Map<String, Boolean> snapshotsInUse() {
+    Map<String, Boolean> isOwnById = new HashMap<>();
+    for (Job job : books.jobs()) {
+      JobOptions options = job.spec().options();
+      if (!job.isEnded() && options.snapshot() != null) {
+        isOwnById.merge(
+            options.snapshot(), !options.has(OptionKey.COPIED_FROM), Boolean::logicalAnd);
+      }
+    }
+    return isOwnById;
+  }
+
+  /** Maps each copy to the unfinished jobs that work on it, with their finished tasks. */
+  public Map<String, Map<Long, Integer>> progressByCopy() {
+    Map<String, Map<Long, Integer>> progress = new HashMap<>();
+    for (Job job : books.jobs()) {
+      String copy = job.isEnded() ? null : CopyLayout.idOf(CopyLayout.viewOf(job.spec()));
+      if (copy != null) {
+        progress.computeIfAbsent(copy, _ -> new HashMap<>()).put(job.number(), job.endedCount());
+      }
+    }
+    return progress;
   }
 
   /** Returns the number of pending tasks. */

@@ -140,7 +140,7 @@ public final class SoftwareService implements AutoCloseable {
   }
 
   /** Returns Mosey's directory, or null if it shares a prefix with other software. */
-  static @Nullable String ownDirectory() {
+  public static @Nullable String ownDirectory() {
     String home = Path.of(System.getProperty("mosey.home", "/")).normalize().toString();
     return List.of("/", "/usr", "/usr/local", "/opt").contains(home) ? null : home;
   }
@@ -205,12 +205,12 @@ public final class SoftwareService implements AutoCloseable {
         });
   }
 
-  /** Starts to copy a snapshot from another node, unless this node has it. */
-  public void fetch(NodeName source, Snapshot snapshot) {
+  /** Copies a snapshot from another node, unless this node has it. Completes like a capture. */
+  public CompletableFuture<Optional<String>> fetch(NodeName source, Snapshot snapshot) {
     if (source.value().equals(snapshot.home()) && !pins.hasGuests(snapshot.id())) {
       store.forgetIfReplaced(snapshot);
     }
-    queue.request(
+    return queue.request(
         snapshot.id(),
         snapshot.home(),
         fetchThread,

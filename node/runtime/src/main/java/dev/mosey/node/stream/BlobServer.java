@@ -75,6 +75,9 @@ public final class BlobServer implements AutoCloseable {
   /** The first word of a request for a snapshot of installed software. */
   public static final String SNAPSHOT = "SNAPSHOT ";
 
+  /** The line that opens a transfer to or from the copy of a user's files. */
+  public static final String COPY = "COPY ";
+
   /** The first word of a request to start tasks of a job step. */
   public static final String STEP = "STEP ";
 
@@ -154,6 +157,11 @@ public final class BlobServer implements AutoCloseable {
   /** Passes connections that begin with {@link #SNAPSHOT} to a service. */
   public void serveSnapshots(Service service) {
     services.put(SNAPSHOT, service);
+  }
+
+  /** Passes connections that begin with {@link #COPY} to a service. */
+  public void serveCopies(Service service) {
+    services.put(COPY, service);
   }
 
   /** Passes connections that begin with {@link #STEP} to a service. */

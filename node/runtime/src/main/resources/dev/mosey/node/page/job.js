@@ -91,9 +91,17 @@ const CONDITIONS = { ok: "succeeds", any: "finishes", not_ok: "fails", start: "s
 const dependencies = (job) => (job.dependencies || job.after?.map((id) => ({ id })))
   ?.map(({ id, kind, met }) => div(jobLink(id), " ", CONDITIONS[kind] || kind, met && span({ class: "quiet" }, " (met)")));
 
+const copyState = ({ home, options: { copied_from: origin, results } }) => `${home} has the files of ${origin}; ` + ({
+  unfinished: "results return as tasks finish",
+  pending: `the results return when ${origin} is reachable`,
+  blocked: "the results cannot return",
+  returned: "the results have returned",
+}[results] ?? results);
+
 const Facts = ({ job }) => dl({ class: "facts" },
   fact("Command", job.command && code(job.command.map(quoted).join(" "))),
   fact("Directory", job.cwd && code(job.cwd)),
+  fact("Copy", job.options?.results && copyState(job)),
   fact("User", job.user),
   fact("Slurm job ID", job.slurm && job.number),
   fact("Starts after", dependencies(job)),

@@ -54,6 +54,7 @@ public final class TestRoutes {
             Users.SINGLE_USER,
             directory,
             List.of(),
+            /* reserveBytes= */ 0,
             null,
             Runnable::run)) {
       return new Gateway(kit.system(), dependencies(kit.system(), settings, files), task -> {})

@@ -1,5 +1,6 @@
 package dev.mosey.node.files.daemon;
 
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.protocol.job.Exports;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.json.Json;
@@ -25,6 +26,11 @@ final class ExportKeys {
     return machineId + SEPARATOR + digest(new TreeSet<>(groups));
   }
 
+  /** A copy has its own file server, because an older one would serve the home's real files. */
+  static String forCopy(String machineAndGroups, String copy) {
+    return machineAndGroups + "-" + copy;
+  }
+
   /** Returns the machine id of {@link Exports#machine}, or the user of a {@link #serverName}. */
   static String withoutGroups(String key) {
     return key.split(SEPARATOR, 2)[0];
@@ -38,6 +44,11 @@ final class ExportKeys {
 
   /** Identifies a user's set of exports without naming its paths. */
   static String mountKey(JobSpec spec) {
+    String view = CopyLayout.viewOf(spec);
+    return view == null ? exportsKey(spec) : digest(List.of(exportsKey(spec), view));
+  }
+
+  private static String exportsKey(JobSpec spec) {
     Exports exports = spec.exports();
     if (!exports.machine().contains(SEPARATOR)) {
       return digest(List.of(spec.user(), exports));

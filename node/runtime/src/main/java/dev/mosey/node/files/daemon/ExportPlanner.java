@@ -120,6 +120,25 @@ public final class ExportPlanner {
         settings.exportToPartners());
   }
 
+  /** Returns another machine's exports as this node serves them from a copy; blocks. */
+  public Exports forCopy(String user, Exports original, String copy) throws IOException {
+    Account account = users.account(user);
+    String machine =
+        ExportKeys.machineAndGroups(machineId, account == null ? List.of() : account.groups());
+    return new Exports(
+        original.home(),
+        original.homeAlias(),
+        original.workingDirectory(),
+        original.named(),
+        original.aliases(),
+        original.revealed(),
+        original.uid(),
+        original.gid(),
+        ExportKeys.forCopy(machine, copy),
+        original.platform(),
+        original.toPartners() && settings.exportToPartners());
+  }
+
   /** Returns why this node can export nothing, or null. */
   public String obstacle() {
     if (!HelperPrograms.areInstalled()) {

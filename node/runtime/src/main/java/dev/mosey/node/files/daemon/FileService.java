@@ -19,12 +19,15 @@ public final class FileService implements AutoCloseable {
   private final ExportPlanner planner;
   private final HomeExports exports;
   private final HostMounts mounts;
+  private final CopyHelpers copyHelpers;
+  private final HostMounts.Streams streams;
 
   /**
    * Starts no process yet.
    *
    * @param directory holds the socket; in a shared cluster every user must be able to enter it
    * @param daemonDirectories the node's key and data, which are hidden like credentials
+   * @param reserveBytes the disk space that copies of other machines' files must leave free
    */
   public FileService(
       NodeName self,
@@ -32,6 +35,7 @@ public final class FileService implements AutoCloseable {
       Users users,
       Path directory,
       List<Path> daemonDirectories,
+      long reserveBytes,
       HostMounts.Streams streams,
       Executor blockingExecutor) {
     boolean isShared = users != Users.SINGLE_USER;
@@ -39,6 +43,8 @@ public final class FileService implements AutoCloseable {
     acceptsAnyGlibc = !settings.checkGlibc();
     probe = new MountProbe(settings.mount(), isShared);
     planner = new ExportPlanner(users, settings, daemonDirectories, probe);
+    this.streams = streams;
+    copyHelpers = new CopyHelpers(directory, users, settings.copyQuotaBytes(), reserveBytes);
     exports =
         new HomeExports(
             socket,
@@ -46,6 +52,7 @@ public final class FileService implements AutoCloseable {
             settings,
             planner,
             new UndoDirectories(directory, users, blockingExecutor),
+            copyHelpers,
             blockingExecutor);
     mounts = new HostMounts(self, socket, users, settings, streams, blockingExecutor);
     socket.resume();
@@ -83,6 +90,14 @@ public final class FileService implements AutoCloseable {
   /** Returns the component that serves this node's files to hosts. */
   public HomeExports exports() {
     return exports;
+  }
+
+  public CopyHelpers copyHelpers() {
+    return copyHelpers;
+  }
+
+  public HostMounts.Streams streams() {
+    return streams;
   }
 
   /** Returns the component that mounts the files of other nodes. */

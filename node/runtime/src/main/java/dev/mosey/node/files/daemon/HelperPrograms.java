@@ -93,6 +93,10 @@ final class HelperPrograms {
 
   /** A null account stands for the daemon's own user. Errors go to the daemon's log. */
   static Process start(Account account, Path directory, List<String> command) throws IOException {
+    return prepare(account, directory, command).start();
+  }
+
+  static ProcessBuilder prepare(Account account, Path directory, List<String> command) {
     ProcessBuilder builder =
         new ProcessBuilder(
             account == null
@@ -100,10 +104,7 @@ final class HelperPrograms {
                 : Keepers.commandAsUser(account, directory.toString(), command));
     builder.environment().clear();
     builder.environment().put("LC_ALL", "C.UTF-8");
-    return builder
-        .directory(directory.toFile())
-        .redirectError(ProcessBuilder.Redirect.INHERIT)
-        .start();
+    return builder.directory(directory.toFile()).redirectError(ProcessBuilder.Redirect.INHERIT);
   }
 
   /** Waits for {@code mosd-view}. Returns null on success, and otherwise the reason and the fix. */

@@ -9,6 +9,7 @@ import dev.mosey.node.home.Home;
 import dev.mosey.node.stream.BlobServer;
 import dev.mosey.node.user.Account;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exports;
@@ -27,6 +28,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -59,6 +61,7 @@ public final class HomeExports implements Home.PlacementListener {
   private final FilesSettings settings;
   private final ExportPlanner planner;
   private final UndoDirectories undoDirectories;
+  private final CopyHelpers copies;
   private final Executor blockingExecutor;
   private final Map<String, PendingRollback> resumptions = new ConcurrentHashMap<>();
   private final Map<String, Placement> placements = new HashMap<>();
@@ -90,7 +93,9 @@ public final class HomeExports implements Home.PlacementListener {
       FilesSettings settings,
       ExportPlanner planner,
       UndoDirectories undoDirectories,
+      CopyHelpers copies,
       Executor blockingExecutor) {
+    this.copies = copies;
     this.undoDirectories = undoDirectories;
     this.blockingExecutor = blockingExecutor;
     this.socket = socket;
@@ -217,6 +222,7 @@ public final class HomeExports implements Home.PlacementListener {
     String id = UUID.randomUUID().toString();
     Frame resume = Frame.of(Control.RESUME).put(id).put(request.task().toString());
     resume.put(request.mark()).put(request.wasRecorded()).put(spec.exports().directories());
+    resume.put(Objects.requireNonNullElse(CopyLayout.viewOf(spec), ""));
     CompletableFuture<Resumption.Answer> response = new CompletableFuture<>();
     CompletableFuture<HelperConnection> server =
         serverOf(ExportKeys.serverName(spec), users.account(spec.user()));
@@ -285,6 +291,9 @@ public final class HomeExports implements Home.PlacementListener {
             .put(ExportKeys.mountKey(spec));
     connect.put(ExportRules.toMount(exports, fields[4].equals("named")));
     connect.put(planner.hiddenPaths(spec.user(), exports));
+    if (CopyLayout.viewOf(spec) != null) {
+      connect.put(CopyLayout.viewOf(spec)).put(copies.quotaBytes()).put(copies.reserveBytes());
+    }
     tickets.put(id, ticket);
     CompletableFuture<HelperConnection> server =
         serverOf(ExportKeys.serverName(spec), ticket.account());

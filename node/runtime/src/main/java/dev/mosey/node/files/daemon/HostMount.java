@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /** The daemon's view of one mount process, and of the tasks that use it. Thread-safe. */
@@ -180,7 +181,11 @@ public final class HostMount {
   }
 
   /** Runs the control connection until the mount process has ended. */
-  void serve(Frame hello, HelperConnection connection, Supplier<Duration> idleLifetime)
+  void serve(
+      Frame hello,
+      HelperConnection connection,
+      Supplier<Duration> idleLifetime,
+      BiConsumer<ProcessId, String> onOmittedPath)
       throws IOException {
     synchronized (this) {
       if (control != null || failure != null) {
@@ -204,6 +209,11 @@ public final class HostMount {
               frame.readString(), new TaskMount.Wait(frame.readString(), frame.readBoolean()));
         } else if (kind == Control.WAITS) {
           totals.put(frame.readString(), readWaits(frame));
+        } else if (kind == Control.OMITTED) {
+          TaskMount task = task(frame.readString());
+          if (task != null) {
+            onOmittedPath.accept(ProcessId.parse(task.key().task()), frame.readString());
+          }
         } else if (kind == Control.STATUS) {
           readStatus(frame, waits, totals);
           totals.clear();

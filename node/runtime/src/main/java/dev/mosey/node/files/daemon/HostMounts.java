@@ -28,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +52,7 @@ public final class HostMounts {
   private final Executor blockingExecutor;
   private final Map<String, HostMount> byId = new ConcurrentHashMap<>();
   private final long startedNanos = System.nanoTime();
+  private volatile BiConsumer<ProcessId, String> onOmittedPath = (_, _) -> {};
 
   HostMounts(
       NodeName self,
@@ -65,6 +67,11 @@ public final class HostMounts {
     this.settings = settings;
     this.streams = streams;
     this.blockingExecutor = blockingExecutor;
+  }
+
+  /** Sets the receiver of the paths that tasks have missed in a copy. It may block briefly. */
+  public void onOmittedPath(BiConsumer<ProcessId, String> listener) {
+    onOmittedPath = listener;
   }
 
   /** Returns a mount of a job's exports. Starting one does not need the home. */
@@ -173,7 +180,11 @@ public final class HostMounts {
   void serveControl(Frame hello, HelperConnection connection) throws IOException {
     HostMount mount = authenticate(hello.readString(), connection);
     if (mount != null) {
-      mount.serve(hello, connection, () -> idleLifetime(mount));
+      mount.serve(
+          hello,
+          connection,
+          () -> idleLifetime(mount),
+          (task, path) -> onOmittedPath.accept(task, path));
     } else if (System.nanoTime() - startedNanos > START_TIMEOUT.toNanos()) {
       connection.send(Frame.of(Control.EXIT)); // No task of the previous daemon has claimed it.
     }

@@ -120,6 +120,7 @@ public final class JobsApi {
   private final MigrationExplainer migrationExplainer;
   private final FileAccessExplainer fileAccessExplainer;
   private final HostFallback hostFallback;
+  private final LastHandovers lastHandovers;
 
   public JobsApi(
       ActorQueries queries,
@@ -127,7 +128,9 @@ public final class JobsApi {
       ClusterQueries clusterQueries,
       HistoryTotalsApi historyTotals,
       FileAccessExplainer fileAccessExplainer,
-      HostFallback hostFallback) {
+      HostFallback hostFallback,
+      LastHandovers lastHandovers) {
+    this.lastHandovers = lastHandovers;
     this.hostFallback = hostFallback;
     this.historyTotals = historyTotals;
     this.queries = queries;
@@ -330,9 +333,14 @@ public final class JobsApi {
 
   /**
    * Returns this home's newest job in any state or, if this node is not a home, the newest job in
-   * the cluster.
+   * the cluster. A job that the user has handed over since takes precedence.
    */
   private CompletableFuture<ApiResponse> showNewest(String user) {
+    Optional<ProcessId> handedOver = lastHandovers.of(user);
+    if (handedOver.isPresent()) {
+      return requireAnywhere(TaskSelection.parse(handedOver.get().toString()))
+          .thenApply(ApiResponse::ok);
+    }
     return (clusterQueries.isHome() ? reader.findNewest() : clusterQueries.findNewestJob(user))
         .thenApply(
             job ->
@@ -354,6 +362,12 @@ public final class JobsApi {
   /** Looks up a local job or the first selected task, and fails with 404 if there is none. */
   public CompletableFuture<JobView> requireJob(TaskSelection id) {
     return reader.find(id.job(), id.first()).thenApply(job -> job.orElseThrow(() -> noSuchJob(id)));
+  }
+
+  /** Like {@link #requireJob}, for a job of any home. */
+  public CompletableFuture<JobView> requireAnywhere(TaskSelection id) {
+    return find(id.job().process(id.first()))
+        .thenApply(job -> job.orElseThrow(() -> noSuchJob(id)));
   }
 
   private CompletableFuture<ApiResponse> listTaskRanges(ApiRequest request, TaskSelection id) {

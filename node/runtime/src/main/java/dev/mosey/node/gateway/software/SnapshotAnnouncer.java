@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -101,27 +101,28 @@ final class SnapshotAnnouncer {
     if (hasReadJobs && !service.store().exists()) {
       return CompletableFuture.completedFuture(null);
     }
-    Set<String> needed = new TreeSet<>();
+    Map<String, Boolean> needed = new TreeMap<>();
     submittedNanos
         .entrySet()
         .removeIf(entry -> System.nanoTime() - entry.getValue() > SUBMISSION_NANOS);
-    needed.addAll(submittedNanos.keySet());
+    submittedNanos.keySet().forEach(id -> needed.put(id, true));
     return queries
         .queryHome(HomeView::snapshotsInUse)
-        .thenAccept(needed::addAll)
+        .thenAccept(needed::putAll)
         .thenCompose(_ -> queries.queryLoads(view -> new Tunes(view.tuneSet()).partners()))
         .thenComposeAsync(partners -> send(needed, partners), blockingExecutor);
   }
 
-  private CompletableFuture<?> send(Set<String> needed, Partners partners) {
+  /** The map tells whether a snapshot is of this machine, which can then capture it. */
+  private CompletableFuture<?> send(Map<String, Boolean> needed, Partners partners) {
     hasReadJobs = true;
-    service.pins().setNeeded(cluster.self(), needed);
+    service.pins().setNeeded(cluster.self(), needed.keySet());
     List<Snapshot> ready = new ArrayList<>();
-    for (String id : needed) {
+    for (String id : needed.keySet()) {
       Snapshot snapshot = service.store().use(id);
       if (snapshot != null) {
         ready.add(snapshot);
-      } else if (!service.queue().isUnderWay(id)) {
+      } else if (needed.getOrDefault(id, false) && !service.queue().isUnderWay(id)) {
         service.capture(id).thenRun(() -> onCaptured(id));
       }
     }

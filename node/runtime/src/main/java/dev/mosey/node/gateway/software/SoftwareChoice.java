@@ -103,9 +103,13 @@ public final class SoftwareChoice {
     return spec.attached() != null && spec.attached().beside() != null;
   }
 
-  /** Completes a job. With {@code --system home}, this must run on its home; blocks. */
+  /**
+   * Completes a job. With {@code --system home}, this must run on its home; blocks.
+   *
+   * @param announces whether the hosts should start to fetch the snapshot from this node
+   */
   public Result apply(
-      JobSpec spec, Map<String, String> environment, JobScan scan, boolean isDryRun) {
+      JobSpec spec, Map<String, String> environment, JobScan scan, boolean announces) {
     if (isBeside(spec)) {
       return new Result(spec, null);
     }
@@ -144,7 +148,7 @@ public final class SoftwareChoice {
             NodeReasons.keptHome(self.value(), obstacle).text());
       }
       Result result = withSnapshot(spec, environment, service);
-      if (!isDryRun) {
+      if (announces) {
         onSubmitted.accept(result.spec().options().snapshot());
       }
       String warning = uncertainMatchWarning(spec, scan, service.settings().exclude());
@@ -321,7 +325,7 @@ public final class SoftwareChoice {
     }
     Map<String, String> outsideSnapshot = new HashMap<>(environment);
     outsideSnapshot.remove(JobSoftware.SNAPSHOT_VARIABLE);
-    return apply(builder.build(), outsideSnapshot, scan, /* isDryRun= */ false);
+    return apply(builder.build(), outsideSnapshot, scan, /* announces= */ true);
   }
 
   /** Returns a warning if the software has changed since the job's snapshot, or null; blocks. */

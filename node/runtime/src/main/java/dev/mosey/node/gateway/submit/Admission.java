@@ -4,6 +4,7 @@ import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.software.SoftwareChoice;
 import dev.mosey.node.gateway.submit.Draft.Occasion;
 import dev.mosey.node.host.step.MpiSettings;
@@ -11,6 +12,7 @@ import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.OptionKey;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -31,6 +33,8 @@ public final class Admission {
     FEWEST_NODES,
     /** Applies the tune {@code system}. */
     SYSTEM,
+    /** Plans the copy of the job's files for another home, or attaches the job to one here. */
+    COPY,
     /** Finds the nodes that share or can mount the working directory. */
     DIRECTORY,
     /** Adds nodes until the job fits. */
@@ -53,7 +57,7 @@ public final class Admission {
     REQUEST
   }
 
-  /** The checks of the complete job, in order. The first three refuse it, and the others warn. */
+  /** The checks of the complete job, in order. The first four refuse it, and the others warn. */
   private enum Check {
     /** The job fits into records and messages. */
     SIZE,
@@ -61,6 +65,10 @@ public final class Admission {
     DEPENDENCIES,
     /** The home is new enough for the job's options. */
     HOME_VERSION,
+    /** The job's copy exists, and is kept for it. */
+    COPY,
+    /** The job works on the same files as its dependencies. */
+    DEPENDENCY_FILES,
     /** The nodes that the job names exist. */
     NODE_NAMES,
     /** The job's hosts accept its user. */
@@ -79,6 +87,9 @@ public final class Admission {
     SNAPSHOT
   }
 
+  private static final Set<Check> CHECKS_OF_OWN_FILES =
+      Set.of(Check.COMMANDS, Check.IDENTITY, Check.OUTPUT_DIRECTORY, Check.SNAPSHOT);
+
   private final ActorQueries queries;
   private final ClusterQueries cluster;
   private final boolean isHome;
@@ -86,6 +97,7 @@ public final class Admission {
   private final NodeBlobs blobs;
   private final SubmitDirectoryCheck directories;
   private final SoftwareChoice software;
+  private final CopyAdmission copies;
   private final Executor blockingExecutor;
   private final AccountCheck accounts;
   private final IdentityCheck identity;
@@ -99,6 +111,7 @@ public final class Admission {
       NodeBlobs blobs,
       SubmitDirectoryCheck directories,
       SoftwareChoice software,
+      CopyAdmission copies,
       Executor blockingExecutor) {
     this.queries = queries;
     this.cluster = cluster;
@@ -107,6 +120,7 @@ public final class Admission {
     this.blobs = blobs;
     this.directories = directories;
     this.software = software;
+    this.copies = copies;
     this.blockingExecutor = blockingExecutor;
     this.accounts = new AccountCheck(cluster, directories.users(), blockingExecutor);
     this.identity = new IdentityCheck(directories, blockingExecutor);
@@ -132,7 +146,6 @@ public final class Admission {
     private final Tunes tunes;
     private final JobInputs inputs;
     private final NodeCounts nodeCounts;
-    private final boolean isOnHome;
     private boolean hasDirectoryWarning;
 
     Pass(Draft draft, Tunes tunes) {
@@ -141,7 +154,6 @@ public final class Admission {
       this.inputs = new JobInputs(draft, directories.users(), blobs, blockingExecutor);
       this.nodeCounts =
           draft.isNew() ? new NodeCounts(draft.request()) : NodeCounts.ofStoredJob(draft.spec());
-      this.isOnHome = isHome && cluster.isSelf(draft.home());
     }
 
     Draft run() {
@@ -160,28 +172,37 @@ public final class Admission {
 
     private boolean applies(Step step) {
       return switch (step) {
-        case FEWEST_NODES, SYSTEM, DIRECTORY, STABLE_TREES, MPI -> draft.isNew();
+        case FEWEST_NODES, SYSTEM, STABLE_TREES, MPI -> draft.isNew();
+        case COPY -> CopyAdmission.concerns(draft);
+        case DIRECTORY -> draft.isNew() && draft.handover() == null && !isInCopy();
         case NODE_COUNT, CHARGE -> draft.setsPlacement();
         case GPU_NAMES -> draft.sets(JobSpec::resources);
         case SOFTWARE ->
-            draft.renewsSoftware()
-                || (draft.spec().options().usesHomeSystem() ? reachesHome() : draft.isNew());
+            !isInCopy()
+                && (draft.renewsSoftware()
+                    || (draft.spec().options().usesHomeSystem() ? reachesHome() : draft.isNew()));
         case THREADS -> draft.isNew() || ThreadDefault.setsCores(draft.request());
-        case OUTSIDE_PATHS -> !hasDirectoryWarning && (draft.isNew() || exportsToOtherHosts());
+        case OUTSIDE_PATHS ->
+            !hasDirectoryWarning && !isInCopy() && (draft.isNew() || exportsToOtherHosts());
         case REQUEST -> draft.isNew() || draft.spec().options().has(OptionKey.REQUESTED);
       };
     }
 
     private boolean applies(Check check) {
+      if (isInCopy() && CHECKS_OF_OWN_FILES.contains(check)) {
+        return false;
+      }
       return switch (check) {
         case SIZE -> true;
+        case COPY -> isInCopy() && !draft.is(Occasion.DRY_RUN, Occasion.UPDATE);
+        case DEPENDENCY_FILES -> draft.sets(JobSpec::after) && !draft.spec().after().isEmpty();
         case DEPENDENCIES -> draft.sets(JobSpec::after);
         case HOME_VERSION -> draft.is(Occasion.SUBMISSION) && !cluster.isSelf(draft.home());
         case NODE_NAMES, ACCOUNT, DIRECTORY -> draft.setsNodeNames();
         case COMMANDS ->
             draft.isRetry()
                 || (draft.spec().options().usesHomeSystem() ? reachesHome() : draft.isNew());
-        case IDENTITY -> (draft.isNew() && isOnHome) || exportsToOtherHosts();
+        case IDENTITY -> (draft.isNew() && isOnHome()) || exportsToOtherHosts();
         case OUTPUT_DIRECTORY -> reachesHome() || draft.isRetry();
         case PLACEHOLDERS -> draft.isNew();
         case SNAPSHOT -> draft.isRetry() && !draft.renewsSoftware();
@@ -190,7 +211,17 @@ public final class Admission {
 
     /** True once for each job: on its home, before it is stored. */
     private boolean reachesHome() {
-      return isOnHome && draft.base() == null;
+      return isOnHome() && draft.base() == null;
+    }
+
+    /** A node that hands a job over has its files and software, so it stands in for the home. */
+    private boolean isOnHome() {
+      return (isHome && cluster.isSelf(draft.home())) || draft.handover() != null;
+    }
+
+    /** True if the job's files are a copy, so that this machine's own mean nothing to it. */
+    private boolean isInCopy() {
+      return draft.spec().options().has(OptionKey.COPY_VIEW);
     }
 
     private boolean exportsToOtherHosts() {
@@ -201,6 +232,7 @@ public final class Admission {
       return switch (step) {
         case FEWEST_NODES -> nodeCounts.withFewestNodes(spec);
         case SYSTEM -> SoftwareChoice.withDefault(spec, inputs.environment(), tunes);
+        case COPY -> copies.complete(draft, inputs, tunes.partners());
         case DIRECTORY -> withDirectory(spec);
         case NODE_COUNT -> withEnoughNodes(spec);
         case CHARGE -> NodeRequirements.withChargedCores(spec, cluster.nodes());
@@ -232,6 +264,8 @@ public final class Admission {
           NodeRequirements.requireCapableHome(spec, cluster.node(draft.home()));
           yield null;
         }
+        case COPY -> copies.reserve(draft);
+        case DEPENDENCY_FILES -> copies.dependencyWarning(draft);
         case NODE_NAMES -> NodeRequirements.unknownNodeWarning(spec, cluster.nodeNames());
         case ACCOUNT -> accounts.warning(spec);
         case DIRECTORY -> JobChecks.uncheckedDirectoryWarning(spec, draft.base());
@@ -277,7 +311,14 @@ public final class Admission {
           draft.renewsSoftware()
               ? software.renew(spec, inputs.environment(), inputs.scan())
               : software.apply(
-                  spec, inputs.environment(), inputs.scan(), draft.is(Occasion.DRY_RUN));
+                  spec,
+                  inputs.environment(),
+                  inputs.scan(),
+                  /* announces= */ !draft.is(Occasion.DRY_RUN) && draft.handover() == null);
+      if (draft.handover() != null && result.spec().options().keptHomeReason() != null) {
+        throw ApiException.refused(
+            "cannot hand the job over: " + result.warning(), "omit --home, or use --system host");
+      }
       draft.warn(result.warning());
       return result.spec();
     }

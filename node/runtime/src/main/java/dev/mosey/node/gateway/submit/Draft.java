@@ -1,8 +1,10 @@
 package dev.mosey.node.gateway.submit;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mosey.node.files.copy.Selection;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.protocol.api.SubmitRequest;
+import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
@@ -30,6 +32,9 @@ final class Draft {
     RETRY
   }
 
+  /** The files that must reach the job's future home before the job does. */
+  record Handover(NodeName home, Selection selection) {}
+
   private static final SubmitRequest NO_FIELDS =
       Json.MAPPER.convertValue(Map.of(), SubmitRequest.class);
 
@@ -41,6 +46,8 @@ final class Draft {
   private final List<String> warnings = new ArrayList<>();
   private JobSpec spec;
   private boolean renewsSoftware;
+  private @Nullable Handover handover;
+  private @Nullable JobId job;
 
   private Draft(
       Occasion occasion,
@@ -123,6 +130,24 @@ final class Draft {
   /** Returns the stored job before the changes, or null if there is none. */
   @Nullable JobSpec base() {
     return base;
+  }
+
+  /** Returns the ID of the stored job, or null if there is none. */
+  @Nullable JobId job() {
+    return job;
+  }
+
+  Draft of(JobId storedJob) {
+    job = storedJob;
+    return this;
+  }
+
+  @Nullable Handover handover() {
+    return handover;
+  }
+
+  void setHandover(Handover planned) {
+    handover = planned;
   }
 
   JobSpec spec() {

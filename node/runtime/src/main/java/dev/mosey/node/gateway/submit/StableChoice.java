@@ -1,8 +1,10 @@
 package dev.mosey.node.gateway.submit;
 
+import dev.mosey.node.files.CopyFiles;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
@@ -103,12 +105,14 @@ final class StableChoice {
     try {
       Path path = Path.of(spec.cwd()).resolve(value);
       String real =
-          users.callAs(
-              spec.user(),
-              () ->
-                  Files.isDirectory(UserPath.of(path))
-                      ? UserPath.of(path).toRealPath().toString()
-                      : null);
+          CopyLayout.viewOf(spec) != null
+              ? CopyFiles.realPath(users, spec, path.toString())
+              : users.callAs(
+                  spec.user(),
+                  () ->
+                      Files.isDirectory(UserPath.of(path))
+                          ? UserPath.of(path).toRealPath().toString()
+                          : null);
       boolean isUsable =
           real != null
               && !real.contains(":")

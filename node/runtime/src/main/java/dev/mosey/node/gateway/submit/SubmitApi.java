@@ -4,6 +4,7 @@ import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.gateway.copy.Transfers;
 import dev.mosey.node.gateway.jobs.JobsApi;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
@@ -20,6 +21,7 @@ import dev.mosey.node.gateway.route.Transfer;
 import dev.mosey.node.gateway.submit.PlaceholderRules.TaskList;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.store.disk.StoreException;
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
@@ -54,6 +56,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -76,6 +79,7 @@ public final class SubmitApi {
   private final boolean isHome;
   private final SubmitRules rules;
   private final Admission admission;
+  private final HandoverSubmissions handovers;
   private final NodeBlobs blobs;
   private final JobsApi jobs;
   private final JobNumbers numbers;
@@ -89,6 +93,7 @@ public final class SubmitApi {
       boolean isHome,
       SubmitRules rules,
       Admission admission,
+      HandoverSubmissions handovers,
       NodeBlobs blobs,
       JobsApi jobs,
       JobNumbers numbers,
@@ -101,6 +106,7 @@ public final class SubmitApi {
     this.isHome = isHome;
     this.rules = rules;
     this.admission = admission;
+    this.handovers = handovers;
     this.blobs = blobs;
     this.jobs = jobs;
     this.numbers = numbers;
@@ -113,9 +119,12 @@ public final class SubmitApi {
   public void register(Api api) {
     api.add(
         Route.post("jobs", AUTHENTICATED, (request, captures) -> submit(request))
-            .query("home", "dry_run")
+            .query("home", "dry_run", Transfers.PARAMETER)
             .request(Schema.published("submit"))
-            .response(Schema.anyOf(Schema.published("submitted"), Schema.published("dry-run")))
+            .response(
+                Schema.anyOf(
+                    Schema.published("submitted"),
+                    Schema.anyOf(Schema.published("dry-run"), Schema.published("transfer"))))
             .accessRule(AccessRule.SUBMIT)
             .transfer(Transfer.LARGE_SUBMIT));
     api.add(Route.localPost("local/jobs", (request, captures) -> onForwardedJob(request)));
@@ -124,6 +133,11 @@ public final class SubmitApi {
   }
 
   private CompletableFuture<ApiResponse> submit(ApiRequest request) {
+    Optional<CompletableFuture<ApiResponse>> resumed =
+        request.text(Transfers.PARAMETER).flatMap(_ -> handovers.resume(request));
+    if (resumed.isPresent()) {
+      return resumed.get();
+    }
     SubmitRequest submission = request.parseBody(SubmitRequest.class);
     if (submission.filesHome() != null && !submission.filesHome().equals(self.value())) {
       return nestedSubmissions.forward(request, submission, storedTaskList(request));
@@ -155,17 +169,16 @@ public final class SubmitApi {
                     submission,
                     buildSpec(submission, request, rules.withTunes(tunes)),
                     request.flag("dry_run")))
-        .thenCompose(
-            draft ->
-                sendToHome(request, draft)
-                    .thenCompose(
-                        response ->
-                            timeLimitNotice(submission, response)
-                                .thenApply(
-                                    notice -> {
-                                      notice.ifPresent(draft::warn);
-                                      return draft.withWarnings(response);
-                                    })));
+        .thenCompose(draft -> sendToHome(request, draft));
+  }
+
+  private CompletableFuture<ApiResponse> withWarnings(ApiResponse response, Draft draft) {
+    return timeLimitNotice(draft.request(), response)
+        .thenApply(
+            notice -> {
+              notice.ifPresent(draft::warn);
+              return draft.withWarnings(response);
+            });
   }
 
   /** Reports that the home has limited a job that explicitly requested no time limit. */
@@ -291,7 +304,9 @@ public final class SubmitApi {
   private CompletableFuture<ApiResponse> sendToHome(ApiRequest request, Draft draft) {
     JobSpec spec = draft.spec();
     if (request.flag("dry_run")) {
-      return PlacementPreview.describe(queries, spec, clusterQueries).thenApply(ApiResponse::ok);
+      return PlacementPreview.describe(queries, spec, clusterQueries)
+          .thenApply(ApiResponse::ok)
+          .thenApply(draft::withWarnings);
     }
     for (Blob blob : blobsOf(spec)) {
       if (!blobs.has(blob)) {
@@ -300,8 +315,16 @@ public final class SubmitApi {
             "upload it to the same node with PUT /mosey/v1/blobs first");
       }
     }
-    NodeName home = draft.home();
+    Draft.Handover handover = draft.handover();
+    NodeName home = handover == null ? draft.home() : handover.home();
     boolean held = Boolean.TRUE.equals(draft.request().hold());
+    Function<JobSpec, CompletableFuture<ApiResponse>> send =
+        job -> sendTo(home, request, job, held).thenCompose(reply -> withWarnings(reply, draft));
+    return handover == null ? send.apply(spec) : handovers.submit(request, spec, handover, send);
+  }
+
+  private CompletableFuture<ApiResponse> sendTo(
+      NodeName home, ApiRequest request, JobSpec spec, boolean held) {
     if (home.equals(self)) {
       return submitLocally(request.idempotencyKey(), spec, held, /* isForwarded= */ false);
     }
@@ -354,14 +377,16 @@ public final class SubmitApi {
         .thenCompose(
             reply -> {
               BooksReply.Accepted accepted = requireAccepted(reply);
-              if (isForwarded && writesOutputFiles(spec)) {
+              if (isForwarded && writesOutputFiles(spec) && CopyLayout.viewOf(spec) == null) {
                 String note =
                     "the job's home node is " + self + ", so its output files are written there";
                 Optional<String> notes =
                     joinNotes(Optional.of(note), DirectoryRules.singleNodeNotice(spec));
                 return acceptedResponse(accepted, spec, notes.orElseThrow());
               }
-              return placementNote(spec)
+              return handovers
+                  .onAcceptedHere(spec.user())
+                  .thenCompose(_ -> placementNote(spec))
                   .thenCompose(note -> acceptedResponse(accepted, spec, note.orElse(null)));
             });
   }

@@ -84,7 +84,7 @@ public final class SubmitDirectoryCheck {
       return new Result(spec, null);
     }
     Path cwd = Path.of(path).normalize();
-    Path homeDirectory = homeDirectoryOf(request, spec.user());
+    Path homeDirectory = homeDirectoryOf(request, spec.user(), users);
     boolean isUserDirectory =
         request.cwdId() != null
             || (requestedMode == FilesMode.EXPORT && request.usesDirectory() != null)
@@ -333,7 +333,7 @@ public final class SubmitDirectoryCheck {
         nodes, new Evidence(spec.user(), path, request.cwdId(), marker, null));
   }
 
-  private Path homeDirectoryOf(SubmitRequest request, String user) {
+  static Path homeDirectoryOf(SubmitRequest request, String user, Users users) {
     String homeVariable = request.env() == null ? null : request.env().get("HOME");
     if (homeVariable != null && homeVariable.startsWith("/")) {
       return Path.of(homeVariable);

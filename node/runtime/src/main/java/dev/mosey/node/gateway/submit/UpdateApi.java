@@ -148,7 +148,7 @@ public final class UpdateApi {
       Draft.Occasion occasion, JobId job, JobSpec base, JobChanges changes) {
     Set<After> earlier = Set.copyOf(base.after());
     return admission
-        .admit(_ -> Draft.changed(occasion, job.home(), base, changes, clock.instant()))
+        .admit(_ -> Draft.changed(occasion, job.home(), base, changes, clock.instant()).of(job))
         .thenCompose(
             draft -> {
               List<JobId> added =

@@ -1,5 +1,6 @@
 package dev.mosey.node.home.history;
 
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.policy.home.BooksView;
 import dev.mosey.policy.home.books.Books;
 import dev.mosey.policy.home.books.Job;
@@ -11,6 +12,7 @@ import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.text.TaskPlaceholders;
 import dev.mosey.protocol.wire.Report;
 import java.util.ArrayList;
@@ -60,6 +62,10 @@ public final class HistoryRowWriter {
     }
   }
 
+  private static String pendingFile(JobSpec spec, String pattern, ProcessId id) {
+    return CopyLayout.onHome(spec, TaskPlaceholders.indexedFile(spec, pattern, id.task()));
+  }
+
   private void addRows(Job job, BooksEvent.Ended endedEvent) {
     JobViews views = new JobViews(books.home());
     boolean isDelivered = endedEvent.delivery() != null;
@@ -81,13 +87,11 @@ public final class HistoryRowWriter {
                 id,
                 endedEvent.endMillis(),
                 view,
-                isOutputWritten
+                isOutputWritten ? null : pendingFile(job.spec(), job.spec().stdoutFile(), id),
+                isOutputWritten ? null : pendingFile(job.spec(), job.spec().stderrFile(), id),
+                isDelivered || endedEvent.files() == null
                     ? null
-                    : TaskPlaceholders.indexedFile(job.spec(), job.spec().stdoutFile(), id.task()),
-                isOutputWritten
-                    ? null
-                    : TaskPlaceholders.indexedFile(job.spec(), job.spec().stderrFile(), id.task()),
-                isDelivered || endedEvent.files() == null ? null : job.spec().cwd(),
+                    : CopyLayout.onHome(job.spec(), job.spec().cwd()),
                 needsCopy ? job.spec().env() : null,
                 id.isElement() ? job.spec().user() : null,
                 job.spec().entries() == null && job.spec().placeholders() == null

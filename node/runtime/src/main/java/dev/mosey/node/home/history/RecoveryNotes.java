@@ -1,5 +1,6 @@
 package dev.mosey.node.home.history;
 
+import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.protocol.job.Cause;
@@ -89,7 +90,9 @@ final class RecoveryNotes {
         || origin.mountingNodes() == 0
         || !origin.isExported()
         || Stream.concat(Stream.of(attempt.host()), attempt.earlierHosts().stream())
-            .anyMatch(host -> host.equals(origin.node()) || origin.sharedWith().contains(host))) {
+            .anyMatch(
+                host ->
+                    DirectoryRules.ownsFiles(host, spec) || origin.sharedWith().contains(host))) {
       return "changes to files after that time may have been applied twice";
     }
     return "later changes to the exported files were rolled back, unless "

@@ -5,6 +5,7 @@ import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
@@ -122,7 +123,7 @@ public final class EarlyResults {
 
     Task(OutputStart start, Task previous) {
       this.start = start;
-      this.directory = Path.of(start.spec().cwd());
+      this.directory = Path.of(CopyLayout.onHome(start.spec(), start.spec().cwd()));
       if (previous != null) {
         previous.isStopped = true;
         deliveredFiles.addAll(previous.deliveredFiles);

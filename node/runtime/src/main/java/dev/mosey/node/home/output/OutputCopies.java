@@ -174,7 +174,7 @@ public final class OutputCopies {
       users.runAs(
           request.user(),
           () -> {
-            Path destination = UserPath.of(directory);
+            Path destination = UserPath.of(CopyRoot.resolve(directory));
             if (!Files.isDirectory(destination)) {
               throw new NoSuchFileException(request.resultDirectory());
             }
@@ -312,7 +312,7 @@ public final class OutputCopies {
    * else.
    */
   private Path resolveFile(String user, Path name) throws IOException {
-    Path target = followLinks(user, UserPath.of(name));
+    Path target = followLinks(user, UserPath.of(CopyRoot.resolve(name)));
     if (exists(target) && !Files.isRegularFile(target) && !target.endsWith(DEV_NULL)) {
       // A pipe without a reader would block history writes for all users.
       String problem = Files.isDirectory(target) ? "is a directory" : "not a regular file";

@@ -4,6 +4,7 @@ import dev.mosey.node.home.history.SlurmFileNames;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
@@ -218,7 +219,11 @@ public final class SlurmOutputFiles {
     }
 
     private void append(Target target, String lastLine) throws IOException {
-      Path path = Path.of(target.file);
+      Path named = Path.of(CopyLayout.onHome(spec, target.file));
+      Path path =
+          CopyLayout.viewOf(spec) == null
+              ? named
+              : users.callAs(spec.user(), () -> CopyRoot.resolve(named));
       try (FileChannel file =
           copies.openInPlace(spec.user(), path, spec.env(), StandardOpenOption.APPEND)) {
         if (file == null) {

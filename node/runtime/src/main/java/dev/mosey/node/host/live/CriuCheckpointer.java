@@ -22,6 +22,7 @@ import dev.mosey.node.user.Users;
 import dev.mosey.policy.checkpoint.CheckpointRules;
 import dev.mosey.policy.eligibility.InstructionUse;
 import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.program.worker.CheckpointPace;
 import dev.mosey.protocol.id.NodeName;
@@ -367,7 +368,7 @@ public final class CriuCheckpointer extends Checkpointer {
     migratesLocks =
         target != null
             && request.files() != null
-            && !target.equals(origin.node())
+            && !DirectoryRules.ownsFiles(target, request.spec())
             && !ExportRules.toMount(origin.exports(), origin.sharedWith().contains(target))
                 .isEmpty();
   }

@@ -3,6 +3,7 @@ package dev.mosey.node.host.step;
 import dev.mosey.node.host.workload.WorkloadRequest;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.NodeLayout;
+import dev.mosey.protocol.job.OptionKey;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,9 +36,20 @@ public final class StepEnvironment {
       addJob(environment, request, socket);
     }
     String installation = System.getProperty("mosey.home");
-    if (installation != null && environment.containsKey(SOCKET)) {
+    if (installation == null) {
+      return;
+    }
+    // A copy of the submitter's files lacks Mosey's own directory.
+    boolean hasCopy = spec.options().has(OptionKey.COPY_VIEW);
+    if (environment.containsKey(SOCKET)
+        || (hasCopy && environment.get("PATH").contains(COMMANDS))) {
       Path commands = request.visiblePath(Path.of(installation, COMMANDS));
       environment.put("PATH", withCommands(environment.get("PATH"), commands.toString()));
+    }
+    if (hasCopy) {
+      environment.put(
+          "PATH",
+          environment.get("PATH") + ":" + request.visiblePath(Path.of(installation, "bin")));
     }
   }
 

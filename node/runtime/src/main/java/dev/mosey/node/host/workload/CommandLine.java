@@ -5,6 +5,7 @@ import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.text.CommandTemplate;
 import dev.mosey.protocol.text.ProgressPattern;
 import java.io.IOException;
@@ -91,6 +92,13 @@ public final class CommandLine {
     }
     environment.put("MOSEY_HOME", id.home().toString());
     environment.put("MOSEY_HOST", host);
+    if (request.spec().options().has(OptionKey.COPY_VIEW)) {
+      environment.put("MOSEY_COPY", id.jobId().toString());
+      // bash looks at this directory when it starts, which would be reported as a missing path.
+      environment.remove("OLDPWD");
+    } else if (request.spec().attached() == null || request.spec().attached().beside() == null) {
+      environment.remove("MOSEY_COPY");
+    }
     environment.computeIfPresent(
         JobSoftware.HOST_KEYS_VARIABLE, (_, keys) -> request.visiblePath(Path.of(keys)).toString());
     environment.put(

@@ -82,6 +82,7 @@ final class TestMount implements AutoCloseable {
             Duration.ofMinutes(1),
             watchesMax,
             1_000_000,
+            /* copyQuotaBytes= */ 1L << 30,
             /* checkGlibc= */ true);
     home = service(HOME);
     home.exports().onAllReported(task -> true);
@@ -113,6 +114,7 @@ final class TestMount implements AutoCloseable {
           name.equals(HOME) ? homeUsers : Users.SINGLE_USER,
           nodeDirectory,
           List.of(),
+          /* reserveBytes= */ 0,
           this::connect,
           blockingExecutor);
     } catch (IOException e) {

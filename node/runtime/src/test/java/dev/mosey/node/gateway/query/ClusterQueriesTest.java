@@ -9,6 +9,7 @@ import dev.mosey.node.gateway.guests.HostFallback;
 import dev.mosey.node.gateway.jobs.FileAccessExplainer;
 import dev.mosey.node.gateway.jobs.HistoryTotalsApi;
 import dev.mosey.node.gateway.jobs.JobsApi;
+import dev.mosey.node.gateway.jobs.LastHandovers;
 import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
@@ -32,6 +33,7 @@ import dev.mosey.protocol.wire.Call;
 import dev.mosey.protocol.wire.CallAnswer;
 import dev.mosey.protocol.wire.WireMessage;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -89,7 +91,8 @@ class ClusterQueriesTest {
             clusterQueries,
             new HistoryTotalsApi(jobReader, clusterQueries, peerGateways),
             new FileAccessExplainer(clusterQueries, null),
-            new HostFallback(clusterQueries, api))
+            new HostFallback(clusterQueries, api),
+            new LastHandovers(Path.of("/nonexistent")))
         .register(api);
     return api;
   }

@@ -48,6 +48,7 @@ class AdmissionTest {
           null,
           new SubmitDirectoryCheck(null, null, null, Users.SINGLE_USER, FilesMode.LOCAL, false),
           new SoftwareChoice(ALPHA, null, null, Users.SINGLE_USER, () -> true),
+          /* copies= */ null,
           Runnable::run);
 
   private static ApiRequest request(String fields) {

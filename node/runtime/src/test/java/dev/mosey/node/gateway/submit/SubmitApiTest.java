@@ -70,7 +70,9 @@ class SubmitApiTest {
                 new SubmitDirectoryCheck(
                     null, null, null, Users.SINGLE_USER, FilesMode.SHARED, false),
                 new SoftwareChoice(BETA, null, null, Users.SINGLE_USER, () -> true),
+                /* copies= */ null,
                 Runnable::run),
+            /* handovers= */ null,
             null,
             null,
             new JobNumbers(List::of, null, null),

@@ -1,0 +1,218 @@
+package dev.mosey.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.deploy.Installation.CommandResult;
+import dev.mosey.machines.SeparateMachines;
+import dev.mosey.testkit.Prerequisites;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/** Checks jobs that alpha, the laptop, hands over to beta with a copy of their files. */
+@ResourceLock(TestMachines.SHARED_MACHINES_LOCK)
+class HandoverIT {
+  private static final String SLURM =
+      "PATH=" + SeparateMachines.DISTRIBUTION + "/share/slurm/bin:$PATH; ";
+
+  /** Lets a task wait until the test opens a gate on the task's host. */
+  private static final String GATE =
+      "touch /tmp/at-$MOSEY_JOB; until [ -e /tmp/open-$MOSEY_JOB ]; do sleep 0.3; done; ";
+
+  private static TestMachines mosey;
+  private static int projectCount;
+
+  private String project;
+
+  @BeforeAll
+  static void start() {
+    mosey = TestMachines.sharedForFiles();
+  }
+
+  @BeforeEach
+  void createProject() {
+    project = "trip-" + ++projectCount;
+    mosey.runOn("alpha", "mkdir " + project).ok();
+  }
+
+  private CommandResult onLaptop(String script) {
+    return mosey.runOn("alpha", "set -e; cd " + project + "; " + script);
+  }
+
+  private Path file(String name) {
+    return mosey.homeFile("alpha", project + "/" + name);
+  }
+
+  /** Opens the gates once both hosts have a task. */
+  private static void openGate(String id) {
+    List<String> hosts = List.of("beta", "gamma");
+    for (String host : hosts) {
+      mosey.await(
+          "a task on " + host,
+          () -> mosey.runOn(host, "test -e /tmp/at-" + id).status(),
+          status -> status == 0);
+    }
+    hosts.forEach(host -> mosey.runOn(host, "touch /tmp/open-" + id).ok());
+  }
+
+  @Test
+  void arrayFinishesWhileLaptopIsOffAndResultsReturn() {
+    CommandResult submitted =
+        onLaptop(
+                "echo data >input; echo old | tee consumed >edited; mosq submit --home beta -a 1-16"
+                    + " --stdout out.%t -- sh -c '"
+                    + GATE
+                    + "cp input result-{}; rm -f consumed; echo job >edited; hostname'")
+            .ok();
+    String id = submitted.line();
+    assertThat(id).startsWith("beta.");
+    assertThat(submitted.err()).contains("to beta; ").hasLineCount(1);
+    onLaptop("echo user >edited").ok();
+    mosey.powerOff("alpha");
+    try {
+      openGate(id);
+      mosey.runOn("beta", "mosq wait " + id).ok();
+      assertThat(mosey.runOn("gamma", "mosq show " + id).out()).containsPattern("results +pending");
+      assertThat(mosey.runOn("gamma", "mosq results " + id).err()).contains("return to alpha");
+      assertThat(
+              mosey
+                  .runOn("gamma", "mosq results -o quiet --to got " + id + "; cat got/result-7")
+                  .out())
+          .endsWith("data\n");
+      assertThat(mosey.homeFile("beta", project)).doesNotExist();
+    } finally {
+      mosey.powerOn("alpha");
+    }
+
+    mosey.await("the results", () -> Files.exists(file("result-9")), exists -> exists);
+    assertThat(onLaptop("mosq wait " + id).ok().err()).contains("edited.from-beta");
+    assertThat(onLaptop("cat result-*").out()).isEqualTo("data\n".repeat(16));
+    assertThat(onLaptop("sort -u out.*").out()).isEqualTo("pc-beta\npc-gamma\n");
+    assertThat(onLaptop("cat edited edited.from-beta").out()).isEqualTo("user\njob\n");
+    assertThat(file("consumed")).doesNotExist();
+    assertThat(onLaptop("mosq show " + id).out()).containsPattern("results +returned");
+  }
+
+  @Test
+  void jobTakesItsEnvironmentAndIsToldWhatStayedBehind() {
+    Prerequisites.assumeInstalled("python3");
+    String script =
+        """
+        python3 -m venv --without-pip ~/trip-env; . ~/trip-env/bin/activate
+        mkdir ~/trip-source ~/trip-data large; touch ~/trip-data/set large/file
+        echo 'answer = 42' >~/trip-source/editable.py
+        echo ~/trip-source >$(echo ~/trip-env/lib/*/site-packages)/editable.pth
+        mosq submit --home beta --no-copy large --on gamma --follow -- python -c '
+        import editable, os
+        print(editable.answer, os.path.exists(os.path.expanduser("~") + "/trip-" + "data/set"),
+              os.path.exists("large"))'
+        """;
+    for (String command : List.of(script, script.substring(script.indexOf("mosq submit")))) {
+      CommandResult result =
+          onLaptop("[ ! -e ~/trip-env ] || . ~/trip-env/bin/activate\n" + command).ok();
+      assertThat(result.out()).isEqualTo("42 False False\n");
+      assertThat(result.err())
+          .contains(
+              "the job looked for /home/user/trip-data, /home/user/%s/large, which were not copied;"
+                  .formatted(project));
+    }
+    assertThat(onLaptop("mosq submit --home beta --wait -- cat ~/trip-data/set").err())
+        .contains("the job may use /home/user/trip-data/set, which is not copied; add --files");
+    assertThat(
+            onLaptop("mosq submit --home beta --wait --files ~/trip-data -- cat ~/trip-data/set")
+                .ok()
+                .err())
+        .doesNotContain("not copied");
+  }
+
+  @Test
+  void jobNeverReadsAnOutdatedFileOrAShortListingSilently() {
+    String script =
+        """
+        mkdir a b; echo old >b/x; echo 1 >a/x; cd a
+        mosq submit --home beta --hold -J parked-trip --files ../b true
+        echo new >../b/x; echo 2 >x; cd ../b; cd ../a
+        """;
+    onLaptop(script).ok();
+    CommandResult listing =
+        onLaptop("cd a; mosq submit --home beta --follow -- sh -c 'cat ../*/x'").ok();
+    assertThat(listing.out()).isEqualTo("2\n");
+    assertThat(listing.err())
+        .contains("unfinished jobs now also see", "the entries of /home/user/" + project + ",");
+    CommandResult reading = onLaptop("cd a; mosq submit --home beta --follow -- cat ../b/x");
+    assertThat(reading.out()).isEmpty();
+    assertThat(reading.err()).contains("looked for /home/user/" + project + "/b,");
+    assertThat(onLaptop("cd b; cd ../a; mosq submit --home beta --wait -- bash -c :").ok().err())
+        .doesNotContain("not copied");
+
+    assertThat(onLaptop("mosq results last --discard").err()).contains("add --yes");
+    assertThat(onLaptop("mosq results last --discard --yes").err()).contains("still works on");
+    onLaptop("mosq cancel parked-trip; mosq wait parked-trip || mosq results last --discard --yes")
+        .ok();
+    assertThat(onLaptop("mosq retry last").err()).contains("no longer has the job's files");
+  }
+
+  @Test
+  void dependentAndNestedJobsShareTheCopy() {
+    String script =
+        """
+        export MOSEY_SUBMIT_HOME=beta
+        mkdir real-logs; ln -s $PWD/real-logs logs
+        first=$(sbatch --parsable -H -o logs/first --wrap 'echo one | tee step')
+        mosq submit --after $first --on gamma -- sh -c \\
+          'mosq submit --wait --on beta --stdout nested -- cat step &&
+           sbatch -W -o batch --wrap pwd'
+        second=$(mosq show last -o quiet)
+        mosq submit --home alpha --after $first true
+        mosq show last -o quiet | grep -q ^alpha
+        scontrol release $first; mosq wait last $second
+        """;
+    assertThat(onLaptop(SLURM + script).ok().err())
+        .contains("the job may not see the files that beta.");
+    assertThat(onLaptop("cat logs/first nested batch").out())
+        .isEqualTo("one\none\n/home/user/" + project + "\n");
+  }
+
+  @Test
+  void liveJobMigratesBetweenTheHomeAndOtherHostsButNotToTheLaptop() {
+    mosey.assumeLiveMigration();
+    String id =
+        onLaptop(
+                "mosq submit --home beta --move live -- sh -c 'exec 3>>log; flock 3; echo start"
+                    + " >&3; echo up; until [ -e stop ]; do sleep 0.1; done; echo end >&3'")
+            .ok()
+            .line();
+    mosey.await("the start", () -> onLaptop("mosq logs " + id).out(), "up\n"::equals);
+    String first = mosey.host(id);
+    onLaptop("migrate %s %s".formatted(id, first.equals("beta") ? "gamma" : "beta")).ok();
+    onLaptop("migrate %s %s".formatted(id, first)).ok();
+    assertThat(onLaptop("migrate " + id + " alpha").err()).contains("handed the job over");
+
+    onLaptop("mosq results " + id).ok();
+    assertThat(file("log")).hasContent("start");
+    CommandResult result =
+        onLaptop("touch stop; mosq submit --home beta --wait true; mosq wait " + id).ok();
+    assertThat(result.err()).doesNotContain("not copied");
+    assertThat(file("log")).hasContent("start\nend");
+    assertThat(mosey.json("mosq", "show", id).path("restarts").asInt()).isZero();
+  }
+
+  @Test
+  void unsuitableJobsAreRefusedBeforeAnythingIsCopied() {
+    assertThat(onLaptop("mosq submit --home nowhere true").err()).contains("no such node");
+    assertThat(onLaptop("mosq submit --home beta --on alpha true").err()).contains("--on alpha");
+    assertThat(onLaptop("mosq submit --home beta --out x true").err()).contains("--in or --out");
+    assertThat(onLaptop("mosq submit --no-copy . true").err()).contains("requires --home");
+    assertThat(onLaptop("mosq submit --home beta --no-copy . true").err())
+        .contains("working directory");
+    assertThat(onLaptop("mosq submit --home beta --stdout ~/out true").err())
+        .contains("outside the directories that are copied");
+    assertThat(onLaptop("mkdir data; truncate -s 1T data/huge; mosq submit --home beta true").err())
+        .contains("do not fit on beta", project + "/data (1024.0 GiB)", "--no-copy");
+    onLaptop("rm data/huge").ok();
+  }
+}

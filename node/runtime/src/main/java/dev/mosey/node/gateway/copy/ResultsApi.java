@@ -1,0 +1,133 @@
+package dev.mosey.node.gateway.copy;
+
+import dev.mosey.node.files.copy.CopyRequest;
+import dev.mosey.node.gateway.jobs.JobsApi;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.query.TaskSelection;
+import dev.mosey.node.gateway.route.Api;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.policy.right.Permission;
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.OptionKey;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Serves the routes that fetch or discard the results in a job's copy. */
+final class ResultsApi {
+  private static final int CONFLICT = 409;
+
+  private record Reply(String id, long files, List<String> notes) {}
+
+  private final JobsApi jobs;
+  private final ClusterQueries cluster;
+  private final StoredCopies stored;
+  private final Handovers handovers;
+  private final Transfers transfers;
+  private final Executor blockingExecutor;
+
+  ResultsApi(
+      JobsApi jobs,
+      ClusterQueries cluster,
+      StoredCopies stored,
+      Handovers handovers,
+      Transfers transfers,
+      Executor blockingExecutor) {
+    this.jobs = jobs;
+    this.cluster = cluster;
+    this.stored = stored;
+    this.handovers = handovers;
+    this.transfers = transfers;
+    this.blockingExecutor = blockingExecutor;
+  }
+
+  void register(Api api) {
+    api.add(
+        Route.post(
+                "jobs/{id}/results",
+                Permission.SELF,
+                (request, captures) ->
+                    transfers
+                        .resume(request)
+                        .orElseGet(
+                            () ->
+                                jobs.requireAnywhere(TaskSelection.parse(captures.getFirst()))
+                                    .thenCompose(job -> receive(request, job))))
+            .query("to", Transfers.PARAMETER)
+            .response(Schema.anyOf(Schema.published("results"), Schema.published("transfer")))
+            .longRunning());
+    api.add(
+        Route.delete("jobs/{id}/results", Permission.OWNER, jobs.routeToHome(this::discard))
+            .response(Schema.published("results"))
+            .longRunning());
+  }
+
+  private static String requireCopy(JobView job) {
+    String copy = CopyNotes.copyOf(job);
+    if (copy == null) {
+      throw ApiException.refused(
+          job.id() + " does not work on a copy of your files",
+          "only jobs that were submitted with --home do; for --out files, use 'mosq logs --to'");
+    }
+    return copy;
+  }
+
+  private CompletableFuture<ApiResponse> receive(ApiRequest request, JobView job) {
+    String copy = requireCopy(job);
+    NodeName home = NodeName.of(job.home());
+    NodeName origin = job.options().get(OptionKey.COPIED_FROM).orElseThrow();
+    String destination = request.text("to").orElse(null);
+    if (destination == null && !cluster.isSelf(origin)) {
+      throw new ApiException(
+          CONFLICT,
+          "not_origin",
+          "the results of " + job.id() + " return to " + origin,
+          "save them here with --to DIR");
+    }
+    if (destination != null && (!destination.startsWith("/") || destination.contains("\0"))) {
+      throw ApiException.badRequest("'to' must be an absolute path");
+    }
+    return transfers.start(
+        request, home, transfer -> receive(job, home, copy, destination, transfer));
+  }
+
+  private Supplier<CompletableFuture<ApiResponse>> receive(
+      JobView job, NodeName home, String copy, @Nullable String destination, Transfer transfer)
+      throws IOException {
+    Handovers.Received received =
+        destination == null
+            ? handovers.collect(home, copy, transfer)
+            : handovers.fetch(
+                home,
+                copy,
+                job.user(),
+                new CopyRequest.Fetch(Objects.requireNonNull(job.cwd()), destination),
+                transfer);
+    ApiResponse response = ApiResponse.ok(new Reply(job.id(), received.files(), received.notes()));
+    return () -> CompletableFuture.completedFuture(response);
+  }
+
+  private CompletableFuture<ApiResponse> discard(ApiRequest request, TaskSelection id) {
+    return jobs.requireJob(id)
+        .thenApplyAsync(
+            job -> {
+              try {
+                stored.discard(requireCopy(job));
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+              return ApiResponse.ok(new Reply(job.id(), 0, List.of()));
+            },
+            blockingExecutor);
+  }
+}

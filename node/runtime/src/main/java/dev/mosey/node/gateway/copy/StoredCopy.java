@@ -1,0 +1,75 @@
+package dev.mosey.node.gateway.copy;
+
+import dev.mosey.node.store.disk.JsonFile;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** One copy on its home. Thread-safe; the methods that change its state block. */
+final class StoredCopy {
+  private final JsonFile<CopyState> file;
+  private final Lock files = new ReentrantLock();
+  private final ReturnSchedule schedule = new ReturnSchedule(now());
+  private volatile CopyState state;
+
+  StoredCopy(JsonFile<CopyState> file, CopyState state) {
+    this.file = file;
+    this.state = state;
+  }
+
+  private static long now() {
+    return System.nanoTime() / 1_000_000;
+  }
+
+  /** Is held during a transfer or deletion. */
+  Lock files() {
+    return files;
+  }
+
+  CopyState state() {
+    return state;
+  }
+
+  synchronized void update(UnaryOperator<CopyState> change) {
+    CopyState changed = change.apply(state);
+    if (!changed.equals(state)) {
+      file.write(changed);
+      state = changed;
+    }
+  }
+
+  /** Must precede the acceptance of a job, so that a crash cannot lose its results. */
+  synchronized void use(Set<Long> retriedJobs) {
+    schedule.onUse(retriedJobs, now());
+    update(old -> old.inUse(retriedJobs));
+  }
+
+  synchronized boolean isReturnDue(Map<Long, Integer> progress) {
+    if (state.settled() && !progress.isEmpty()) {
+      use(progress.keySet());
+    }
+    return !state.settled() && schedule.poll(progress, now());
+  }
+
+  synchronized ReturnSchedule.Pass beginReturn(Map<Long, Integer> progress) {
+    return schedule.begin(progress, now());
+  }
+
+  /** Ends a return whose jobs were listed after the given time. */
+  synchronized void endReturn(
+      ReturnSchedule.Pass pass, long startMillis, boolean isDone, @Nullable String problem) {
+    if (isDone && problem == null) {
+      boolean isFinal = schedule.complete(pass, now());
+      CopyState.Cutoff cutoff = new CopyState.Cutoff(startMillis, pass.unfinishedJobs());
+      update(old -> old.afterReturn(cutoff, isFinal || old.settled()));
+    } else {
+      schedule.fail(pass, problem != null, now());
+      if (problem != null) {
+        update(old -> old.withProblem(problem));
+      }
+    }
+  }
+}

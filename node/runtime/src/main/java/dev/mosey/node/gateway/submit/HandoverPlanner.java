@@ -1,0 +1,292 @@
+package dev.mosey.node.gateway.submit;
+
+import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.files.DirectoryVerifier;
+import dev.mosey.node.files.daemon.ExportPlanner;
+import dev.mosey.node.gateway.query.ClusterQueries;
+import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.software.SoftwareService;
+import dev.mosey.node.user.UserPath;
+import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.files.OutsidePaths;
+import dev.mosey.policy.partner.Partners;
+import dev.mosey.policy.script.JobScan;
+import dev.mosey.protocol.api.SubmitRequest;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.DirectoryOrigin;
+import dev.mosey.protocol.job.Exports;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.job.OptionKey;
+import dev.mosey.protocol.job.Resources;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** The step of {@link Admission} that decides what a job takes along to another home; blocks. */
+@NullMarked
+public final class HandoverPlanner {
+  private static final int WARNED_PATHS_MAX = 4;
+  private static final int LISTED_ENTRIES_MAX = 500;
+
+  private final ExportPlanner planner;
+  private final DirectoryVerifier verifier;
+  private final Users users;
+  private final ClusterQueries cluster;
+
+  public HandoverPlanner(
+      ExportPlanner planner, DirectoryVerifier verifier, Users users, ClusterQueries cluster) {
+    this.planner = planner;
+    this.verifier = verifier;
+    this.users = users;
+    this.cluster = cluster;
+  }
+
+  /** Returns the job with this machine's exports, and records the handover in the draft. */
+  JobSpec plan(Draft draft, NodeName home, JobInputs inputs, Partners partners) {
+    JobSpec spec = draft.spec();
+    requireCapableHome(home, partners);
+    requireSuitableJob(draft.request(), spec);
+    Map<String, String> environment = inputs.environment();
+    JobScan scan = inputs.scan();
+    Path userHome = SubmitDirectoryCheck.homeDirectoryOf(draft.request(), spec.user(), users);
+    List<String> named = Objects.requireNonNullElse(draft.request().exports(), List.of());
+    try {
+      UserSoftware software =
+          users.callAs(
+              spec.user(),
+              () -> new UserSoftware(userHome, Path.of(spec.cwd()), environment, programsOf(scan)));
+      List<String> exported = new ArrayList<>(named);
+      exported.addAll(users.callAs(spec.user(), () -> outsideHome(spec, software, userHome)));
+      Exports planned = planner.plan(spec.user(), userHome, Path.of(spec.cwd()), exported);
+      if (planned == null || planned.workingDirectory() == null) {
+        throw new IllegalArgumentException(
+            Objects.requireNonNullElse(
+                planner.obstacle(), spec.cwd() + " holds credentials, and is not among --files"));
+      }
+      Exports exports = spec.options().usesHomeSystem() ? planned.forAnyLibrary() : planned;
+      List<String> hidden = planner.hiddenPaths(spec.user(), exports);
+      users.runAs(
+          spec.user(),
+          () -> {
+            CopyPlan plan = new CopyPlan(exports, hidden, SoftwareService.ownDirectory());
+            select(plan, spec, named, software, environment, scan);
+            requireOutputInCopy(plan, spec);
+            draft.warn(uncopiedPathWarning(plan, spec, scan, environment));
+            draft.setHandover(new Draft.Handover(home, plan.selection()));
+          });
+      if (draft.request().notice() != null) {
+        draft.warn("--notify runs on " + home + ", where it does not see the job's files");
+      }
+      return withOrigin(spec, exports);
+    } catch (IllegalArgumentException | IOException e) {
+      throw ApiException.refused(
+          "cannot copy the job's files: " + e.getMessage(),
+          "submit from a directory with your data, such as ~/project or /tmp/inputs");
+    }
+  }
+
+  private JobSpec withOrigin(JobSpec spec, Exports exports) {
+    return spec.toBuilder()
+        .options(spec.options().with(OptionKey.COPIED_FROM, cluster.self()))
+        .origin(
+            new DirectoryOrigin(
+                cluster.self(),
+                spec.cwd(),
+                /* id= */ "",
+                /* sharedWith= */ null,
+                /* excluded= */ null,
+                exports,
+                /* mountingNodes= */ 1))
+        .build();
+  }
+
+  private void requireCapableHome(NodeName home, Partners partners) {
+    MembershipView.Node node = cluster.node(home);
+    if (!node.reachable()) {
+      throw ApiException.unavailable(
+          cluster.unreachableNote(node),
+          "try again when the node is back, or choose another --home");
+    }
+    String obstacle = null;
+    if (!node.isHome()) {
+      obstacle = "it stores no jobs";
+    } else if (node.resources().get(Resources.VERSION_0_4) == 0) {
+      obstacle = "it runs an older Mosey";
+    } else if (!partners.clusterOf(home).equals(partners.clusterOf(cluster.self()))) {
+      obstacle = "it is in a partner cluster";
+    }
+    if (obstacle != null) {
+      throw ApiException.refused(
+          home + " cannot take the job, because " + obstacle, "choose another --home");
+    }
+  }
+
+  private void requireSuitableJob(SubmitRequest request, JobSpec spec) {
+    String conflict = null;
+    if (spec.kind() != Kind.COMMAND) {
+      conflict = "--jar";
+    } else if (spec.attached() != null) {
+      conflict = "an attached program";
+    } else if (spec.staging() != null) {
+      conflict = "--in or --out";
+    } else if (request.files() != null && !request.files().equals("export")) {
+      conflict = "--files " + request.files();
+    } else if (spec.on().equals(List.of(cluster.self()))) {
+      conflict = "--on " + cluster.self();
+    }
+    if (conflict != null) {
+      throw ApiException.refused(
+          "a job with another home works on a copy of your directory on other machines, so it"
+              + " cannot use "
+              + conflict,
+          "omit that, or keep the job here with --home " + cluster.self());
+    }
+    String id = verifier.idOf(spec.user(), spec.cwd());
+    if (id == null || (request.cwdId() != null && !request.cwdId().equals(id))) {
+      throw ApiException.refused(
+          cluster.self()
+              + " cannot copy "
+              + spec.cwd()
+              + ", because it does not see that directory",
+          "submit to the node on the machine that has your files");
+    }
+  }
+
+  private static List<String> programsOf(JobScan scan) {
+    return scan.programs().stream().map(JobScan.Program::path).toList();
+  }
+
+  /** Returns the directories that must be exported too. A snapshot has the installed ones. */
+  private static List<String> outsideHome(JobSpec spec, UserSoftware software, Path userHome) {
+    List<String> installed = List.of("/usr", "/opt");
+    Stream<Path> environments =
+        software.environments().stream()
+            .filter(
+                path ->
+                    !ExportRules.isWithinAny(
+                        path.toString(),
+                        spec.options().usesHomeSystem() ? installed : List.of("/usr")));
+    Stream<Path> libraries =
+        software.libraries().stream()
+            .filter(
+                path -> !ExportRules.isWithinAny(CopyPlan.realPath(path.toString()), installed));
+    List<String> home = List.of(CopyPlan.realPath(userHome.toString()));
+    return Stream.concat(
+            Stream.of(spec.cwd()),
+            Stream.concat(environments, libraries)
+                .map(Path::toString)
+                .filter(path -> Files.isDirectory(UserPath.of(path)))
+                .filter(path -> !ExportRules.isSystemDirectory(CopyPlan.realPath(path))))
+        .filter(path -> !ExportRules.isWithinAny(CopyPlan.realPath(path), home))
+        .distinct()
+        .toList();
+  }
+
+  private static void select(
+      CopyPlan plan,
+      JobSpec spec,
+      List<String> named,
+      UserSoftware software,
+      Map<String, String> environment,
+      JobScan scan) {
+    for (String path : spec.options().get(OptionKey.NO_COPY).orElse(List.of())) {
+      plan.exclude(Path.of(spec.cwd()).resolve(path).toString());
+    }
+    if (plan.isExcluded(CopyPlan.realPath(spec.cwd()))) {
+      throw ApiException.refused(
+          "--no-copy names the working directory", "name the directories inside it");
+    }
+    plan.add(spec.cwd());
+    named.forEach(plan::add);
+    software.environments().forEach(prefix -> plan.addEnvironment(prefix.toString()));
+    software.libraries().forEach(path -> plan.addIfPresent(path.toString()));
+    programsOf(scan).stream()
+        .filter(program -> !plan.isExpectedToStay(CopyPlan.realPath(program)))
+        .forEach(plan::addIfPresent);
+    Stream.of("PATH", "LD_LIBRARY_PATH")
+        .flatMap(name -> Stream.of(environment.getOrDefault(name, "").split(":")))
+        .filter(directory -> directory.startsWith("/"))
+        .forEach(plan::probe);
+  }
+
+  /** The home writes these files, and only those in the copy return. */
+  private static void requireOutputInCopy(CopyPlan plan, JobSpec spec) {
+    for (String file :
+        Stream.of(spec.stdoutFile(), spec.stderrFile()).filter(Objects::nonNull).toList()) {
+      String real = CopyPlan.realPath(file);
+      String directory = real.substring(0, Math.max(1, real.lastIndexOf('/')));
+      if (real.equals("/dev/null")) {
+        continue;
+      }
+      if (!plan.isCopied(real) || plan.isExcluded(real)) {
+        throw ApiException.refused(
+            "the output file " + file + " is outside the directories that are copied",
+            "put it in the working directory"
+                + (ExportRules.isSystemDirectory(directory)
+                    ? ""
+                    : ", or " + OutsidePaths.exportHint(List.of(directory), spec.slurm() != null)));
+      }
+      plan.addLinksTo(file);
+    }
+  }
+
+  /** The user is about to leave, so this should not wait for the job's result. */
+  private static @Nullable String uncopiedPathWarning(
+      CopyPlan plan, JobSpec spec, JobScan scan, Map<String, String> environment) {
+    List<String> found =
+        Stream.concat(
+                OutsidePaths.candidates(scan.ownWords(), environment).stream(), linksIn(spec.cwd()))
+            .flatMap(word -> existingPath(spec.cwd(), word))
+            .filter(path -> plan.isExported(path) && !plan.isCopied(path))
+            .filter(path -> !plan.isExpectedToStay(path) && !plan.isExcluded(path))
+            .filter(path -> !plan.isAboveCopiedPath(path))
+            .distinct()
+            .toList();
+    List<String> paths =
+        found.stream()
+            .filter(path -> found.stream().noneMatch(other -> path.startsWith(other + "/")))
+            .limit(WARNED_PATHS_MAX)
+            .toList();
+    return paths.isEmpty()
+        ? null
+        : "the job may use %s, which %s not copied; %s"
+            .formatted(
+                String.join(", ", paths),
+                paths.size() == 1 ? "is" : "are",
+                OutsidePaths.exportHint(paths, spec.slurm() != null));
+  }
+
+  private static Stream<String> linksIn(String directory) {
+    try (Stream<Path> entries = Files.list(UserPath.of(directory))) {
+      return entries
+          .limit(LISTED_ENTRIES_MAX)
+          .filter(Files::isSymbolicLink)
+          .map(Path::toString)
+          .sorted()
+          .toList()
+          .stream();
+    } catch (IOException | UncheckedIOException unreadable) {
+      return Stream.empty();
+    }
+  }
+
+  private static Stream<String> existingPath(String cwd, String word) {
+    try {
+      String path = Path.of(cwd).resolve(word).toString();
+      return Files.exists(UserPath.of(path)) ? Stream.of(CopyPlan.realPath(path)) : Stream.empty();
+    } catch (InvalidPathException noPath) {
+      return Stream.empty();
+    }
+  }
+}

@@ -1,0 +1,91 @@
+package dev.mosey.node.gateway.submit;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mosey.node.gateway.copy.Copies;
+import dev.mosey.node.gateway.copy.Handovers;
+import dev.mosey.node.gateway.jobs.LastHandovers;
+import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.OptionKey;
+import dev.mosey.protocol.json.Json;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+
+/** Sends a job's files and software to its home, and only then the job. */
+@NullMarked
+public final class HandoverSubmissions {
+  private final Copies copies;
+  private final LastHandovers last;
+  private final Executor blockingExecutor;
+
+  public HandoverSubmissions(Copies copies, LastHandovers last, Executor blockingExecutor) {
+    this.copies = copies;
+    this.last = last;
+    this.blockingExecutor = blockingExecutor;
+  }
+
+  /** Lets {@code last} mean this node's own jobs again, before the user hears of a new one. */
+  CompletableFuture<Void> onAcceptedHere(String user) {
+    return last.of(user).isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : CompletableFuture.runAsync(() -> last.set(user, Optional.empty()), blockingExecutor);
+  }
+
+  /** Continues a submission whose files were on their way. */
+  Optional<CompletableFuture<ApiResponse>> resume(ApiRequest request) {
+    return copies.transfers().resume(request);
+  }
+
+  CompletableFuture<ApiResponse> submit(
+      ApiRequest request,
+      JobSpec spec,
+      Draft.Handover handover,
+      Function<JobSpec, CompletableFuture<ApiResponse>> forward) {
+    String snapshot = spec.options().snapshot();
+    return copies
+        .transfers()
+        .start(
+            request,
+            handover.home(),
+            transfer -> {
+              if (snapshot != null) {
+                copies.snapshots().prepare(snapshot);
+              }
+              Handovers.Stored stored =
+                  copies
+                      .handovers()
+                      .upload(handover.home(), spec.user(), handover.selection(), transfer);
+              if (snapshot != null) {
+                copies.snapshots().send(snapshot, handover.home(), transfer);
+              }
+              JobSpec complete =
+                  spec.toBuilder()
+                      .options(spec.options().with(OptionKey.COPY_VIEW, stored.view()))
+                      .build();
+              return () ->
+                  forward
+                      .apply(complete)
+                      .thenApplyAsync(
+                          response -> onResponse(response, spec.user(), stored), blockingExecutor);
+            });
+  }
+
+  private ApiResponse onResponse(ApiResponse response, String user, Handovers.Stored stored) {
+    if (response.status() >= 300) {
+      return response;
+    }
+    ObjectNode body = Json.parse(response.body(), ObjectNode.class);
+    last.set(user, Optional.of(ProcessId.parse(body.get("id").asText())));
+    StringBuilder note = new StringBuilder(stored.summary());
+    stored.notes().forEach(text -> note.append("; ").append(text));
+    if (body.hasNonNull("note")) {
+      note.append("; ").append(body.get("note").asText());
+    }
+    return new ApiResponse(response.status(), Json.bytes(body.put("note", note.toString())));
+  }
+}

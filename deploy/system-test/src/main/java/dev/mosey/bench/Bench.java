@@ -119,6 +119,7 @@ public final class Bench {
     benchmarks.put(
         "files", (quick, report) -> FilesBench.run(distribution, quick, keepsDefaults, report));
     benchmarks.put("system", (quick, report) -> SystemBench.run(distribution, quick, report));
+    benchmarks.put("handover", (quick, report) -> HandoverBench.run(distribution, quick, report));
     benchmarks.put(
         "throughput", (quick, report) -> ThroughputBench.run(distribution, quick, report));
     benchmarks.put(

@@ -23,7 +23,7 @@ import java.util.function.ToDoubleFunction;
 final class SystemBench {
   private static final String NAME = "system";
   private static final String RUN_ON_BETA = "mosq submit --wait --system home --on beta true";
-  private static final String SOFTWARE = "/usr/bin /usr/include /usr/lib/gcc /usr/lib/python3*";
+  static final String SOFTWARE = "/usr/bin /usr/include /usr/lib/gcc /usr/lib/python3*";
   private static final int FILES_PER_DIRECTORY = 20;
 
   private final Testbed testbed;
@@ -80,7 +80,7 @@ final class SystemBench {
     return Double.parseDouble(testbed.shell("alpha").run("bash", "-ec", timed(command))) / 1e3;
   }
 
-  private static String timed(String command) {
+  static String timed(String command) {
     return "start=${EPOCHREALTIME/./}; "
         + command
         + " >/dev/null; echo $((${EPOCHREALTIME/./} - start))";

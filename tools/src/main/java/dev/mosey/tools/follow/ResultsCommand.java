@@ -44,7 +44,6 @@ public final class ResultsCommand {
       throw Failure.usage(
           "--to cannot be combined with --discard", "check the saved results, then discard them");
     }
-    String id = JobIds.resolveOne(context, context.arguments().operand());
     boolean discards = context.arguments().has(DISCARD);
     if (discards != context.arguments().has(YES)) {
       throw discards
@@ -53,6 +52,7 @@ public final class ResultsCommand {
               "save those files with --to DIR, then add --yes")
           : Failure.usage("--yes requires --discard", "omit --yes");
     }
+    String id = JobIds.resolveOne(context, context.arguments().operand());
     String query =
         context.arguments().has(TO)
             ? "to="

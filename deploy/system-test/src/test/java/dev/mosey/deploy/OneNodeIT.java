@@ -132,7 +132,8 @@ class OneNodeIT {
     for (Map.Entry<String, JsonNode> path : openApi.get("paths").properties()) {
       JsonNode responseSchema =
           path.getValue().at("/get/responses/200/content/application~1json/schema");
-      if (responseSchema.isObject()) {
+      // A transfer needs a second node; TransfersTest covers its route.
+      if (responseSchema.isObject() && !path.getKey().contains("{transfer}")) {
         ObjectNode schema = responseSchema.deepCopy();
         schema.set("components", openApi.get("components"));
         String requestPath = path.getKey().replace("{id}", id).replace("{name}", node);

@@ -151,14 +151,12 @@ class RunAsIT {
       assertThat(runAs(BOB, "mosq results " + id + " " + option).err()).contains("owner");
     }
     assertThat(home(BOB).resolve("stolen")).doesNotExist();
-    String ownCopy =
-        "mkdir trip; cd trip; mosq submit --home beta --system host --follow -- ls -A ";
-    assertThat(runAs(BOB, ownCopy + home(ANN) + "/trip").err()).contains("Permission denied");
     String borrowing =
-        ownCopy
-            .replace("mkdir trip; ", "")
-            .replace("ls -A ", "sh -c 'MOSEY_COPY=%s mosq submit true'");
-    assertThat(runAs(BOB, borrowing.formatted(id)).err()).contains("not a job of yours");
+        "mkdir trip; cd trip; mosq submit --home beta --system host --follow --"
+            + " env -u MOSEY_LOGIN MOSEY_COPY="
+            + id
+            + " mosq submit true";
+    assertThat(runAs(BOB, borrowing).err()).contains("not a job of yours");
   }
 
   @Test

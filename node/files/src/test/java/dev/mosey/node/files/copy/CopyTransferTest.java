@@ -45,7 +45,8 @@ class CopyTransferTest {
   }
 
   private static void changeEverything(Path project) throws IOException {
-    write(project.resolve("new dir/résultat"), "1");
+    // Names are given as bytes (UTF-8, then Latin-1), so that the locale does not matter.
+    write(project.resolve(RawPaths.toPath("new dir/r\u00c3\u00a9sultat")), "1");
     write(project.resolve("input"), "INPUT");
     write(project.resolve(RawPaths.toPath("latin\u00e9\n")), "");
     Tree.setMode(project.resolve("notes"), 0700);

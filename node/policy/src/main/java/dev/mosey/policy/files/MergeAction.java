@@ -2,7 +2,7 @@ package dev.mosey.policy.files;
 
 import org.jspecify.annotations.NullMarked;
 
-/** What happens to a path when a change arrives from the other copy of a user's files. */
+/** The outcome of merging one changed path into the other copy of a user's files. */
 @NullMarked
 public enum MergeAction {
   /** Both sides have the same content. */

@@ -65,14 +65,14 @@ public final class CopyHelper {
     } catch (CopyException e) {
       events.accept(CopyEvent.of(Kind.FAILED, e.reason(), e.hint()));
       if (isHome) {
-        tellOrigin(out, e);
+        sendFailure(out, e);
       }
     } catch (IOException interruption) {
       // The daemon reports this, and the next transfer continues.
     }
   }
 
-  private static void tellOrigin(DataOutputStream out, CopyException failure) {
+  private static void sendFailure(DataOutputStream out, CopyException failure) {
     try {
       Wire.writeFailure(out, failure);
     } catch (IOException gone) {

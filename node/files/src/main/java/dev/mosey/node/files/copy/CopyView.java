@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What one submission has copied, and what it has left behind.
+ * The paths that one submission has copied, and those that it has omitted.
  *
  * @param omitted the paths that exist on the origin, but not in the copy. One that ends with "/" is
  *     a directory whose listing is incomplete, and "/*" stands for all names that it lacks.

@@ -106,7 +106,7 @@ final class HomeSide {
       }
     }
     Staging staging = staging();
-    requireRoom(bytes, staging.missingBytes(changes), limits, entries, view);
+    requireSpace(bytes, staging.missingBytes(changes), limits, entries, view);
     Wire.writeSuccess(out);
     List<Change> received = staging.receive(changes, in, out, _ -> {});
     List<String> notes = new ArrayList<>();
@@ -142,7 +142,7 @@ final class HomeSide {
                     + (edited.size() == 1 ? "" : " and " + (edited.size() - 1) + " more files"));
   }
 
-  private void requireRoom(
+  private void requireSpace(
       long bytes, long missingBytes, CopyRequest.Store limits, List<Entry> entries, CopyView view)
       throws CopyException {
     long freeBytes = Math.max(0, directory.toFile().getUsableSpace() - limits.reserveBytes());

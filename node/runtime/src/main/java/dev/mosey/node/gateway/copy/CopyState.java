@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a home durably knows about one copy. Times are on its own clock.
+ * The persistent state of one copy. Times are on the home's clock.
  *
  * @param settled true if no job is unfinished, and the origin has acknowledged all results
  * @param returned the jobs whose results the origin has

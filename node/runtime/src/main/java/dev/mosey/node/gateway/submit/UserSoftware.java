@@ -102,7 +102,7 @@ final class UserSoftware {
     return List.copyOf(libraries);
   }
 
-  /** Splits a list of paths. R's placeholders for its version stand for a whole directory. */
+  /** Splits a list of paths. A path with R's %p or %v is reduced to the directory above it. */
   private Stream<Path> paths(String list) {
     return Stream.of(list.split(":"))
         .map(

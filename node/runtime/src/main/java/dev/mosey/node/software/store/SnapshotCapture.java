@@ -15,6 +15,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,10 +35,12 @@ public final class SnapshotCapture {
   /** A lock that is held for longer probably belongs to an unanswered prompt. */
   private static final Duration INSTALLATION_MAX = Duration.ofMinutes(10);
 
+  private static final ThreadLocal<NativeBuffer> NAME =
+      ThreadLocal.withInitial(() -> new NativeBuffer(8192));
+
   private final LocalSystem system;
   private final SnapshotStore store;
   private final HostParts hostParts;
-  private final NativeBuffer name = new NativeBuffer(8192);
 
   public SnapshotCapture(LocalSystem system, SnapshotStore store, HostParts hostParts) {
     this.system = system;
@@ -108,25 +112,41 @@ public final class SnapshotCapture {
    */
   private boolean copyFiles(
       Path listing, Path previous, BitSet kept, Path manifest, TreeWriter tree) throws IOException {
-    boolean isExact = true;
+    AtomicBoolean isExact = new AtomicBoolean(true);
     try (Manifest.Reader items = new Manifest.Reader(listing);
         Manifest.Reader known = new Manifest.Reader(previous);
-        Manifest.Writer result = new Manifest.Writer(manifest)) {
+        Manifest.Writer result = new Manifest.Writer(manifest);
+        OrderedWork<Optional<Item>> work =
+            new OrderedWork<>(
+                stored -> {
+                  if (stored.isPresent()) {
+                    result.add(stored.get());
+                  }
+                })) {
       for (Item item = items.next(); item != null; item = items.next()) {
         Item stored = item.type() == Manifest.Type.FILE ? known.find(item.path()) : item;
-        if (stored == null
-            || !item.isUnchangedFrom(stored)
-            || !(kept.get(items.count() - 1) || tree.addIfKnown(stored))) {
-          Path source = RawPaths.below(system.root(), item.path());
-          stored = copyFile(item, source, tree);
-          isExact &= item.equals(SystemScan.describe(source, item.path()));
-        }
-        if (stored != null) {
-          result.add(stored);
+        if (stored != null
+            && item.isUnchangedFrom(stored)
+            && (kept.get(items.count() - 1) || tree.addIfKnown(stored))) {
+          work.add(Optional.of(stored));
+        } else {
+          Item listed = item;
+          work.start(() -> copyAndCompare(listed, tree, isExact));
         }
       }
+      work.finish();
     }
-    return isExact;
+    return isExact.get();
+  }
+
+  private Optional<Item> copyAndCompare(Item item, TreeWriter tree, AtomicBoolean isExact)
+      throws IOException {
+    Path source = RawPaths.below(system.root(), item.path());
+    Item stored = copyFile(item, source, tree);
+    if (!item.equals(SystemScan.describe(source, item.path()))) {
+      isExact.set(false);
+    }
+    return Optional.ofNullable(stored);
   }
 
   /**
@@ -134,7 +154,7 @@ public final class SnapshotCapture {
    * checks apply to the open file.
    */
   private @Nullable Item copyFile(Item item, Path source, TreeWriter tree) throws IOException {
-    long descriptor = Libc.OPEN.tryCall(name.putName(RawPaths.of(source)), Flags.O_PATH);
+    long descriptor = Libc.OPEN.tryCall(NAME.get().putName(RawPaths.of(source)), Flags.O_PATH);
     if (descriptor == -Errno.ENOENT || descriptor == -Errno.EACCES) {
       return null;
     }

@@ -1,8 +1,6 @@
 package dev.mosey.node.software.store;
 
-import dev.mosey.linux.Flags;
-import dev.mosey.linux.Libc;
-import dev.mosey.linux.NativeBuffer;
+import dev.mosey.node.files.wire.FileSystemSync;
 import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.node.store.disk.JsonFile;
 import dev.mosey.policy.software.SnapshotRules;
@@ -10,7 +8,6 @@ import dev.mosey.policy.software.StorePolicy;
 import dev.mosey.protocol.image.Trees;
 import java.io.File;
 import java.io.IOException;
-import java.lang.ref.Reference;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -244,7 +241,7 @@ public final class SnapshotStore {
       if (pruned != null) {
         Files.writeString(directory.resolve(SALT), UUID.randomUUID().toString());
         summaryIn(directory.resolve(id)).write(pruned);
-        sync();
+        FileSystemSync.run(directory);
         Files.move(manifest, manifestOf(id), StandardCopyOption.ATOMIC_MOVE);
         copies.computeIfPresent(id, (_, stored) -> new Stored(pruned, stored.usedMillis()));
         hasChanged = true;
@@ -311,18 +308,6 @@ public final class SnapshotStore {
     }
   }
 
-  /** One call is far cheaper than an fsync for each file. */
-  private void sync() {
-    NativeBuffer name = new NativeBuffer(8192);
-    long descriptor = Libc.OPEN.call(name.putName(RawPaths.of(directory)), Flags.O_RDONLY);
-    try {
-      Libc.SYNCFS.call(descriptor);
-    } finally {
-      Libc.CLOSE.tryCall(descriptor);
-      Reference.reachabilityFence(name);
-    }
-  }
-
   /**
    * Moves an unused copy of the same machine out of the store, if there is one, so that it can be
    * updated.
@@ -373,7 +358,7 @@ public final class SnapshotStore {
   void publish(Snapshot snapshot, Path unfinished) throws IOException {
     summaryIn(unfinished).write(snapshot);
     Files.setAttribute(unfinished, "unix:mode", 0711);
-    sync();
+    FileSystemSync.run(directory);
     Files.deleteIfExists(directory.resolve(snapshot.id()).resolve(SUMMARY));
     Trees.delete(directory.resolve(snapshot.id()));
     Files.move(unfinished, directory.resolve(snapshot.id()), StandardCopyOption.ATOMIC_MOVE);

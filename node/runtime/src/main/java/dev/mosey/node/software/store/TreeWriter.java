@@ -19,21 +19,19 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.function.LongConsumer;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the files of one copy. It follows no symbolic link, so it never writes outside the tree.
+ * Thread-safe.
  */
 final class TreeWriter {
-  private static final Pattern INVALID_PATH = Pattern.compile("^(?!/)|\\x00|/\\.{0,2}(/|\\z)");
+  private static final int BUFFER_BYTES = 128 << 10;
 
   private final SnapshotStore store;
   private final Snapshot snapshot;
   private final Path root;
   private final Set<String> directories = new HashSet<>(Set.of(""));
-  private final MessageDigest digest = Sha256.newDigest();
-  private final byte[] buffer = new byte[128 << 10];
   private final LongConsumer onProgress;
 
   TreeWriter(SnapshotStore store, Snapshot snapshot, Path root, LongConsumer onProgress) {
@@ -45,14 +43,23 @@ final class TreeWriter {
 
   /** Validates a path, creates its parents, and returns its place in the tree. */
   Path place(String path) throws IOException {
-    if (INVALID_PATH.matcher(path).find()) {
+    if (!isNormal(path)) {
       throw new IOException("invalid path in the list of files: " + FileNames.displayName(path));
     }
     addDirectory(path.substring(0, path.lastIndexOf('/')));
     return RawPaths.below(root, path);
   }
 
-  void addDirectory(String path) throws IOException {
+  private static boolean isNormal(String path) {
+    String withSlash = path + "/";
+    return path.startsWith("/")
+        && path.indexOf(0) < 0
+        && !withSlash.contains("//")
+        && !withSlash.contains("/./")
+        && !withSlash.contains("/../");
+  }
+
+  synchronized void addDirectory(String path) throws IOException {
     if (!directories.contains(path)) {
       Path directory = place(path);
       if (!Files.isDirectory(directory, NOFOLLOW_LINKS)) {
@@ -99,6 +106,8 @@ final class TreeWriter {
   @Nullable Item addFile(Item item, InputStream in) throws IOException {
     store.makeRoom(snapshot, ContentStore.onDisk(item.size()));
     Path file = place(item.path());
+    MessageDigest digest = Sha256.newDigest();
+    byte[] buffer = new byte[Math.clamp(item.size(), 0, BUFFER_BYTES)];
     long size = 0;
     try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW)) {
       while (size < item.size()) {

@@ -12,6 +12,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.BitSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 
 /** A copy that is being built. Closing it deletes its tree unless it has been published. */
@@ -20,7 +21,7 @@ final class UnfinishedCopy implements Closeable {
   private final Path directory;
   private final Path older;
   private final BitSet removed = new BitSet();
-  private long doneBytes;
+  private final AtomicLong doneBytes = new AtomicLong();
 
   UnfinishedCopy(SnapshotStore store) throws IOException {
     this.store = store;
@@ -63,7 +64,7 @@ final class UnfinishedCopy implements Closeable {
                 && !item.path().equals(HostParts.CACHE)
                 && !item.path().equals(HostsFile.PATH)) {
               kept.set(wanted.count() - 1);
-              doneBytes += ContentStore.onDisk(item.size());
+              doneBytes.addAndGet(ContentStore.onDisk(item.size()));
             } else {
               removed.set(index, item.type() == Manifest.Type.FILE);
               Trees.delete(RawPaths.below(root(), item.path()));
@@ -78,14 +79,13 @@ final class UnfinishedCopy implements Closeable {
   }
 
   TreeWriter writer(Snapshot snapshot, IntConsumer onPercent) {
-
     return new TreeWriter(
         store,
         snapshot,
         root(),
         bytes -> {
-          doneBytes += bytes;
-          onPercent.accept(Math.clamp(100 * doneBytes / (snapshot.bytes() + 1), 0, 99));
+          long done = doneBytes.addAndGet(bytes);
+          onPercent.accept(Math.clamp(100 * done / (snapshot.bytes() + 1), 0, 99));
         });
   }
 

@@ -31,6 +31,12 @@ public final class DirectoryId {
     }
   }
 
+  /** Returns the id of the innermost directory that exists on the way to an absolute path. */
+  public static String ofNearest(Path path) {
+    String id = of(path);
+    return id != null || path.getParent() == null ? id : ofNearest(path.getParent());
+  }
+
   private static String bootId() {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();

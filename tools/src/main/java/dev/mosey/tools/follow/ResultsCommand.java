@@ -1,5 +1,6 @@
 package dev.mosey.tools.follow;
 
+import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
@@ -12,6 +13,7 @@ import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
@@ -53,12 +55,7 @@ public final class ResultsCommand {
           : Failure.usage("--yes requires --discard", "omit --yes");
     }
     String id = JobIds.resolveOne(context, context.arguments().operand());
-    String query =
-        context.arguments().has(TO)
-            ? "to="
-                + Pages.encode(
-                    context.caller().resolveFile(context.arguments().text(TO)).toString())
-            : "";
+    String query = context.arguments().has(TO) ? destinationQuery(context) : "";
     JsonValue result =
         (discards
                 ? context
@@ -89,6 +86,13 @@ public final class ResultsCommand {
       WaitCommand.printNote(context, job);
     }
     return 0;
+  }
+
+  private static String destinationQuery(CommandContext context) {
+    Path directory = context.caller().resolveFile(context.arguments().text(TO));
+    return "to=%s&to_id=%s"
+        .formatted(
+            Pages.encode(directory.toString()), Pages.encode(DirectoryId.ofNearest(directory)));
   }
 
   private static String pathOf(String id) {

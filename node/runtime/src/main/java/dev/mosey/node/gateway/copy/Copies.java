@@ -25,6 +25,7 @@ public final class Copies {
   private final SnapshotHandover snapshots;
   private final Transfers transfers;
   private final OmissionReports omissions;
+  private final Users users;
   private final ClusterQueries cluster;
   private final Executor blockingExecutor;
 
@@ -36,6 +37,7 @@ public final class Copies {
       ActorQueries queries,
       ClusterQueries cluster,
       Executor blockingExecutor) {
+    this.users = users;
     this.cluster = cluster;
     this.blockingExecutor = blockingExecutor;
     stored =
@@ -62,7 +64,8 @@ public final class Copies {
     snapshots.register(api);
     transfers.register(api);
     omissions.register(api);
-    new ResultsApi(jobs, cluster, stored, handovers, transfers, blockingExecutor).register(api);
+    new ResultsApi(jobs, cluster, users, stored, handovers, transfers, blockingExecutor)
+        .register(api);
     api.add(
         Route.localPost(
             StoredCopies.RESULTS_READY,

@@ -10,9 +10,12 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.user.UserPath;
+import dev.mosey.node.user.Users;
 import dev.mosey.policy.right.Permission;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.protocol.job.OptionKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,6 +34,7 @@ final class ResultsApi {
 
   private final JobsApi jobs;
   private final ClusterQueries cluster;
+  private final Users users;
   private final StoredCopies stored;
   private final Handovers handovers;
   private final Transfers transfers;
@@ -39,12 +43,14 @@ final class ResultsApi {
   ResultsApi(
       JobsApi jobs,
       ClusterQueries cluster,
+      Users users,
       StoredCopies stored,
       Handovers handovers,
       Transfers transfers,
       Executor blockingExecutor) {
     this.jobs = jobs;
     this.cluster = cluster;
+    this.users = users;
     this.stored = stored;
     this.handovers = handovers;
     this.transfers = transfers;
@@ -63,7 +69,7 @@ final class ResultsApi {
                             () ->
                                 jobs.requireAnywhere(TaskSelection.parse(captures.getFirst()))
                                     .thenCompose(job -> receive(request, job))))
-            .query("to", Transfers.PARAMETER)
+            .query("to", "to_id", Transfers.PARAMETER)
             .response(Schema.anyOf(Schema.published("results"), Schema.published("transfer")))
             .longRunning());
     api.add(
@@ -98,7 +104,29 @@ final class ResultsApi {
       throw ApiException.badRequest("'to' must be an absolute path");
     }
     return transfers.start(
-        request, home, transfer -> receive(job, home, copy, destination, transfer));
+        request,
+        home,
+        transfer -> {
+          if (destination != null) {
+            request.text("to_id").ifPresent(id -> requireSameMachine(job, destination, id));
+          }
+          return receive(job, home, copy, destination, transfer);
+        });
+  }
+
+  /** A client of another machine's node would not find the files; blocks. */
+  private void requireSameMachine(JobView job, String destination, String clientsId) {
+    String id;
+    try {
+      id = users.callAs(job.user(), () -> DirectoryId.ofNearest(UserPath.of(destination)));
+    } catch (IOException unknownUser) {
+      id = null;
+    }
+    if (!clientsId.equals(id)) {
+      throw ApiException.refused(
+          cluster.self() + " cannot save the results, because it does not see your " + destination,
+          "ask the node of this machine, or run the command on " + cluster.self());
+    }
   }
 
   private Supplier<CompletableFuture<ApiResponse>> receive(

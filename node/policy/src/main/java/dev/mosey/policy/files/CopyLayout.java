@@ -31,14 +31,14 @@ public final class CopyLayout {
 
   /** Returns the ID of the copy that contains this file of the home, or null. */
   public static @Nullable String idOf(@Nullable String file) {
-    Matcher copy = INSIDE_COPY.matcher(file == null ? "" : file);
-    return copy.matches() ? copy.group(2) : null;
+    Matcher copy = file == null ? null : INSIDE_COPY.matcher(file);
+    return copy != null && copy.matches() ? copy.group(2) : null;
   }
 
   /** Returns the {@link #ROOT} of the copy that contains this file of the home, or "". */
   public static String rootOf(@Nullable String file) {
-    Matcher copy = INSIDE_COPY.matcher(file == null ? "" : file);
-    return copy.matches() ? copy.group(1) + "/" + ROOT : "";
+    Matcher copy = file == null ? null : INSIDE_COPY.matcher(file);
+    return copy != null && copy.matches() ? copy.group(1) + "/" + ROOT : "";
   }
 
   /** Returns where the home has one of a job's paths. A null path stays null. */

@@ -48,6 +48,10 @@ final class Base {
     }
   }
 
+  void remove(String path) {
+    byPath.remove(path);
+  }
+
   void save() throws IOException {
     Tree.store(
         file,

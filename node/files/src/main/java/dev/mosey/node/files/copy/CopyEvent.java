@@ -13,7 +13,7 @@ public record CopyEvent(Kind kind, List<String> fields) {
     PROGRESS,
     /** A sentence for the job's owner. */
     NOTE,
-    /** A sentence about results that could not be returned, and need another attempt. */
+    /** A sentence about results that could not return, then the names of the views with them. */
     PROBLEM,
     /** The file of the {@link CopyView}, whether the home was idle, and the copy's summary. */
     STORED,

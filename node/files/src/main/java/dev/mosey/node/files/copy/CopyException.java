@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.util.Objects;
 
 /** A failure that the user can act on. Any other one counts as an interruption. */
@@ -30,6 +31,7 @@ public final class CopyException extends IOException {
     return switch (failure) {
       case AccessDeniedException _ -> "permission denied";
       case NoSuchFileException _ -> "no such file or directory";
+      case NotDirectoryException _ -> "not a directory";
       case FileSystemException e ->
           Objects.requireNonNullElse(e.getReason(), e.getClass().getSimpleName());
       case IOException e -> String.valueOf(e.getMessage());

@@ -12,6 +12,9 @@ import java.io.IOException;
  * @param directory holds the copy, or the results that are on their way
  */
 public record CopyRequest(String home, String directory, Task task) {
+  /** An upgrade replaces the helper's code before the daemon restarts. */
+  private static final int VERSION = 1;
+
   /** One side of a transfer. */
   public sealed interface Task {}
 
@@ -36,6 +39,7 @@ public record CopyRequest(String home, String directory, Task task) {
   public record Offer(long sinceMillis) implements Task {}
 
   public void write(DataOutputStream out) throws IOException {
+    out.writeInt(VERSION);
     writeText(out, home);
     writeText(out, directory);
     out.writeUTF(task.getClass().getSimpleName());
@@ -63,6 +67,9 @@ public record CopyRequest(String home, String directory, Task task) {
 
   /** Returns the request with one character for each byte of its paths. */
   static CopyRequest read(DataInputStream in) throws IOException {
+    if (in.readInt() != VERSION) {
+      throw new CopyException("Mosey has been upgraded", "run 'mosixd restart'");
+    }
     return new CopyRequest(
         Wire.readText(in),
         Wire.readText(in),
@@ -73,7 +80,7 @@ public record CopyRequest(String home, String directory, Task task) {
           case "Store" ->
               new Store(in.readLong(), in.readLong(), in.readBoolean(), in.readBoolean());
           case "Offer" -> new Offer(in.readLong());
-          default -> throw new IOException("Mosey has been upgraded; run 'mosixd restart'");
+          default -> throw new IOException("unknown task");
         });
   }
 }

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -20,8 +21,8 @@ import java.util.stream.Stream;
  *
  * @param omitted the paths that exist on the origin, but not in the copy. One that ends with "/" is
  *     a directory whose listing is incomplete, and "/*" stands for all names that it lacks.
- * @param concealed the omitted paths that other submissions have copied. Tasks must not see those,
- *     because they may be outdated.
+ * @param concealed the paths that only other submissions have copied. Tasks must not see those,
+ *     because the origin may have changed or deleted them.
  */
 public record CopyView(
     List<String> roots,
@@ -39,7 +40,7 @@ public record CopyView(
   }
 
   /** True if the path would have been copied, had it existed. */
-  boolean covers(String path) {
+  public boolean covers(String path) {
     String root = innermost(path, roots);
     return !root.isEmpty()
         && root.length() >= innermost(path, excluded).length()
@@ -59,15 +60,24 @@ public record CopyView(
         && excluded.stream().noneMatch(path -> other.covers(path) && !covers(path));
   }
 
-  /** Returns this view for a copy that also has the files of others. */
-  CopyView beside(List<CopyView> others) {
-    List<String> paths =
+  /**
+   * Returns this view for a copy that also has the files of others.
+   *
+   * @param foreign the outermost paths in the copy that this view does not cover
+   */
+  CopyView beside(List<CopyView> others, List<String> foreign) {
+    Set<String> named = Set.copyOf(omitted);
+    Stream<String> outdated =
         omitted.stream()
             .filter(
                 path ->
-                    !path.endsWith("/") && others.stream().anyMatch(other -> other.touches(path)))
-            .toList();
-    return new CopyView(roots, excluded, hidden, omitted, paths);
+                    !path.endsWith("/") && others.stream().anyMatch(other -> other.touches(path)));
+    Stream<String> deleted =
+        foreign.stream()
+            .filter(path -> !named.contains(path) && !ExportRules.isWithinAny(path, hidden))
+            .sorted();
+    return new CopyView(
+        roots, excluded, hidden, omitted, Stream.concat(outdated, deleted).toList());
   }
 
   private boolean touches(String path) {

@@ -1,24 +1,25 @@
 package dev.mosey.node.files.copy;
 
-import dev.mosey.node.files.copy.CopyEvent.Kind;
 import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.FileSystemSync;
 import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.policy.files.CopyLayout;
-import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.text.Sizes;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 
 /**
  * The side of a transfer on the node that stores the copy. Its directory holds:
@@ -32,8 +33,6 @@ import java.util.stream.Stream;
  * </pre>
  */
 final class HomeSide {
-  private static final int NAMES_MAX = 3;
-
   private final String home;
   private final Path directory;
   private final DataInputStream in;
@@ -68,8 +67,6 @@ final class HomeSide {
         commit(Wire.readList(changes, Change::read), base, staging());
       }
     }
-    Wire.writeSuccess(out);
-    out.flush();
     return base;
   }
 
@@ -83,18 +80,21 @@ final class HomeSide {
 
   void store(CopyRequest.Store limits) throws IOException {
     Base base = open();
-    CopyView view = CopyView.read(in);
-    List<Entry> entries = Wire.readList(in, Entry::read);
+    List<Entry> entries = new ArrayList<>();
     List<Change> changes = new ArrayList<>();
     Set<String> listed = new HashSet<>();
     long bytes = 0;
-    for (Entry entry : entries) {
+    while (in.readBoolean()) {
+      Entry entry = Entry.read(in);
+      entries.add(entry);
       listed.add(entry.path());
       bytes += entry.diskBytes();
       if (!entry.hasStamp(base.atOrigin(entry.path()).stamp())) {
         changes.add(new Change(base.inCopy(entry.path()), entry));
       }
     }
+    CopyView view = CopyView.read(in);
+    List<String> foreign = new ArrayList<>();
     for (String path : base.paths()) {
       if (listed.contains(path)) {
         continue;
@@ -103,6 +103,9 @@ final class HomeSide {
         changes.add(new Change(base.inCopy(path), Entry.absent(path)));
       } else {
         bytes += base.inCopy(path).diskBytes();
+        if (listed.contains(Tree.parentOf(path))) {
+          foreign.add(path);
+        }
       }
     }
     Staging staging = staging();
@@ -111,14 +114,14 @@ final class HomeSide {
     List<Change> received = staging.receive(changes, in, out, _ -> {});
     List<String> notes = new ArrayList<>();
     if (!received.isEmpty()) {
-      Tree.syncFileSystem(directory);
+      FileSystemSync.run(directory);
       Tree.store(intent(), received, (all, file) -> Wire.writeList(file, all, Change::write));
-      notes.addAll(summarize(commit(received, base, staging)));
+      notes.addAll(Merge.summarize(commit(received, base, staging), home));
       if (limits.hasJobs()) {
         editWarning(received).ifPresent(notes::add);
       }
     }
-    Path viewFile = storeView(view, limits.isIdle());
+    Path viewFile = storeView(view, foreign, limits.isIdle());
     Wire.writeSuccess(out);
     Wire.writeText(out, RawPaths.of(viewFile.toRealPath()));
     out.writeBoolean(limits.isIdle());
@@ -165,7 +168,7 @@ final class HomeSide {
   private List<String> commit(List<Change> changes, Base base, Staging staging) throws IOException {
     Merge merge = new Merge(tree, staging, Merge.Receiver.COPY, home, UnaryOperator.identity());
     merge.apply(changes);
-    Tree.syncFileSystem(directory);
+    FileSystemSync.run(directory);
     for (Change change : changes) {
       if (!merge.failures().containsKey(change.path())) {
         base.put(change.incoming(), change.incoming().stamp(), merge.stampOf(change.path()));
@@ -184,17 +187,17 @@ final class HomeSide {
   }
 
   /** An idle home has dropped the files of other views, so their jobs cannot be retried. */
-  private Path storeView(CopyView uploaded, boolean isIdle) throws IOException {
+  private Path storeView(CopyView uploaded, List<String> foreign, boolean isIdle)
+      throws IOException {
     List<CopyView> others = new ArrayList<>();
-    for (Path otherFile : viewFiles()) {
-      CopyView other = CopyView.load(otherFile);
-      if (isIdle && !uploaded.includes(other)) {
-        Files.delete(otherFile);
+    for (Map.Entry<Path, CopyView> other : loadViews().entrySet()) {
+      if (isIdle && !uploaded.includes(other.getValue())) {
+        Files.delete(other.getKey());
       } else {
-        others.add(other);
+        others.add(other.getValue());
       }
     }
-    CopyView view = uploaded.beside(others);
+    CopyView view = uploaded.beside(others, foreign);
     Path file = directory.resolve(CopyLayout.VIEWS).resolve(view.name());
     if (Files.notExists(file)) {
       Tree.store(file, view, CopyView::write);
@@ -204,116 +207,19 @@ final class HomeSide {
   }
 
   void offer(long sinceMillis) throws IOException {
-    Base base = open();
-    List<String> originRoots = Wire.readTexts(in);
-    List<String> hidden = Wire.readTexts(in);
-    boolean isFetch = originRoots.isEmpty();
-    List<String> roots = isFetch ? rootsOfViews() : originRoots;
-    try (ResultScan scan = new ResultScan(tree, base)) {
-      List<Change> offered = new ArrayList<>();
-      List<String> strays = new ArrayList<>();
-      for (Change change : scan.changes()) {
-        String path = change.path();
-        if (ExportRules.isWithinAny(path, hidden)) {
-          continue;
-        }
-        if (isReturnable(change, roots) || (isFetch && isStray(change))) {
-          offered.add(change);
-        } else if (isStray(change) && scan.changedMillis(path) >= sinceMillis) {
-          strays.add(FileNames.displayName(path));
+    new ResultOffer(home, tree, open(), in, out, events).run(loadViews().values(), sinceMillis);
+  }
+
+  private Map<Path, CopyView> loadViews() throws IOException {
+    Map<Path, CopyView> views = new HashMap<>();
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(Files.createDirectories(directory.resolve(CopyLayout.VIEWS)))) {
+      for (Path file : files) {
+        if (!file.toString().endsWith(".new")) {
+          views.put(file, CopyView.load(file));
         }
       }
-      Wire.writeSuccess(out);
-      Wire.writeList(out, offered, Change::write);
-      out.flush();
-      ContentSender sender = new ContentSender(tree, out);
-      sender.serve(in, _ -> _ -> {});
-      Acknowledgement acknowledgement = Acknowledgement.read(in);
-      report(acknowledgement, strays, sender.failures());
-      settle(offered, acknowledgement, sender, base);
     }
-    Wire.writeSuccess(out);
-  }
-
-  private List<Path> viewFiles() throws IOException {
-    try (Stream<Path> files =
-        Files.list(Files.createDirectories(directory.resolve(CopyLayout.VIEWS)))) {
-      return files.filter(file -> !file.toString().endsWith(".new")).toList();
-    }
-  }
-
-  private List<String> rootsOfViews() throws IOException {
-    Set<String> roots = new HashSet<>();
-    for (Path file : viewFiles()) {
-      roots.addAll(CopyView.load(file).roots());
-    }
-    return List.copyOf(roots);
-  }
-
-  /** The loss of a whole root is never passed on, because it may be damage to the copy. */
-  private boolean isReturnable(Change change, List<String> roots) throws IOException {
-    String path = change.path();
-    String root = OriginSide.outermostRoot(path, roots);
-    if (root == null || root.equals(path)) {
-      return root != null && OriginSide.mayChangeRoot(change);
-    }
-    return !change.incoming().is(Entry.Type.ABSENT) || tree.describe(root).is(Entry.Type.DIRECTORY);
-  }
-
-  /** Hidden files outside the roots are the caches and settings that programs create. */
-  private static boolean isStray(Change change) {
-    return change.incoming().is(Entry.Type.FILE) && !change.path().contains("/.");
-  }
-
-  private void report(Acknowledgement acknowledgement, List<String> strays, List<String> unread) {
-    summarize(acknowledgement.conflicts())
-        .forEach(conflict -> events.accept(CopyEvent.of(Kind.NOTE, conflict)));
-    if (!strays.isEmpty()) {
-      events.accept(
-          CopyEvent.of(
-              Kind.NOTE,
-              "%s%s stayed on %s, outside the copied directories; use 'mosq results --to DIR'"
-                  .formatted(
-                      strays.getFirst(),
-                      strays.size() == 1 ? "" : " and " + (strays.size() - 1) + " more files",
-                      home)));
-    }
-    List<String> problems =
-        Stream.concat(acknowledgement.problems().stream(), unread.stream()).toList();
-    if (!problems.isEmpty()) {
-      events.accept(
-          CopyEvent.of(
-              Kind.PROBLEM,
-              problems.getFirst()
-                  + (problems.size() == 1 ? "" : " (and " + (problems.size() - 1) + " more)")));
-    }
-  }
-
-  private List<String> summarize(List<String> conflicts) {
-    List<String> notes = new ArrayList<>(conflicts.stream().limit(NAMES_MAX).toList());
-    if (conflicts.size() > NAMES_MAX) {
-      notes.add(
-          "there were %d more such conflicts; look for files named *.from-%s*"
-              .formatted(conflicts.size() - NAMES_MAX, home));
-    }
-    return notes;
-  }
-
-  private void settle(
-      List<Change> offered, Acknowledgement acknowledgement, ContentSender sender, Base base)
-      throws IOException {
-    for (Change change : offered) {
-      Long originStamp = acknowledgement.stamps().get(change.path());
-      Entry sent = change.incoming();
-      if (originStamp != null) {
-        String content = sender.checksums().getOrDefault(sent.path(), sent.content());
-        base.put(sent.withContent(sent.size(), content), originStamp, sent.stamp());
-      }
-    }
-    if (!acknowledgement.stamps().isEmpty()) {
-      // A result that a power cut took from the copy would later look deleted.
-      Tree.syncFileSystem(directory);
-      base.save();
-    }
+    return views;
   }
 }

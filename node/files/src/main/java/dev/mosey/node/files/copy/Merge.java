@@ -12,7 +12,6 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -22,8 +21,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies staged changes to a tree, and follows no symbolic link below it. In a conflict, the
@@ -33,6 +32,7 @@ final class Merge {
   private static final int OWNER_ACCESS = 0700;
   private static final int SET_GROUP = 02000;
   private static final int NAME_BYTES_MAX = 255;
+  private static final int NAMED_CONFLICTS_MAX = 3;
 
   /** The machine whose files are changed. */
   enum Receiver {
@@ -57,6 +57,7 @@ final class Merge {
   private final List<String> conflicts = new ArrayList<>();
   private final Set<String> changedPaths = new HashSet<>();
   private int changedFiles;
+  private @Nullable String lastUnlocked;
 
   /** The destination maps the path of a change to its path in the tree. */
   Merge(
@@ -85,6 +86,17 @@ final class Merge {
   /** Returns a sentence for each path that both sides have changed. */
   List<String> conflicts() {
     return conflicts;
+  }
+
+  /** Shortens a long list of conflicts. */
+  static List<String> summarize(List<String> conflicts, String home) {
+    List<String> notes = new ArrayList<>(conflicts.stream().limit(NAMED_CONFLICTS_MAX).toList());
+    if (conflicts.size() > NAMED_CONFLICTS_MAX) {
+      notes.add(
+          "there were %d more such conflicts; look for files named *.from-%s*"
+              .formatted(conflicts.size() - NAMED_CONFLICTS_MAX, home));
+    }
+    return notes;
   }
 
   int changedFiles() {
@@ -177,7 +189,7 @@ final class Merge {
     } else if (incoming.is(Entry.Type.FILE)) {
       if (incoming.modifiedNanos() != change.base().modifiedNanos()
           && incoming.modifiedNanos() != current.modifiedNanos()) {
-        setTime(file, incoming);
+        tree.setTime(file, incoming.modifiedNanos());
       }
       if (mode != current.mode()) {
         Tree.setMode(file, mode);
@@ -209,13 +221,13 @@ final class Merge {
   /** Returns false if the path has just changed, or is a directory with further entries. */
   private boolean replace(Entry current, Change change) throws IOException {
     Entry incoming = change.incoming();
-    if (incoming.is(Entry.Type.FILE) && Files.notExists(staging.fileOf(incoming))) {
+    Path staged = incoming.is(Entry.Type.FILE) ? staging.fileOf(incoming) : null;
+    if (staged != null && Files.notExists(staged)) {
       return true; // An interrupted merge has moved it, and a job has changed it since.
     }
     String path = current.path();
     int mode = modeOf(current, change);
-    Path source =
-        incoming.is(Entry.Type.FILE) ? prepare(incoming, Tree.parentOf(path), mode) : null;
+    Path source = staged == null ? null : prepare(staged, incoming, Tree.parentOf(path), mode);
     if (hasChanged(current)) {
       return isDeletion(change);
     }
@@ -230,7 +242,7 @@ final class Merge {
     if (source != null) {
       moveIntoPlace(source, path);
     } else if (incoming.is(Entry.Type.LINK)) {
-      Tree.createLink(tree.fileOf(path), incoming.content());
+      tree.createLink(path, incoming.content());
     } else if (incoming.is(Entry.Type.DIRECTORY)) {
       createDirectory(path, mode);
     }
@@ -248,8 +260,7 @@ final class Merge {
   }
 
   /** Copies the file if a rename would cross file systems, or miss the directory's group. */
-  private Path prepare(Entry incoming, String directory, int mode) throws IOException {
-    Path file = staging.fileOf(incoming);
+  private Path prepare(Path file, Entry incoming, String directory, int mode) throws IOException {
     Path parent = tree.fileOf(directory);
     if (receiver == Receiver.ORIGIN
         && ((specialBits(parent) & SET_GROUP) != 0
@@ -257,18 +268,17 @@ final class Merge {
                 .equals(Files.getAttribute(file, "unix:dev")))) {
       return copyInto(parent, file, incoming, mode);
     }
-    setTime(file, incoming);
+    tree.setTime(file, incoming.modifiedNanos());
     Tree.setMode(file, mode);
     return file;
   }
 
-  private static Path copyInto(Path parent, Path file, Entry incoming, int mode)
-      throws IOException {
+  private Path copyInto(Path parent, Path file, Entry incoming, int mode) throws IOException {
     Path copy = parent.resolve(Selection.PARTIAL_FILE);
     try {
       Tree.setMode(file, 0600);
       Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING);
-      setTime(copy, incoming);
+      tree.setTime(copy, incoming.modifiedNanos());
       Tree.sync(copy);
       Tree.setMode(copy, mode);
       return copy;
@@ -289,10 +299,6 @@ final class Merge {
     if (source.endsWith(Selection.PARTIAL_FILE)) {
       Tree.sync(parent);
     }
-  }
-
-  private static void setTime(Path file, Entry entry) throws IOException {
-    Files.setLastModifiedTime(file, FileTime.from(entry.modifiedNanos(), TimeUnit.NANOSECONDS));
   }
 
   private void keepBoth(String path, Change change) throws IOException {
@@ -400,6 +406,10 @@ final class Merge {
 
   /** The user's own protection of a directory holds, unless the job has changed that directory. */
   private void unlock(String directory) throws IOException {
+    if (directory.equals(lastUnlocked)) {
+      return;
+    }
+    lastUnlocked = directory;
     Path file = tree.fileOf(directory);
     if (!Files.isWritable(file)
         && (receiver == Receiver.COPY || changedPaths.contains(directory))) {
@@ -414,6 +424,7 @@ final class Merge {
   }
 
   private void forget(String path) {
+    lastUnlocked = null;
     for (NavigableMap<String, ?> map : List.of(directories, finalModes)) {
       map.remove(path);
       map.subMap(path + "/", path + (char) ('/' + 1)).clear();

@@ -4,6 +4,7 @@ import dev.mosey.node.files.tree.HiddenFiles;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.policy.files.ExportRules;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -25,8 +26,11 @@ final class OriginScan {
   /** The omitted paths must fit into one message to a mount. */
   private static final int OMITTED_BYTES_MAX = 1 << 20;
 
+  private static final int READ_ALL = 0444;
+
   private final Tree tree = new Tree(Path.of("/"));
   private final Selection selection;
+  private final DataOutputStream out;
   private final Set<String> roots;
   private final Set<String> excluded;
   private final Set<String> hidden;
@@ -41,7 +45,9 @@ final class OriginScan {
   private final List<String> omitted = new ArrayList<>();
   private int omittedBytes;
 
-  OriginScan(Selection selection) throws IOException {
+  /** Scans the files, and sends each entry at once, so that the home works at the same time. */
+  OriginScan(Selection selection, DataOutputStream out) throws IOException {
+    this.out = out;
     this.selection = selection;
     roots = Set.copyOf(selection.roots());
     excluded = Set.copyOf(selection.excluded());
@@ -56,6 +62,7 @@ final class OriginScan {
       }
     }
     visitAncestor("");
+    out.writeBoolean(false);
   }
 
   /** Adds the places to which the hidden paths lead through symbolic links. */
@@ -111,8 +118,7 @@ final class OriginScan {
     Entry entry = tree.describe(path);
     if (entry.is(Entry.Type.DIRECTORY) && !hidden.contains(path)) {
       // In the copy, the user owns the directory, and needs the owner's permissions.
-      entries.add(
-          ExportRules.isWithinAny(path, selection.exported()) ? entry : Tree.directory(path, 0755));
+      add(ExportRules.isWithinAny(path, selection.exported()) ? entry : Tree.directory(path, 0755));
       visitAncestor(path);
     }
   }
@@ -162,8 +168,7 @@ final class OriginScan {
         List<String> children = tree.list(path);
         add(entry);
         visitChildren(children);
-      } else if (entry.is(Entry.Type.LINK)
-          || (entry.is(Entry.Type.FILE) && mayCopy(tree.fileOf(path)))) {
+      } else if (entry.is(Entry.Type.LINK) || (entry.is(Entry.Type.FILE) && mayCopy(entry))) {
         add(entry);
       } else if (!entry.is(Entry.Type.ABSENT)) {
         omit(path);
@@ -187,14 +192,16 @@ final class OriginScan {
     }
   }
 
-  private boolean mayCopy(Path file) throws IOException {
-    return Files.isReadable(file)
+  /** If an ACL denies a file that its mode allows to all, the upload fails and names the file. */
+  private boolean mayCopy(Entry file) throws IOException {
+    return ((file.mode() & READ_ALL) == READ_ALL || Files.isReadable(tree.fileOf(file.path())))
         && (hiddenFileKeys.isEmpty()
             || !hiddenFileKeys.contains(
-                Files.getAttribute(file, "fileKey", LinkOption.NOFOLLOW_LINKS)));
+                Files.getAttribute(
+                    tree.fileOf(file.path()), "fileKey", LinkOption.NOFOLLOW_LINKS)));
   }
 
-  private void add(Entry entry) throws CopyException {
+  private void add(Entry entry) throws IOException {
     if (entries.size() == ENTRIES_MAX) {
       throw new CopyException(
           "the job needs more than %,d files; most are in %s"
@@ -202,5 +209,7 @@ final class OriginScan {
           LargestDirectories.HINT);
     }
     entries.add(entry);
+    out.writeBoolean(true);
+    entry.write(out);
   }
 }

@@ -2,6 +2,7 @@ package dev.mosey.node.files.copy;
 
 import dev.mosey.node.files.copy.CopyEvent.Kind;
 import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.FileSystemSync;
 import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.policy.files.ExportScope;
 import dev.mosey.policy.text.Sizes;
@@ -53,10 +54,8 @@ final class OriginSide {
   }
 
   void upload(Selection selection) throws IOException {
-    OriginScan scan = new OriginScan(selection);
-    Wire.requireSuccess(in);
+    OriginScan scan = new OriginScan(selection, out);
     scan.view().write(out);
-    Wire.writeList(out, scan.entries(), Entry::write);
     out.flush();
 
     Wire.requireSuccess(in);
@@ -120,7 +119,7 @@ final class OriginSide {
     Merge merge = merge(tree, staging, received, UnaryOperator.identity());
     for (Map.Entry<String, Boolean> root : isIntactByRoot.entrySet()) {
       if (root.getValue()) {
-        Tree.syncFileSystem(tree.fileOf(root.getKey()));
+        FileSystemSync.run(tree.fileOf(root.getKey()));
       }
     }
     problems.addAll(merge.failures().values());
@@ -202,7 +201,7 @@ final class OriginSide {
                 ExportScope.isWithin(path, cwd)
                     ? path.substring(cwd.length())
                     : OUTSIDE_DIRECTORY + path);
-    Tree.syncFileSystem(destination);
+    FileSystemSync.run(destination);
     new Acknowledgement(Map.of(), List.of(), List.of()).write(out);
     out.flush();
     Wire.requireSuccess(in);
@@ -215,7 +214,6 @@ final class OriginSide {
 
   /** Without roots, all results are offered. */
   private List<Change> requestResults(List<String> roots, List<String> hidden) throws IOException {
-    Wire.requireSuccess(in);
     Wire.writeTexts(out, roots);
     Wire.writeTexts(out, hidden);
     out.flush();
@@ -237,7 +235,7 @@ final class OriginSide {
       throws IOException {
     Merge merge = new Merge(target, staging, Merge.Receiver.ORIGIN, home, destination);
     if (!changes.isEmpty()) {
-      Tree.syncFileSystem(directory);
+      FileSystemSync.run(directory);
       merge.apply(changes);
     }
     if (merge.failures().isEmpty() && !staging.hasFailed()) {

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -205,7 +206,7 @@ public final class FileServer {
           List<String> directories = frame.readStrings();
           String prefix =
               FileNames.of(CopyLayout.rootOf(frame.hasMore() ? frame.readString() : ""));
-          ExportRoot root = new ExportRoot(prefix, List.of(), /* quota= */ null);
+          ExportRoot root = ExportRoot.unrestricted(prefix);
           String failureReason =
               log.resume(mark, wasRecorded, new ExportTree(root, directories, List.of(), Map::of));
           poller.post(() -> daemon.send(reply.put(failureReason == null ? "" : failureReason)));
@@ -262,6 +263,7 @@ public final class FileServer {
     return new ExportRoot(
         FileNames.of(root),
         view.omitted(),
+        Set.copyOf(view.concealed()),
         quotas.computeIfAbsent(
             List.of(root, quotaBytes),
             _ -> new CopyQuota(Path.of(root), quotaBytes, reserveBytes)));

@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -231,12 +230,12 @@ final class MountSession {
     isHandshakeDone = true;
   }
 
-  /** A mount replaces a hidden path with its host's own, but must not do so for an omitted one. */
+  /** A mount replaces a hidden path with its host's own, but must not do so for a concealed one. */
   private List<String> hiddenAndOmittedPaths() {
-    Set<String> omitted = Set.copyOf(tree.root().omitted());
+    ExportRoot root = tree.root();
     return Stream.concat(
-            tree.scope().hidden().stream().filter(path -> !omitted.contains(path)),
-            omitted.stream().map(path -> Op.OMITTED_MARK + path))
+            tree.scope().hidden().stream().filter(path -> !root.concealed().contains(path)),
+            root.omitted().stream().map(path -> Op.OMITTED_MARK + path))
         .toList();
   }
 

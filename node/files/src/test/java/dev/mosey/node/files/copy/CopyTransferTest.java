@@ -52,7 +52,7 @@ class CopyTransferTest {
     Tree.setMode(project.resolve("notes"), 0700);
     Trees.delete(project.resolve("sub"));
     write(project.resolve("sub"), "now a file");
-    Tree.createLink(project.resolve("link"), "new dir//");
+    new Tree(project).createLink("/link", "new dir//");
     Tree.setMode(Files.createDirectory(project.resolve("empty")), 0555);
   }
 
@@ -196,7 +196,6 @@ class CopyTransferTest {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream home = new DataOutputStream(bytes);
     Wire.writeSuccess(home);
-    Wire.writeSuccess(home);
     Wire.writeList(home, changes, Change::write);
     home.writeInt(0);
     Wire.writeText(home, Sha256.hex(new byte[0]));
@@ -227,13 +226,57 @@ class CopyTransferTest {
   }
 
   @Test
-  void damagedCopyDeletesNothing() throws IOException {
+  void problemNamesOnlyTheViewsThatItBlocks() throws IOException {
+    Path blockedView = Path.of(copy.upload().texts(Kind.STORED).getFirst());
+    Path other = Files.createDirectory(copy.home.resolve("other"));
+    copy.roots.set(0, other.toString());
+    copy.upload();
+    copy.roots.add(copy.project.toString());
+    write(copy.job("result"), "1");
+    write(copy.inCopy(other.resolve("result")), "2");
+    Trees.delete(copy.project);
+
+    assertThat(copy.collect().atHome())
+        .filteredOn(event -> event.kind() == Kind.PROBLEM)
+        .flatMap(event -> event.fields().stream().skip(1).toList())
+        .containsExactly(blockedView.getFileName().toString());
+    assertThat(other.resolve("result")).hasContent("2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lostRootIsReportedOnceAndUploadedAgain(boolean isFile) throws IOException {
+    Path root = isFile ? copy.user("input") : copy.project;
+    copy.roots.set(0, root.toString());
     copy.upload();
     Map<String, String> before = contentOf(copy.project);
-    Trees.delete(copy.inCopy(copy.project));
+    Map<String, String> uploaded = contentOf(copy.inCopy(copy.home));
+    Trees.delete(copy.inCopy(root));
 
-    assertThat(copy.collect().isDone()).isTrue();
+    assertThat(copy.collect().texts(Kind.NOTE))
+        .singleElement()
+        .asString()
+        .startsWith("the job deleted or replaced " + root + ";");
     assertThat(contentOf(copy.project)).isEqualTo(before);
+    assertThat(copy.collect().texts(Kind.NOTE)).isEmpty();
+    assertThat(copy.upload().texts(Kind.NOTE)).isEmpty();
+    assertThat(contentOf(copy.inCopy(copy.home))).isEqualTo(uploaded);
+  }
+
+  @Test
+  void viewConcealsWhatTheUserHasDeletedSinceAnotherUpload() throws IOException {
+    Path profile = write(copy.home.resolve(".Rprofile"), "old");
+    Path data = write(copy.home.resolve("data/set"), "old").getParent();
+    copy.roots.addAll(List.of(profile.toString(), data.toString()));
+    copy.upload();
+    Files.delete(profile);
+    Trees.delete(data);
+    copy.roots.retainAll(List.of(copy.project.toString()));
+
+    CopyView view = CopyView.load(Path.of(copy.upload().texts(Kind.STORED).getFirst()));
+    assertThat(view.concealed()).containsExactly(profile.toString(), data.toString());
+    assertThat(view.omitted()).isEmpty();
+    assertThat(copy.inCopy(profile)).as("the version of the earlier job").hasContent("old");
   }
 
   @Test
@@ -267,7 +310,9 @@ class CopyTransferTest {
     write(copy.job("out/result"), "2");
     Path destination = directory.resolve("fetched");
 
-    assertThat(copy.fetch(destination).texts(Kind.CHANGED)).containsExactly("2");
+    assertThat(copy.fetch(destination).texts(Kind.CHANGED)).containsExactly("3");
+    assertThat(Path.of(destination + "/outside-working-directory" + copy.home + "/.cache/tool"))
+        .exists();
     assertThat(destination.resolve("out/result")).hasContent("2");
     assertThat(Path.of(destination + "/outside-working-directory" + copy.home + "/stray")).exists();
     assertThat(copy.collect().texts(Kind.NOTE))

@@ -23,16 +23,19 @@ final class CopyNotes {
   static JobView apply(JobView job, CopyState copy) {
     long number = ProcessId.parse(job.id()).job();
     long submittedMillis = job.submitted() == null ? 0 : job.submitted().toEpochMilli();
+    String viewFile = job.options().get(OptionKey.COPY_VIEW).orElseThrow();
+    String view = viewFile.substring(viewFile.lastIndexOf('/') + 1);
     Results results;
     if (job.ended() != null
-        && (copy.settled() || copy.returned().includes(number, submittedMillis))) {
+        && (copy.settled() || copy.returnedOf(view).includes(number, submittedMillis))) {
       results = Results.RETURNED;
-    } else if (copy.problem() != null) {
+    } else if (copy.problemOf(view) != null) {
       results = Results.BLOCKED;
     } else {
       results = job.ended() == null ? Results.UNFINISHED : Results.PENDING;
     }
-    String problem = results == Results.BLOCKED ? "results cannot return: " + copy.problem() : null;
+    String problem =
+        results == Results.BLOCKED ? "results cannot return: " + copy.problemOf(view) : null;
     String note =
         Stream.of(
                 Stream.ofNullable(job.note()),

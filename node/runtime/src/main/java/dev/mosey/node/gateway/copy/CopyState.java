@@ -1,6 +1,7 @@
 package dev.mosey.node.gateway.copy;
 
 import dev.mosey.protocol.id.NodeName;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -13,8 +14,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param settled true if no job is unfinished, and the origin has acknowledged all results
  * @param returned the jobs whose results the origin has
- * @param problem why the last return was incomplete
+ * @param problem why the last return has failed as a whole
+ * @param backlog the results that the last complete return had to leave behind
  */
+@RecordBuilder
+@RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
 record CopyState(
     NodeName origin,
     String user,
@@ -22,6 +26,7 @@ record CopyState(
     long usedMillis,
     Cutoff returned,
     @Nullable String problem,
+    @Nullable Backlog backlog,
     List<Note> notes,
     List<Omission> omissions) {
   private static final int NOTES_MAX = 100;
@@ -41,6 +46,13 @@ record CopyState(
     }
   }
 
+  /**
+   * Concerns only the jobs that work on certain views.
+   *
+   * @param returned takes the place of the copy's cutoff for those jobs
+   */
+  record Backlog(String reason, Set<String> views, Cutoff returned) {}
+
   /** Concerns the jobs that could have written files between two returns. */
   record Note(Cutoff after, long atMillis, String text) {}
 
@@ -55,61 +67,81 @@ record CopyState(
         nowMillis,
         new Cutoff(nowMillis, Set.of()),
         /* problem= */ null,
+        /* backlog= */ null,
         List.of(),
         List.of());
   }
 
+  private CopyStateBuilder toBuilder() {
+    return CopyStateBuilder.builder(this);
+  }
+
   /** Returns the state in which new jobs, or these old ones, may change the copy. */
   CopyState inUse(Set<Long> retriedJobs) {
-    return new CopyState(
-        origin,
-        user,
-        /* settled= */ false,
-        usedMillis,
-        returned.without(retriedJobs),
-        problem,
-        notes,
-        omissions);
+    return toBuilder()
+        .settled(false)
+        .returned(returned.without(retriedJobs))
+        .backlog(
+            backlog == null
+                ? null
+                : new Backlog(backlog.reason, backlog.views, backlog.returned.without(retriedJobs)))
+        .build();
   }
 
   CopyState afterReturn(Cutoff cutoff, boolean isFinal) {
-    return new CopyState(
-        origin, user, isFinal, cutoff.atMillis(), cutoff, /* problem= */ null, notes, omissions);
+    return toBuilder()
+        .settled(isFinal)
+        .usedMillis(cutoff.atMillis())
+        .returned(cutoff)
+        .problem(null)
+        .backlog(null)
+        .build();
+  }
+
+  /** Records a return that has delivered all results except some of these views. */
+  CopyState afterPartialReturn(Cutoff cutoff, String reason, Set<String> views) {
+    return settled
+        ? this
+        : afterReturn(cutoff, /* isFinal= */ false).toBuilder()
+            .backlog(new Backlog(reason, views, lastFullReturn()))
+            .build();
+  }
+
+  private Cutoff lastFullReturn() {
+    return backlog == null ? returned : backlog.returned;
+  }
+
+  /** Returns the jobs on this view whose results the origin has. */
+  Cutoff returnedOf(String view) {
+    return backlog != null && backlog.views.contains(view) ? backlog.returned : returned;
+  }
+
+  /** Returns why the results of a view cannot return, or null. */
+  @Nullable String problemOf(String view) {
+    return problem == null && backlog != null && backlog.views.contains(view)
+        ? backlog.reason
+        : problem;
   }
 
   CopyState withUse(long nowMillis) {
-    return new CopyState(origin, user, settled, nowMillis, returned, problem, notes, omissions);
+    return toBuilder().usedMillis(nowMillis).build();
   }
 
+  /** A settled copy has no results that a problem could block. */
   CopyState withProblem(String text) {
-    return new CopyState(origin, user, settled, usedMillis, returned, text, notes, omissions);
+    return settled ? this : toBuilder().problem(text).build();
   }
 
   CopyState withNote(String text, long nowMillis) {
-    return new CopyState(
-        origin,
-        user,
-        settled,
-        usedMillis,
-        returned,
-        problem,
-        appended(notes, new Note(returned, nowMillis, text), NOTES_MAX),
-        omissions);
+    Note note = new Note(lastFullReturn(), nowMillis, text);
+    return toBuilder().notes(appended(notes, note, NOTES_MAX)).build();
   }
 
   CopyState withOmission(Omission omission) {
     return omissions.contains(omission)
             || omittedPaths(omission.job()).size() >= OMISSIONS_PER_JOB_MAX
         ? this
-        : new CopyState(
-            origin,
-            user,
-            settled,
-            usedMillis,
-            returned,
-            problem,
-            notes,
-            appended(omissions, omission, OMISSIONS_MAX));
+        : toBuilder().omissions(appended(omissions, omission, OMISSIONS_MAX)).build();
   }
 
   private static <T> List<T> appended(List<T> items, T item, int sizeMax) {

@@ -166,7 +166,7 @@ public final class StoredCopies {
     }
     if (copy == null || Files.notExists(helpers.pathOf(CopyLayout.DIRECTORY, call.copy()))) {
       String reason = cluster.self() + " no longer has the copy of your files";
-      if (copy != null && !copy.state().settled()) {
+      if (copy != null) {
         copy.update(state -> state.withProblem(reason));
       }
       throw new CopyException(reason, "submit the job again");
@@ -208,6 +208,7 @@ public final class StoredCopies {
     ReturnSchedule.Pass pass = copy.beginReturn(progressOf(id));
     AtomicBoolean isDone = new AtomicBoolean();
     AtomicReference<String> problem = new AtomicReference<>();
+    Set<String> blockedViews = ConcurrentHashMap.newKeySet();
     helpers.run(
         copy.state().user(),
         request(id, copy, new CopyRequest.Offer(copy.state().returned().atMillis())),
@@ -216,12 +217,18 @@ public final class StoredCopies {
           switch (event.kind()) {
             case NOTE ->
                 copy.update(state -> state.withNote(event.text(0), System.currentTimeMillis()));
-            case PROBLEM, FAILED -> problem.set(event.text(0));
+            case PROBLEM -> {
+              problem.set(event.text(0));
+              event.fields().stream().skip(1).forEach(blockedViews::add);
+            }
+            case FAILED -> problem.set(event.text(0));
             case DONE -> isDone.set(true);
             case PROGRESS, STORED, CHANGED -> {}
           }
         },
-        () -> copy.endReturn(pass, startMillis, isDone.get(), problem.get()));
+        () ->
+            copy.endReturn(
+                pass, startMillis, isDone.get(), problem.get(), Set.copyOf(blockedViews)));
   }
 
   /** Maps the unfinished jobs of a copy to their numbers of finished tasks; blocks. */

@@ -58,18 +58,30 @@ final class StoredCopy {
     return schedule.begin(progress, now());
   }
 
-  /** Ends a return whose jobs were listed after the given time. */
+  /**
+   * Ends a return whose jobs were listed after the given time.
+   *
+   * @param blockedViews the views that the problem concerns, or none if it concerns all
+   */
   synchronized void endReturn(
-      ReturnSchedule.Pass pass, long startMillis, boolean isDone, @Nullable String problem) {
+      ReturnSchedule.Pass pass,
+      long startMillis,
+      boolean isDone,
+      @Nullable String problem,
+      Set<String> blockedViews) {
+    CopyState.Cutoff cutoff = new CopyState.Cutoff(startMillis, pass.unfinishedJobs());
     if (isDone && problem == null) {
       boolean isFinal = schedule.complete(pass, now());
-      CopyState.Cutoff cutoff = new CopyState.Cutoff(startMillis, pass.unfinishedJobs());
       update(old -> old.afterReturn(cutoff, isFinal || old.settled()));
-    } else {
-      schedule.fail(pass, problem != null, now());
-      if (problem != null) {
-        update(old -> old.withProblem(problem));
-      }
+      return;
+    }
+    schedule.fail(pass, problem != null, now());
+    if (problem != null) {
+      update(
+          old ->
+              isDone && !blockedViews.isEmpty()
+                  ? old.afterPartialReturn(cutoff, problem, blockedViews)
+                  : old.withProblem(problem));
     }
   }
 }

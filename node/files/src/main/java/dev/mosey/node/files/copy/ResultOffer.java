@@ -1,0 +1,170 @@
+package dev.mosey.node.files.copy;
+
+import dev.mosey.node.files.copy.CopyEvent.Kind;
+import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.FileSystemSync;
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.files.ExportScope;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Sends the results in a copy to the origin, and records in the base which of them it has. */
+final class ResultOffer {
+  private final String home;
+  private final Tree tree;
+  private final Base base;
+  private final DataInputStream in;
+  private final DataOutputStream out;
+  private final Consumer<CopyEvent> events;
+  private final List<Change> offered = new ArrayList<>();
+
+  /** The changes to uploaded paths that the origin does not accept. */
+  private final List<Change> withheld = new ArrayList<>();
+
+  /** The new files outside the roots. */
+  private final List<String> strays = new ArrayList<>();
+
+  ResultOffer(
+      String home,
+      Tree tree,
+      Base base,
+      DataInputStream in,
+      DataOutputStream out,
+      Consumer<CopyEvent> events) {
+    this.home = home;
+    this.tree = tree;
+    this.base = base;
+    this.in = in;
+    this.out = out;
+    this.events = events;
+  }
+
+  /** Reports no stray file that is older than the given time. */
+  void run(Collection<CopyView> views, long sinceMillis) throws IOException {
+    List<String> roots = Wire.readTexts(in);
+    List<String> hidden = Wire.readTexts(in);
+    try (ResultScan scan = new ResultScan(tree, base)) {
+      for (Change change : scan.changes()) {
+        if (ExportRules.isWithinAny(change.path(), hidden)) {
+          continue;
+        }
+        // A fetch names no roots, and takes everything.
+        if (roots.isEmpty() || isReturnable(change, roots)) {
+          offered.add(change);
+        } else if (isReplacement(change)) {
+          withheld.add(change);
+        } else if (isStray(change) && scan.changedMillis(change.path()) >= sinceMillis) {
+          strays.add(change.path());
+        }
+      }
+      Wire.writeSuccess(out);
+      Wire.writeList(out, offered, Change::write);
+      out.flush();
+      ContentSender sender = new ContentSender(tree, out);
+      sender.serve(in, _ -> _ -> {});
+      Acknowledgement acknowledgement = Acknowledgement.read(in);
+      reportNotes(acknowledgement, roots);
+      reportProblems(acknowledgement, sender.failures(), views);
+      settle(acknowledgement, sender.checksums());
+    }
+    Wire.writeSuccess(out);
+  }
+
+  /** The loss of a whole root is never passed on, because it may be damage to the copy. */
+  private boolean isReturnable(Change change, List<String> roots) throws IOException {
+    String path = change.path();
+    String root = OriginSide.outermostRoot(path, roots);
+    if (root == null || root.equals(path)) {
+      return root != null && OriginSide.mayChangeRoot(change);
+    }
+    return !change.incoming().is(Entry.Type.ABSENT) || tree.describe(root).is(Entry.Type.DIRECTORY);
+  }
+
+  /** True if a job has deleted an uploaded path, or given it another type or target. */
+  private static boolean isReplacement(Change change) {
+    return !change.base().is(Entry.Type.ABSENT) && !OriginSide.mayChangeRoot(change);
+  }
+
+  /** Hidden files outside the roots are the caches and settings that programs create. */
+  private static boolean isStray(Change change) {
+    return change.incoming().is(Entry.Type.FILE) && !change.path().contains("/.");
+  }
+
+  private void reportNotes(Acknowledgement acknowledgement, List<String> roots) {
+    List<String> notes = new ArrayList<>(Merge.summarize(acknowledgement.conflicts(), home));
+    List<String> lostRoots = withheld.stream().map(Change::path).filter(roots::contains).toList();
+    if (!lostRoots.isEmpty()) {
+      notes.add(
+          "the job deleted or replaced %s; yours was kept, because only changes inside it return"
+              .formatted(describe(lostRoots.stream().sorted().toList())));
+    }
+    if (!strays.isEmpty()) {
+      notes.add(
+          "%s stayed on %s, outside the copied directories; use 'mosq results --to DIR'"
+              .formatted(describe(strays), home));
+    }
+    notes.forEach(note -> events.accept(CopyEvent.of(Kind.NOTE, note)));
+  }
+
+  private static String describe(List<String> paths) {
+    return FileNames.displayName(paths.getFirst())
+        + (paths.size() == 1 ? "" : " and " + (paths.size() - 1) + " more files");
+  }
+
+  private void reportProblems(
+      Acknowledgement acknowledgement, List<String> unread, Collection<CopyView> views) {
+    List<String> problems =
+        Stream.concat(acknowledgement.problems().stream(), unread.stream()).toList();
+    if (problems.isEmpty()) {
+      return;
+    }
+    List<String> remaining =
+        offered.stream()
+            .map(Change::path)
+            .filter(path -> !acknowledgement.stamps().containsKey(path))
+            .toList();
+    Set<String> blockedRoots =
+        views.stream()
+            .flatMap(view -> view.roots().stream())
+            .distinct()
+            .filter(root -> remaining.stream().anyMatch(path -> ExportScope.isWithin(path, root)))
+            .collect(Collectors.toSet());
+    Stream<String> blockedViews =
+        views.stream()
+            .filter(view -> view.roots().stream().anyMatch(blockedRoots::contains))
+            .map(CopyView::name);
+    String text =
+        problems.getFirst()
+            + (problems.size() == 1 ? "" : " (and " + (problems.size() - 1) + " more)");
+    events.accept(
+        CopyEvent.of(Kind.PROBLEM, Stream.concat(Stream.of(text), blockedViews).toArray()));
+  }
+
+  private void settle(Acknowledgement acknowledgement, Map<String, String> checksums)
+      throws IOException {
+    for (Change change : offered) {
+      Long originStamp = acknowledgement.stamps().get(change.path());
+      Entry sent = change.incoming();
+      if (originStamp != null) {
+        String content = checksums.getOrDefault(sent.path(), sent.content());
+        base.put(sent.withContent(sent.size(), content), originStamp, sent.stamp());
+      }
+    }
+    // The two sides no longer agree on these paths, so the next upload must send them again.
+    withheld.forEach(change -> base.remove(change.path()));
+    if (!acknowledgement.stamps().isEmpty() || !withheld.isEmpty()) {
+      // A result that a power cut took from the copy would later look deleted.
+      FileSystemSync.run(tree.root());
+      base.save();
+    }
+  }
+}

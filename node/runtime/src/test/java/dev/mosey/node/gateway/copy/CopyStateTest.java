@@ -1,0 +1,56 @@
+package dev.mosey.node.gateway.copy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.gateway.copy.CopyState.Cutoff;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.json.Json;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class CopyStateTest {
+  private static final long JOB = 7;
+  private static final long SUBMITTED_MILLIS = 10;
+
+  private final CopyState settled = CopyState.empty(NodeName.of("laptop"), "ann", 0);
+  private final CopyState blocked =
+      settled.inUse(Set.of()).afterPartialReturn(at(20), "no directory", Set.of("moved"));
+
+  private static Cutoff at(long millis) {
+    return new Cutoff(millis, Set.of());
+  }
+
+  private static boolean hasReturned(CopyState state, String view) {
+    return state.returnedOf(view).includes(JOB, SUBMITTED_MILLIS);
+  }
+
+  @Test
+  void blockedViewDoesNotHoldUpOthers() {
+    CopyState again = blocked.afterPartialReturn(at(30), "no directory", Set.of("moved"));
+    for (CopyState state : Set.of(blocked, Json.parse(Json.bytes(again), CopyState.class))) {
+      assertThat(state.settled()).isFalse();
+      assertThat(hasReturned(state, "moved")).isFalse();
+      assertThat(state.problemOf("moved")).isEqualTo("no directory");
+      assertThat(hasReturned(state, "other")).isTrue();
+      assertThat(state.problemOf("other")).isNull();
+    }
+  }
+
+  @Test
+  void lateReturnUnblocksTheJobAndGivesItTheConflicts() {
+    CopyState state = blocked.withNote("conflict", 40).afterReturn(at(40), /* isFinal= */ false);
+    assertThat(hasReturned(state, "moved")).isTrue();
+    assertThat(state.problemOf("moved")).isNull();
+    assertThat(state.notesOf(JOB, SUBMITTED_MILLIS)).containsExactly("conflict");
+  }
+
+  @Test
+  void failureOfTheWholeReturnConcernsEveryView() {
+    assertThat(blocked.withProblem("disk error").problemOf("other")).isEqualTo("disk error");
+  }
+
+  @Test
+  void problemOfASettledCopyDoesNotBlockTheNextJob() {
+    assertThat(settled.withProblem("disk error").inUse(Set.of()).problemOf("any")).isNull();
+  }
+}

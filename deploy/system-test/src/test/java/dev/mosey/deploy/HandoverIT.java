@@ -84,6 +84,12 @@ class HandoverIT {
                   .out())
           .endsWith("data\n");
       assertThat(mosey.homeFile("beta", project)).doesNotExist();
+      assertThat(
+              mosey
+                  .runOn(
+                      "gamma", "mosq results --node " + mosey.url("beta") + " --to /tmp/got " + id)
+                  .err())
+          .contains("does not see your /tmp/got");
     } finally {
       mosey.powerOn("alpha");
     }
@@ -154,6 +160,63 @@ class HandoverIT {
     onLaptop("mosq cancel parked-trip; mosq wait parked-trip || mosq results last --discard --yes")
         .ok();
     assertThat(onLaptop("mosq retry last").err()).contains("no longer has the job's files");
+  }
+
+  @Test
+  void deletedProjectIsInvisibleAndBlocksOnlyItsOwnJob() {
+    String script =
+        """
+        mkdir gone kept; echo old >gone/input; cd gone
+        mosq submit --home beta --hold -- cp input result
+        cd ..; rm -r gone
+        """;
+    String blocked = onLaptop(script).ok().line();
+    try {
+      CommandResult reading =
+          onLaptop("cd kept; mosq submit --home beta --follow -- sh -c 'ls ..; cat ../gone/input'");
+      assertThat(reading.out()).isEqualTo("kept\n");
+      assertThat(reading.err()).contains("No such file").doesNotContain("not copied");
+
+      CommandResult waiting = onLaptop("mosq release %s; mosq wait %1$s".formatted(blocked));
+      assertThat(waiting.status()).isEqualTo(125);
+      assertThat(waiting.err()).contains(project + "/gone is no longer a directory");
+      onLaptop("cd kept; mosq submit --home beta --wait -- touch result").ok();
+      assertThat(file("kept/result")).exists();
+      assertThat(onLaptop("mosq show " + blocked).out()).containsPattern("results +blocked");
+    } finally {
+      onLaptop("mkdir gone").ok();
+    }
+    onLaptop("mosq wait " + blocked).ok();
+    assertThat(file("gone/result")).hasContent("old");
+  }
+
+  @Test
+  void nestedJobCannotAskForMoreThanWasCopied() {
+    String script =
+        """
+        mkdir work scratch; cd work; touch ../scratch/leftover
+        TMPDIR=${PWD%/*}/scratch mosq submit --home beta --system host --follow -- sh -c '
+          rm "$(mktemp)" && echo "used $TMPDIR"
+          mosq submit --system home true || mosq submit --files .. true || echo refused'
+        """;
+    CommandResult result = onLaptop(script).ok();
+    assertThat(result.out()).isEqualTo("used /home/user/%s/scratch\nrefused\n".formatted(project));
+    assertThat(result.err())
+        .contains("beta does not have the software of alpha", "is not in the copy of your files")
+        .doesNotContain("not copied");
+  }
+
+  @Test
+  void taskCannotWriteBeyondTheQuota() {
+    String script =
+        """
+        mosq submit --home beta --follow -- sh -c 'cd; trap "rm -f .reserved .written" EXIT
+          fallocate -l 500M .reserved && echo reserved
+          dd if=/dev/zero of=.written bs=1M count=20 conv=fsync'
+        """;
+    CommandResult result = onLaptop(script);
+    assertThat(result.out()).isEqualTo("reserved\n");
+    assertThat(result.err()).contains("Disk quota exceeded");
   }
 
   @Test

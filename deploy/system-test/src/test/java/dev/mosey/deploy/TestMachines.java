@@ -33,6 +33,7 @@ final class TestMachines implements AutoCloseable {
       mosd.resource.gpu.devices = [GPU-0]
       mosd.home.sweep-after = 1m
       mosd.slots = 8
+      mosd.files.copy-quota = 512M
       """;
 
   private static final String LIVE = "any program moves here";
@@ -132,6 +133,10 @@ final class TestMachines implements AutoCloseable {
           () -> runOn(observer, "mosctl status -o json").out(),
           nodes -> nodes.split("\"mode\":\"open\"").length == NODES.size() + 1);
     }
+  }
+
+  String url(String node) {
+    return testbed.url(node);
   }
 
   /** The directory that all machines share. */

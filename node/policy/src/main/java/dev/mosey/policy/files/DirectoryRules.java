@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 /** Decides which jobs need the submitter's working directory, and formats the outcome for users. */
 public final class DirectoryRules {
   /** Bounds the size of a job record. Nodes beyond this number are checked when a task arrives. */
-  static final int RECORDED_NODES_MAX = 64;
+  public static final int RECORDED_NODES_MAX = 64;
 
   private static final int NAMED_NODES_MAX = 4;
 

@@ -2,6 +2,7 @@ package dev.mosey.node.files;
 
 import dev.mosey.node.files.DirectoryInspector.Evidence;
 import dev.mosey.node.files.DirectoryInspector.Finding;
+import dev.mosey.policy.files.ExportRules.MountCapability;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
@@ -13,6 +14,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -145,6 +147,15 @@ public final class DirectoryVerifier {
     Map<NodeName, Finding> findings = new HashMap<>();
     calls.forEach((node, call) -> findings.put(node, call.join()));
     return findings;
+  }
+
+  /** Asks the nodes whether they can mount files, and omits those that do not say; blocks. */
+  public Map<NodeName, MountCapability> mountAbilities(
+      String user, String path, List<NodeName> nodes) {
+    Map<NodeName, MountCapability> abilities = new TreeMap<>();
+    collectFindings(nodes, Evidence.idOnly(user, path, idOf(user, path)))
+        .forEach((node, finding) -> abilities.compute(node, (_, _) -> finding.ability()));
+    return abilities;
   }
 
   /** Returns whether this node shares the directory of another node's job. Never fails. */

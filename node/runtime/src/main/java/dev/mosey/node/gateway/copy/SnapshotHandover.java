@@ -70,8 +70,8 @@ public final class SnapshotHandover {
     service.capture(id);
   }
 
-  /** Blocks until the home has the snapshot. */
-  public void send(String id, NodeName home, Transfer transfer) throws IOException {
+  /** Blocks until the home has the snapshot, and returns its size in bytes. */
+  public long send(String id, NodeName home, Transfer transfer) throws IOException {
     transfer.begin("taking a snapshot of your software");
     Status captured;
     do {
@@ -94,6 +94,7 @@ public final class SnapshotHandover {
       fetched = Json.parse(response.body(), Status.class);
       transfer.setBytes(snapshot.bytes() * fetched.percent() / 100, snapshot.bytes());
     } while (isPending(fetched, "cannot copy your software to " + home, transfer));
+    return snapshot.bytes();
   }
 
   private static boolean isPending(Status status, String action, Transfer transfer)

@@ -99,34 +99,44 @@ public final class CopyAdmission {
     JobOptions options =
         spec.options().with(OptionKey.SUBMIT_HOME, null).with(OptionKey.NO_COPY, null);
     JobSpec local = spec.toBuilder().options(options).build();
-    return parentId == null ? local : inherit(draft.request(), local, parentId);
+    return parentId == null ? local : inherit(draft, local, parentId);
   }
 
   /** Makes this node the source of the files that another one has handed over. */
   private JobSpec adopt(JobSpec spec) {
+    String obstacle = planner.obstacle();
+    if (obstacle != null) {
+      throw ApiException.refused(
+          self + " cannot export your files: " + obstacle, "choose another --home");
+    }
     try {
       String copy = Objects.requireNonNull(CopyLayout.idOf(CopyLayout.viewOf(spec)));
       return withExports(
-          spec, spec.origin().path(), planner.forCopy(spec.user(), spec.exports(), copy));
+          spec,
+          spec.origin().path(),
+          planner.forCopy(spec.user(), spec.exports(), copy),
+          spec.origin());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private JobSpec withExports(JobSpec spec, String path, Exports exports) {
+  /** Keeps the nodes out that an earlier check has found unable to mount the files. */
+  private JobSpec withExports(JobSpec spec, String path, Exports exports, DirectoryOrigin checked) {
     return spec.withOrigin(
         new DirectoryOrigin(
             self,
             path,
             /* id= */ "",
             /* sharedWith= */ null,
-            /* excluded= */ null,
+            checked.excluded(),
             exports,
             /* mountingNodes= */ 1));
   }
 
   /** Gives a job the copy, and by default the software, of the job that has submitted it. */
-  private JobSpec inherit(SubmitRequest request, JobSpec spec, String parentId) {
+  private JobSpec inherit(Draft draft, JobSpec spec, String parentId) {
+    SubmitRequest request = draft.request();
     JobSpec parent = parentOf(parentId, spec.user());
     JobOptions inherited = parent.options();
     JobOptions options =
@@ -135,6 +145,12 @@ public final class CopyAdmission {
             .with(OptionKey.COPY_VIEW, CopyLayout.viewOf(parent))
             .with(OptionKey.COPIED_FROM, inherited.get(OptionKey.COPIED_FROM).orElseThrow())
             .with(OptionKey.TIME_ZONE, inherited.timeZone());
+    if (inherited.snapshot() == null && draft.requestedOptions().usesHomeSystem()) {
+      throw ApiException.refused(
+          "%s does not have the software of %s, because %s was submitted without it"
+              .formatted(self, inherited.get(OptionKey.COPIED_FROM).orElseThrow(), parentId),
+          "use --system home for the first job too, or --system host for this one");
+    }
     if (options.usesHomeSystem()) {
       options =
           inherited.snapshot() != null
@@ -148,7 +164,7 @@ public final class CopyAdmission {
           "omit --files");
     }
     for (String path : request.exports() == null ? List.<String>of() : request.exports()) {
-      if (realPathInExports(parent, path) == null) {
+      if (!CopyFiles.isCopied(users, parent, path)) {
         throw ApiException.refused(
             path + " is not in the copy of your files", "add --files to the first job");
       }
@@ -157,7 +173,8 @@ public final class CopyAdmission {
     String realPath = path == null ? null : realPathInExports(parent, path);
     return path == null || realPath == null
         ? child
-        : withExports(child, path, parent.exports().withWorkingDirectory(realPath));
+        : withExports(
+            child, path, parent.exports().withWorkingDirectory(realPath), parent.origin());
   }
 
   private JobSpec parentOf(String id, String user) {

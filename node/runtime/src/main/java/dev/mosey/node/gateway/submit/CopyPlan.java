@@ -1,6 +1,7 @@
 package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.files.copy.Selection;
+import dev.mosey.node.home.output.CopyRoot;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.ExportScope;
@@ -20,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 /** Collects the paths that a submission copies. Runs as the job's user; blocks. */
 @NullMarked
 final class CopyPlan {
-  private static final int LINKS_MAX = 40;
-
   /** Many programs look in these for their own entry, which rarely exists. */
   private static final List<String> PROBED_IN_HOME =
       List.of(".cache", ".config", ".local/lib", ".local/share", ".local/state");
@@ -133,30 +132,24 @@ final class CopyPlan {
     }
   }
 
+  /** Lets a task use a directory for temporary files, which it finds empty. */
+  void addScratchDirectory(String path) {
+    probe(path);
+    String real = realPath(path);
+    if (probed.contains(real) && !real.equals(exports.home()) && !isAboveCopiedPath(real)) {
+      unreported.add(real);
+    }
+  }
+
   /** Returns the real path, or null if it does not exist. */
   private @Nullable String followLinks(String path, boolean copiesLinks) {
-    Path current = Path.of("/");
-    List<Path> remaining = new ArrayList<>();
-    Path.of(path).forEach(remaining::add);
-    for (int links = 0; !remaining.isEmpty(); ) {
-      Path next = current.resolve(remaining.removeFirst()).normalize();
-      try {
-        Path target = Path.of(Files.readSymbolicLink(UserPath.of(next)).toString());
-        if (++links > LINKS_MAX) {
-          return null;
-        }
-        if (copiesLinks) {
-          roots.add(next.toString());
-        }
-        List<Path> names = new ArrayList<>();
-        target.forEach(names::add);
-        remaining.addAll(0, names);
-        current = target.isAbsolute() ? Path.of("/") : current;
-      } catch (IOException noLink) {
-        current = next;
-      }
+    try {
+      Path real =
+          CopyRoot.realPath("", path, copiesLinks ? link -> roots.add(link.toString()) : _ -> {});
+      return Files.exists(UserPath.of(real)) ? real.toString() : null;
+    } catch (IOException loop) {
+      return null;
     }
-    return Files.exists(UserPath.of(current)) ? current.toString() : null;
   }
 
   /** Copies the links on the way to a file that the home writes. */

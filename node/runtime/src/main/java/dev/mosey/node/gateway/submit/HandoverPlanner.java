@@ -3,11 +3,13 @@ package dev.mosey.node.gateway.submit;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.files.DirectoryVerifier;
 import dev.mosey.node.files.daemon.ExportPlanner;
+import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.policy.partner.Partners;
@@ -15,6 +17,8 @@ import dev.mosey.policy.script.JobScan;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryOrigin;
+import dev.mosey.protocol.job.DirectoryOrigin.Exclusion;
+import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import dev.mosey.protocol.job.Exports;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
@@ -88,7 +92,9 @@ public final class HandoverPlanner {
       if (draft.request().notice() != null) {
         draft.warn("--notify runs on " + home + ", where it does not see the job's files");
       }
-      return withOrigin(spec, exports);
+      JobSpec placed = withOrigin(spec, exports, exclusions(spec, exports, partners));
+      draft.warn(noHostWarning(placed));
+      return placed;
     } catch (IllegalArgumentException | IOException e) {
       throw ApiException.refused(
           "cannot copy the job's files: " + e.getMessage(),
@@ -96,7 +102,47 @@ public final class HandoverPlanner {
     }
   }
 
-  private JobSpec withOrigin(JobSpec spec, Exports exports) {
+  /** Returns the nodes that cannot mount the copy. One that does not answer is checked later. */
+  private List<Exclusion> exclusions(JobSpec spec, Exports exports, Partners partners) {
+    List<Exclusion> exclusions = new ArrayList<>();
+    verifier
+        .mountAbilities(
+            spec.user(), spec.cwd(), otherNodes().map(MembershipView.Node::name).toList())
+        .forEach(
+            (node, ability) -> {
+              boolean isPartner =
+                  !partners.clusterOf(node).equals(partners.clusterOf(cluster.self()));
+              String obstacle =
+                  ExportRules.obstacle(exports, ability, Op.PROTOCOL_VERSION, isPartner);
+              if (obstacle != null && exclusions.size() < DirectoryRules.RECORDED_NODES_MAX) {
+                exclusions.add(new Exclusion(node, Verdict.DIFFERENT, obstacle));
+              }
+            });
+    return exclusions;
+  }
+
+  private Stream<MembershipView.Node> otherNodes() {
+    return cluster.nodes().stream()
+        .filter(node -> node.reachable() && !cluster.isSelf(node.name()));
+  }
+
+  /** The user would otherwise leave, and find the job still pending. */
+  private @Nullable String noHostWarning(JobSpec spec) {
+    List<@Nullable Exclusion> candidates =
+        otherNodes()
+            .filter(node -> node.resources().get(Resources.NODE_CORES) > 0)
+            .map(MembershipView.Node::name)
+            .filter(spec::mayRunOn)
+            .map(spec.origin()::exclusionOf)
+            .toList();
+    Exclusion first = candidates.isEmpty() ? null : candidates.getFirst();
+    return first == null || candidates.contains(null)
+        ? null
+        : "the job will wait, because none of its reachable hosts can mount the copy (%s: %s)"
+            .formatted(first.node(), first.cannotMount());
+  }
+
+  private JobSpec withOrigin(JobSpec spec, Exports exports, List<Exclusion> exclusions) {
     return spec.toBuilder()
         .options(spec.options().with(OptionKey.COPIED_FROM, cluster.self()))
         .origin(
@@ -105,7 +151,7 @@ public final class HandoverPlanner {
                 spec.cwd(),
                 /* id= */ "",
                 /* sharedWith= */ null,
-                /* excluded= */ null,
+                exclusions,
                 exports,
                 /* mountingNodes= */ 1))
         .build();
@@ -218,6 +264,10 @@ public final class HandoverPlanner {
         .flatMap(name -> Stream.of(environment.getOrDefault(name, "").split(":")))
         .filter(directory -> directory.startsWith("/"))
         .forEach(plan::probe);
+    Stream.of("TMPDIR", "XDG_RUNTIME_DIR")
+        .map(name -> environment.getOrDefault(name, ""))
+        .filter(directory -> directory.startsWith("/"))
+        .forEach(plan::addScratchDirectory);
   }
 
   /** The home writes these files, and only those in the copy return. */

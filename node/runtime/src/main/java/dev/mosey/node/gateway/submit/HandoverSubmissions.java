@@ -6,10 +6,13 @@ import dev.mosey.node.gateway.copy.Handovers;
 import dev.mosey.node.gateway.jobs.LastHandovers;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.policy.text.Sizes;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.json.Json;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -60,9 +63,14 @@ public final class HandoverSubmissions {
                   copies
                       .handovers()
                       .upload(handover.home(), spec.user(), handover.selection(), transfer);
+              List<String> notes = new ArrayList<>(List.of(stored.summary()));
               if (snapshot != null) {
-                copies.snapshots().send(snapshot, handover.home(), transfer);
+                long bytes = copies.snapshots().send(snapshot, handover.home(), transfer);
+                notes.add(
+                    "%s also has your installed software (%s)"
+                        .formatted(handover.home(), Sizes.describe(bytes)));
               }
+              notes.addAll(stored.notes());
               JobSpec complete =
                   spec.toBuilder()
                       .options(spec.options().with(OptionKey.COPY_VIEW, stored.view()))
@@ -71,18 +79,17 @@ public final class HandoverSubmissions {
                   forward
                       .apply(complete)
                       .thenApplyAsync(
-                          response -> onResponse(response, spec.user(), stored), blockingExecutor);
+                          response -> onResponse(response, spec.user(), notes), blockingExecutor);
             });
   }
 
-  private ApiResponse onResponse(ApiResponse response, String user, Handovers.Stored stored) {
+  private ApiResponse onResponse(ApiResponse response, String user, List<String> notes) {
     if (response.status() >= 300) {
       return response;
     }
     ObjectNode body = Json.parse(response.body(), ObjectNode.class);
     last.set(user, Optional.of(ProcessId.parse(body.get("id").asText())));
-    StringBuilder note = new StringBuilder(stored.summary());
-    stored.notes().forEach(text -> note.append("; ").append(text));
+    StringBuilder note = new StringBuilder(String.join("; ", notes));
     if (body.hasNonNull("note")) {
       note.append("; ").append(body.get("note").asText());
     }

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -33,6 +34,11 @@ public final class CopyRoot {
 
   /** Returns the path on the submitter's machine to which a path leads. It need not exist. */
   public static Path realPath(String root, String path) throws IOException {
+    return realPath(root, path, _ -> {});
+  }
+
+  /** Also reports each link on the way. An empty root stands for this machine's own files. */
+  public static Path realPath(String root, String path, Consumer<Path> onLink) throws IOException {
     Path current = Path.of("/");
     List<Path> remaining = namesOf(Path.of(path));
     for (int links = 0; !remaining.isEmpty(); ) {
@@ -43,6 +49,7 @@ public final class CopyRoot {
       } else if (++links > LINKS_MAX) {
         throw new FileSystemException(path, null, "too many levels of symbolic links");
       } else {
+        onLink.accept(next);
         Path target = Path.of(Files.readSymbolicLink(onDisk).toString());
         remaining.addAll(0, namesOf(target));
         current = target.isAbsolute() ? Path.of("/") : current;

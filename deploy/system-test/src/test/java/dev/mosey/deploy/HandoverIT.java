@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -217,6 +218,24 @@ class HandoverIT {
     CommandResult result = onLaptop(script);
     assertThat(result.out()).isEqualTo("reserved\n");
     assertThat(result.err()).contains("Disk quota exceeded");
+  }
+
+  @Test
+  @Tag("long")
+  void submissionWarnsIfNoHostCanMountTheCopy() {
+    mosey.powerOff("gamma");
+    try {
+      mosey.runOn("gamma", "MOSD_FILES_MOUNT=off mosixd start").ok();
+      mosey.awaitReady("gamma");
+      CommandResult waiting = onLaptop("mosq submit --home beta --on gamma true").ok();
+      assertThat(waiting.err()).contains("none of its reachable hosts can mount the copy (gamma: ");
+      onLaptop("mosq cancel " + waiting.line()).ok();
+      assertThat(onLaptop("mosq submit --home beta --wait true").ok().err())
+          .doesNotContain("can mount");
+    } finally {
+      mosey.powerOff("gamma");
+      mosey.powerOn("gamma");
+    }
   }
 
   @Test

@@ -47,6 +47,14 @@ class UpgradeIT {
   private static final String PIPE_SCRIPT =
       "seq 50000 | $0 --node $1 -r $2 sh -c 'cat; echo ran on $MOSEY_HOST >&2; exit 3'";
 
+  /** Prints the ID and the hosts of an array that the mosq $0 and the node $1 hand over. */
+  private static final String HANDOVER_SCRIPT =
+      """
+      cd "$(mktemp -d -p .)"
+      $0 --node $1 submit --home beta --wait -o quiet -a 1-12 -- sh -c 'echo $MOSEY_HOST >{}'
+      cat *
+      """;
+
   /** Like {@link #PID_SCRIPT}, but large enough to try a direct migration. */
   private static final String LARGE_SCRIPT =
       """
@@ -155,6 +163,7 @@ class UpgradeIT {
     for (String node : NODES) {
       upgrade(node);
       assertJobsRunBetweenAllNodes();
+      assertHandoverUsesOnlyUpgradedNodes();
       migrate(migratingId, nextNode(host(migratingId)));
       if (hasLiveMigration) {
         // The first job leaves an old node. The last job stays there through the upgrade.
@@ -286,6 +295,26 @@ class UpgradeIT {
     assertThat(after.path("host").asText()).isEqualTo(target);
     assertThat(after.path("moves").size()).isEqualTo(before.path("moves").size() + 1);
     assertThat(after.path("restarts").asInt()).isZero();
+  }
+
+  /** Alpha hands an array over to beta. Gamma shows it in any version, but may not run it. */
+  private void assertHandoverUsesOnlyUpgradedNodes() {
+    CommandResult result =
+        mosey.run("sh", "-ec", HANDOVER_SCRIPT, tool("alpha", "mosq"), urls.get("alpha"));
+    if (!isUpgraded("beta")) {
+      assertThat(result.err()).contains("beta cannot take the job", "runs an older Mosey");
+      return;
+    }
+    List<String> lines = result.ok().out().lines().toList();
+    assertThat(lines.subList(1, lines.size()))
+        .hasSize(12)
+        .isSubsetOf(isUpgraded("gamma") ? List.of("beta", "gamma") : List.of("beta"));
+    assertThat(
+            mosey
+                .run(tool("gamma", "mosq"), "--node", urls.get("gamma"), "show", lines.getFirst())
+                .ok()
+                .out())
+        .containsPattern("state +done");
   }
 
   /** Covers old homes with new hosts, and new homes with old hosts. */

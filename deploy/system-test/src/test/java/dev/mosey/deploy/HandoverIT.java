@@ -239,6 +239,28 @@ class HandoverIT {
   }
 
   @Test
+  void laterSubmissionKeepsTheFilesThatATaskHasOpen() {
+    String script =
+        """
+        echo old | tee edited >read
+        mosq submit --home beta --on gamma -- sh -c 'exec 3>>moved 4>>edited 5<read; cat <&5
+          echo 1 >&3; until [ -e go ]; do sleep 0.2; done; echo 2 >&3; echo job >&4'
+        """;
+    String id = onLaptop(script).ok().line();
+    mosey.await(
+        "the output",
+        () -> onLaptop("mosq results " + id + " >&2; cat moved").out(),
+        "1\n"::equals);
+    onLaptop("mv moved peek; echo new | tee edited >read; touch go; mosq submit --home beta true")
+        .ok();
+
+    assertThat(onLaptop("mosq wait " + id).ok().err()).contains("edited.from-beta");
+    assertThat(onLaptop("cat moved edited edited.from-beta").out())
+        .isEqualTo("1\n2\nnew\nold\njob\n");
+    assertThat(file("read.from-beta")).doesNotExist();
+  }
+
+  @Test
   void dependentAndNestedJobsShareTheCopy() {
     String script =
         """

@@ -77,7 +77,12 @@ public final class ResultsCommand {
                       ? "deleted the copy of your files on the home of " + id
                       : files == 0
                           ? "no further results of " + id
-                          : "fetched " + files + (files == 1 ? " file" : " files") + " of " + id);
+                          : "fetched "
+                              + files
+                              + (files == 1 ? " file" : " files")
+                              + " from the copy that "
+                              + id
+                              + " works on");
     }
     result.texts("notes").forEach(note -> context.printNote(Table.printable(note)));
     if (!discards && query.isEmpty()) {

@@ -1,6 +1,5 @@
 package dev.mosey.node.files.copy;
 
-import dev.mosey.node.files.wire.FileNames;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -14,7 +13,7 @@ import java.util.Map;
  * @param stamps the origin's stamp for each such path
  * @param problems why the others are not
  */
-record Acknowledgement(Map<String, Long> stamps, List<String> conflicts, List<String> problems) {
+record Acknowledgement(Map<String, Long> stamps, List<Remark> conflicts, List<Remark> problems) {
   void write(DataOutputStream out) throws IOException {
     Wire.writeList(
         out,
@@ -23,8 +22,8 @@ record Acknowledgement(Map<String, Long> stamps, List<String> conflicts, List<St
           Wire.writeText(stream, stamp.getKey());
           stream.writeLong(stamp.getValue());
         });
-    Wire.writeTexts(out, conflicts.stream().map(FileNames::of).toList());
-    Wire.writeTexts(out, problems.stream().map(FileNames::of).toList());
+    Wire.writeList(out, conflicts, Remark::write);
+    Wire.writeList(out, problems, Remark::write);
   }
 
   static Acknowledgement read(DataInputStream in) throws IOException {
@@ -33,8 +32,6 @@ record Acknowledgement(Map<String, Long> stamps, List<String> conflicts, List<St
       stamps.put(Wire.readText(in), in.readLong());
     }
     return new Acknowledgement(
-        stamps,
-        Wire.readTexts(in).stream().map(FileNames::text).toList(),
-        Wire.readTexts(in).stream().map(FileNames::text).toList());
+        stamps, Wire.readList(in, Remark::read), Wire.readList(in, Remark::read));
   }
 }

@@ -54,7 +54,7 @@ final class ContentSender {
   private final byte[] buffer = new byte[Wire.BUFFER_BYTES];
   private final MessageDigest digest = Sha256.newDigest();
   private final Map<String, String> checksums = new HashMap<>();
-  private final List<String> failures = new ArrayList<>();
+  private final List<Remark> failures = new ArrayList<>();
   private LongConsumer onBytes = _ -> {};
   private long sentBytes;
 
@@ -69,7 +69,7 @@ final class ContentSender {
   }
 
   /** Describes the files that exist, but could not be read. */
-  List<String> failures() {
+  List<Remark> failures() {
     return failures;
   }
 
@@ -158,7 +158,8 @@ final class ContentSender {
 
   private void skip(Request request, IOException cause) throws IOException {
     if (!(cause instanceof NoSuchFileException)) {
-      failures.add(FileNames.displayName(request.path()) + ": " + CopyException.causeOf(cause));
+      String text = FileNames.displayName(request.path()) + ": " + CopyException.causeOf(cause);
+      failures.add(new Remark(request.path(), text));
     }
     out.writeInt(UNREADABLE);
   }

@@ -2,6 +2,7 @@ package dev.mosey.node.files.copy;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -11,9 +12,9 @@ public record CopyEvent(Kind kind, List<String> fields) {
   public enum Kind {
     /** The bytes that have been transferred, and their total. */
     PROGRESS,
-    /** A sentence for the job's owner. */
+    /** A sentence for the job's owner, then the views that it concerns, unless it concerns all. */
     NOTE,
-    /** A sentence about results that could not return, then the names of the views with them. */
+    /** A sentence about results that could not return, then views as for a note. */
     PROBLEM,
     /** The file of the {@link CopyView}, whether the home was idle, and the copy's summary. */
     STORED,
@@ -42,6 +43,11 @@ public record CopyEvent(Kind kind, List<String> fields) {
 
   public String text(int index) {
     return fields.get(index);
+  }
+
+  /** Returns the views that a note or problem concerns. */
+  public Set<String> views() {
+    return Set.copyOf(fields.subList(1, fields.size()));
   }
 
   public long number(int index) {

@@ -1,5 +1,6 @@
 package dev.mosey.node.files.copy;
 
+import dev.mosey.node.files.copy.CopyEvent.Kind;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.FileSystemSync;
 import dev.mosey.node.files.wire.RawPaths;
@@ -152,6 +153,17 @@ final class HomeSide {
     if (bytes <= limits.quotaBytes() && missingBytes <= freeBytes) {
       return;
     }
+    long ownBytes = entries.stream().mapToLong(Entry::diskBytes).sum();
+    if (missingBytes <= freeBytes && ownBytes <= limits.quotaBytes()) {
+      throw new CopyException(
+          "your files do not fit on %s: they need %s, and your earlier jobs use %s of mosd.files.copy-quota (%s)"
+              .formatted(
+                  home,
+                  Sizes.describe(ownBytes),
+                  Sizes.describe(bytes - ownBytes),
+                  Sizes.describe(limits.quotaBytes())),
+          "submit again shortly after those jobs have finished and their results have returned");
+    }
     String shortage =
         bytes > limits.quotaBytes()
             ? "they need %s, and mosd.files.copy-quota is %s"
@@ -164,7 +176,7 @@ final class HomeSide {
         LargestDirectories.HINT);
   }
 
-  /** Merges an upload, and returns its conflicts. */
+  /** Merges an upload, and returns its conflicts. The earlier jobs get them as notes. */
   private List<String> commit(List<Change> changes, Base base, Staging staging) throws IOException {
     Merge merge = new Merge(tree, staging, Merge.Receiver.COPY, home, UnaryOperator.identity());
     merge.apply(changes);
@@ -183,7 +195,12 @@ final class HomeSide {
           home + " cannot store " + merge.failures().values().iterator().next(),
           "leave the file out with --no-copy");
     }
-    return merge.conflicts();
+    if (!merge.conflicts().isEmpty()) {
+      Remark.toEvents(
+              Kind.NOTE, merge.conflicts(), loadViews().values(), all -> Merge.summarize(all, home))
+          .forEach(events);
+    }
+    return Remark.texts(merge.conflicts());
   }
 
   /** An idle home has dropped the files of other views, so their jobs cannot be retried. */

@@ -54,7 +54,7 @@ final class Merge {
 
   private final Map<String, Long> stamps = new HashMap<>();
   private final Map<String, String> failures = new TreeMap<>();
-  private final List<String> conflicts = new ArrayList<>();
+  private final List<Remark> conflicts = new ArrayList<>();
   private final Set<String> changedPaths = new HashSet<>();
   private int changedFiles;
   private @Nullable String lastUnlocked;
@@ -84,7 +84,7 @@ final class Merge {
   }
 
   /** Returns a sentence for each path that both sides have changed. */
-  List<String> conflicts() {
+  List<Remark> conflicts() {
     return conflicts;
   }
 
@@ -93,8 +93,8 @@ final class Merge {
     List<String> notes = new ArrayList<>(conflicts.stream().limit(NAMED_CONFLICTS_MAX).toList());
     if (conflicts.size() > NAMED_CONFLICTS_MAX) {
       notes.add(
-          "there were %d more such conflicts; look for files named *.from-%s*"
-              .formatted(conflicts.size() - NAMED_CONFLICTS_MAX, home));
+          "there were %d conflicts in all; look for files named *.from-%s*"
+              .formatted(conflicts.size(), home));
     }
     return notes;
   }
@@ -143,14 +143,24 @@ final class Merge {
     Entry current = identify(path, change);
     // A directory that took the place of a link or file has no agreed content.
     String base = directory.equals(parent) ? change.base().version() : "";
-    switch (MergeAction.of(base, current.version(), change.incoming().version())) {
+    MergeAction action = MergeAction.of(base, current.version(), change.incoming().version());
+    if (action == MergeAction.REPLACE && isBeingWritten(current)) {
+      action = isDeletion(change) ? MergeAction.KEEP_DESPITE_DELETION : MergeAction.KEEP_BOTH;
+    }
+    switch (action) {
       case ALREADY_EQUAL -> updateMetadata(current, change);
       case KEEP -> {}
       case KEEP_DESPITE_DELETION ->
           conflicts.add(
-              receiver == Receiver.ORIGIN
-                  ? "the job deleted " + display(path) + ", which was kept because you changed it"
-                  : "you deleted " + display(path) + ", which was kept because a job changed it");
+              new Remark(
+                  path,
+                  receiver == Receiver.ORIGIN
+                      ? "the job deleted "
+                          + display(path)
+                          + ", which was kept because you changed it"
+                      : "you deleted "
+                          + display(path)
+                          + ", which was kept because a job writes to it"));
       case REPLACE -> {
         if (!replace(current, change)) {
           keepBoth(path, change);
@@ -158,6 +168,13 @@ final class Merge {
       }
       case KEEP_BOTH -> keepBoth(path, change);
     }
+  }
+
+  /** A task would go on writing to a file that has lost its name, and its output would be lost. */
+  private boolean isBeingWritten(Entry current) {
+    return receiver == Receiver.COPY
+        && current.is(Entry.Type.FILE)
+        && tree.isOpenForWriting(current.path());
   }
 
   /** Describes a path, and reads a file if that is needed to compare it. */
@@ -328,7 +345,7 @@ final class Merge {
   private void moveAside(String path) throws IOException {
     for (int number = 1; ; number++) {
       String other = otherName(path, number);
-      if (tree.describe(other).is(Entry.Type.ABSENT)) {
+      if (!changedPaths.contains(other) && tree.describe(other).is(Entry.Type.ABSENT)) {
         Files.move(tree.fileOf(path), tree.fileOf(other), ATOMIC_MOVE);
         forget(path);
         reportConflict(path, other);
@@ -344,10 +361,12 @@ final class Merge {
   }
 
   private void reportConflict(String path, String other) {
+    String name = FileNames.displayName(other.substring(other.lastIndexOf('/') + 1));
     conflicts.add(
-        "your %s differs from the job's, which was saved as %s"
-            .formatted(
-                display(path), FileNames.displayName(other.substring(other.lastIndexOf('/') + 1))));
+        new Remark(
+            path,
+            "your %s differs from the job's, which was saved as %s"
+                .formatted(display(path), name)));
   }
 
   private String display(String path) {

@@ -37,6 +37,12 @@ final class NativeFiles {
   private static final int LENGTH_OFFSET = 16;
   private static final int NAME_OFFSET = 19;
 
+  private static final int F_SETSIG = 10;
+  private static final int F_SETLEASE = 1024;
+
+  /** Is ignored by default, unlike the SIGIO with which the kernel would break a lease. */
+  private static final int SIGURG = 23;
+
   record Status(int mode, long size, long inode, long changedNanos, long modifiedNanos) {}
 
   private final NativeBuffer name = new NativeBuffer(PATH_BYTES);
@@ -89,6 +95,21 @@ final class NativeFiles {
         }
       }
       return names;
+    } finally {
+      Libc.CLOSE.tryCall(descriptor);
+    }
+  }
+
+  /** The kernel refuses a read lease while any process has the file open for writing. */
+  boolean isOpenForWriting(String path) {
+    int flags = Flags.O_RDONLY | Flags.O_NOFOLLOW | Flags.O_NONBLOCK | Flags.O_CLOEXEC;
+    long descriptor = Libc.OPEN.tryCall(name.putName(path), flags);
+    if (descriptor < 0) {
+      return false;
+    }
+    try {
+      Libc.FCNTL.call(descriptor, F_SETSIG, SIGURG);
+      return Libc.FCNTL.tryCall(descriptor, F_SETLEASE, Flags.F_RDLCK) == -Errno.EAGAIN;
     } finally {
       Libc.CLOSE.tryCall(descriptor);
     }

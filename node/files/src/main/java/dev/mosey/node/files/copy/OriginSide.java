@@ -16,9 +16,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
@@ -65,7 +63,8 @@ final class OriginSide {
     Wire.requireSuccess(in);
     if (!sender.failures().isEmpty()) {
       throw new CopyException(
-          "cannot read " + sender.failures().getFirst(), "leave the file out with --no-copy");
+          "cannot read " + sender.failures().getFirst().text(),
+          "leave the file out with --no-copy");
     }
     List<Entry> files = scan.entries().stream().filter(entry -> entry.is(Entry.Type.FILE)).toList();
     String summary =
@@ -98,7 +97,7 @@ final class OriginSide {
   void collect(Selection selection) throws IOException {
     List<String> hidden = OriginScan.withRealPaths(selection.hidden(), selection.roots());
     ExportScope scope = new ExportScope(selection.roots(), hidden);
-    Set<String> problems = new TreeSet<>();
+    List<Remark> problems = new ArrayList<>();
     Map<String, Boolean> isIntactByRoot = new HashMap<>();
     List<Change> accepted = new ArrayList<>();
     for (Change change : requestResults(selection.roots(), hidden)) {
@@ -106,7 +105,7 @@ final class OriginSide {
       if (problem == null) {
         accepted.add(change);
       } else {
-        problems.add(problem);
+        problems.add(new Remark(change.path(), problem));
       }
     }
     Staging staging = new Staging(directory.resolve("incoming"));
@@ -114,7 +113,7 @@ final class OriginSide {
     try {
       received = receive(accepted, staging);
     } catch (CopyException e) {
-      problems.add(e.reason() + "; " + e.hint());
+      problems.add(new Remark("", e.reason() + "; " + e.hint()));
     }
     Merge merge = merge(tree, staging, received, UnaryOperator.identity());
     for (Map.Entry<String, Boolean> root : isIntactByRoot.entrySet()) {
@@ -122,13 +121,13 @@ final class OriginSide {
         FileSystemSync.run(tree.fileOf(root.getKey()));
       }
     }
-    problems.addAll(merge.failures().values());
+    merge.failures().forEach((path, text) -> problems.add(new Remark(path, text)));
     Map<String, Long> stamps = new TreeMap<>();
     received.stream()
         .map(Change::path)
         .filter(path -> !merge.failures().containsKey(path))
         .forEach(path -> stamps.put(path, merge.stampOf(path)));
-    new Acknowledgement(stamps, merge.conflicts(), List.copyOf(problems)).write(out);
+    new Acknowledgement(stamps, merge.conflicts(), problems).write(out);
     out.flush();
     Wire.requireSuccess(in);
   }
@@ -150,7 +149,8 @@ final class OriginSide {
     String checked = isFile ? Tree.parentOf(root) : root;
     return isIntactByRoot.computeIfAbsent(checked, this::isRealDirectory)
         ? null
-        : FileNames.displayName(checked) + " is no longer a directory; create it again";
+        : FileNames.displayName(checked)
+            + " is no longer a directory; move it back, or create it again";
   }
 
   static @Nullable String outermostRoot(String path, List<String> roots) {
@@ -205,7 +205,7 @@ final class OriginSide {
     new Acknowledgement(Map.of(), List.of(), List.of()).write(out);
     out.flush();
     Wire.requireSuccess(in);
-    merge.conflicts().forEach(note -> events.accept(CopyEvent.of(Kind.NOTE, note)));
+    merge.conflicts().forEach(note -> events.accept(CopyEvent.of(Kind.NOTE, note.text())));
     if (!merge.failures().isEmpty()) {
       throw new CopyException(
           "cannot save " + merge.failures().values().iterator().next(), "choose another directory");

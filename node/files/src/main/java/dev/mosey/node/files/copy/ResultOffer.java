@@ -4,7 +4,6 @@ import dev.mosey.node.files.copy.CopyEvent.Kind;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.FileSystemSync;
 import dev.mosey.policy.files.ExportRules;
-import dev.mosey.policy.files.ExportScope;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -12,13 +11,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Sends the results in a copy to the origin, and records in the base which of them it has. */
 final class ResultOffer {
+  private static final int NAMES_MAX = 5;
+
   private final String home;
   private final Tree tree;
   private final Base base;
@@ -30,7 +29,7 @@ final class ResultOffer {
   /** The changes to uploaded paths that the origin does not accept. */
   private final List<Change> withheld = new ArrayList<>();
 
-  /** The new files outside the roots. */
+  /** The names of the new files outside the roots. */
   private final List<String> strays = new ArrayList<>();
 
   ResultOffer(
@@ -63,7 +62,7 @@ final class ResultOffer {
         } else if (isReplacement(change)) {
           withheld.add(change);
         } else if (isStray(change) && scan.changedMillis(change.path()) >= sinceMillis) {
-          strays.add(change.path());
+          strays.add(FileNames.displayName(change.path()));
         }
       }
       Wire.writeSuccess(out);
@@ -72,7 +71,7 @@ final class ResultOffer {
       ContentSender sender = new ContentSender(tree, out);
       sender.serve(in, _ -> _ -> {});
       Acknowledgement acknowledgement = Acknowledgement.read(in);
-      reportNotes(acknowledgement, roots);
+      reportNotes(acknowledgement, roots, views);
       reportProblems(acknowledgement, sender.failures(), views);
       settle(acknowledgement, sender.checksums());
     }
@@ -99,54 +98,49 @@ final class ResultOffer {
     return change.incoming().is(Entry.Type.FILE) && !change.path().contains("/.");
   }
 
-  private void reportNotes(Acknowledgement acknowledgement, List<String> roots) {
-    List<String> notes = new ArrayList<>(Merge.summarize(acknowledgement.conflicts(), home));
-    List<String> lostRoots = withheld.stream().map(Change::path).filter(roots::contains).toList();
-    if (!lostRoots.isEmpty()) {
-      notes.add(
-          "the job deleted or replaced %s; yours was kept, because only changes inside it return"
-              .formatted(describe(lostRoots.stream().sorted().toList())));
-    }
+  private void reportNotes(
+      Acknowledgement acknowledgement, List<String> roots, Collection<CopyView> views) {
+    Remark.toEvents(
+            Kind.NOTE, acknowledgement.conflicts(), views, texts -> Merge.summarize(texts, home))
+        .forEach(events);
+    List<Remark> lostRoots =
+        withheld.stream()
+            .map(Change::path)
+            .filter(roots::contains)
+            .sorted()
+            .map(path -> new Remark(path, FileNames.displayName(path)))
+            .toList();
+    Remark.toEvents(Kind.NOTE, lostRoots, views, ResultOffer::describeLoss).forEach(events);
     if (!strays.isEmpty()) {
-      notes.add(
-          "%s stayed on %s, outside the copied directories; use 'mosq results --to DIR'"
-              .formatted(describe(strays), home));
+      events.accept(
+          CopyEvent.of(
+              Kind.NOTE,
+              "%s stayed on %s, outside the copied directories; use 'mosq results ID --to DIR'"
+                  .formatted(enumerate(strays), home)));
     }
-    notes.forEach(note -> events.accept(CopyEvent.of(Kind.NOTE, note)));
   }
 
-  private static String describe(List<String> paths) {
-    return FileNames.displayName(paths.getFirst())
-        + (paths.size() == 1 ? "" : " and " + (paths.size() - 1) + " more files");
+  private static List<String> describeLoss(List<String> names) {
+    return List.of(
+        "the job deleted or replaced %s; yours was kept, because only changes inside it return"
+            .formatted(enumerate(names)));
+  }
+
+  private static String enumerate(List<String> names) {
+    return String.join(", ", names.subList(0, Math.min(names.size(), NAMES_MAX)))
+        + (names.size() > NAMES_MAX ? " and " + (names.size() - NAMES_MAX) + " more" : "");
   }
 
   private void reportProblems(
-      Acknowledgement acknowledgement, List<String> unread, Collection<CopyView> views) {
-    List<String> problems =
+      Acknowledgement acknowledgement, List<Remark> unread, Collection<CopyView> views) {
+    List<Remark> problems =
         Stream.concat(acknowledgement.problems().stream(), unread.stream()).toList();
-    if (problems.isEmpty()) {
-      return;
-    }
-    List<String> remaining =
-        offered.stream()
-            .map(Change::path)
-            .filter(path -> !acknowledgement.stamps().containsKey(path))
-            .toList();
-    Set<String> blockedRoots =
-        views.stream()
-            .flatMap(view -> view.roots().stream())
-            .distinct()
-            .filter(root -> remaining.stream().anyMatch(path -> ExportScope.isWithin(path, root)))
-            .collect(Collectors.toSet());
-    Stream<String> blockedViews =
-        views.stream()
-            .filter(view -> view.roots().stream().anyMatch(blockedRoots::contains))
-            .map(CopyView::name);
-    String text =
-        problems.getFirst()
-            + (problems.size() == 1 ? "" : " (and " + (problems.size() - 1) + " more)");
-    events.accept(
-        CopyEvent.of(Kind.PROBLEM, Stream.concat(Stream.of(text), blockedViews).toArray()));
+    Remark.toEvents(Kind.PROBLEM, problems, views, ResultOffer::firstProblem).forEach(events);
+  }
+
+  private static List<String> firstProblem(List<String> texts) {
+    return List.of(
+        texts.getFirst() + (texts.size() == 1 ? "" : " (and " + (texts.size() - 1) + " more)"));
   }
 
   private void settle(Acknowledgement acknowledgement, Map<String, String> checksums)

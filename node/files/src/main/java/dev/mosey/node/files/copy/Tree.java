@@ -110,6 +110,10 @@ final class Tree {
     files.setModifiedTime(RawPaths.of(file), modifiedNanos);
   }
 
+  boolean isOpenForWriting(String path) {
+    return files.isOpenForWriting(onDisk(path));
+  }
+
   void createLink(String path, String target) throws IOException {
     files.createLink(onDisk(path), target);
   }

@@ -12,6 +12,7 @@ import dev.mosey.protocol.image.Trees;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -158,6 +159,46 @@ class CopyTransferTest {
     assertThat(copy.user("result")).hasContent("1");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void uploadKeepsAFileThatATaskIsWriting(boolean isDeleted) throws IOException {
+    copy.upload();
+    try (OutputStream log = Files.newOutputStream(copy.job("log"))) {
+      log.write('1');
+      copy.collect();
+      Files.delete(copy.user("log"));
+      if (!isDeleted) {
+        write(copy.user("log"), "mine");
+      }
+      assertThat(copy.upload().texts(Kind.NOTE)).singleElement().asString().contains("/log");
+      log.write('2');
+    }
+    copy.collect();
+    assertThat(copy.user(isDeleted ? "log" : "log.from-server")).hasContent("12");
+  }
+
+  @Test
+  void conflictAtAnUploadNamesTheJobsLatestVersion() throws IOException {
+    copy.upload();
+    write(copy.user("log"), "mine");
+    write(copy.job("log"), "1");
+    copy.collect();
+    write(copy.job("log"), "12");
+
+    assertThat(copy.upload().texts(Kind.NOTE)).singleElement().asString().endsWith("server-2");
+    assertThat(copy.job("log.from-server-2")).hasContent("12");
+  }
+
+  @Test
+  void uploadThatFitsOnlyAloneBlamesTheEarlierJobs() throws IOException {
+    write(copy.user("large"), "x".repeat(1 << 20));
+    copy.upload();
+    copy.roots.set(0, Files.createDirectory(copy.home.resolve("other")).toString());
+    copy.quotaBytes = 1 << 20;
+
+    assertThat(copy.upload().texts(Kind.FAILED)).singleElement().asString().contains("earlier");
+  }
+
   @Test
   void resultsDoNotFollowALinkThatTheUserHasMade() throws IOException {
     Path outside = Files.createDirectories(directory.resolve("outside/deep"));
@@ -226,7 +267,7 @@ class CopyTransferTest {
   }
 
   @Test
-  void problemNamesOnlyTheViewsThatItBlocks() throws IOException {
+  void problemsAndConflictsNameOnlyTheirOwnViews() throws IOException {
     Path blockedView = Path.of(copy.upload().texts(Kind.STORED).getFirst());
     Path other = Files.createDirectory(copy.home.resolve("other"));
     copy.roots.set(0, other.toString());
@@ -238,9 +279,15 @@ class CopyTransferTest {
 
     assertThat(copy.collect().atHome())
         .filteredOn(event -> event.kind() == Kind.PROBLEM)
-        .flatMap(event -> event.fields().stream().skip(1).toList())
+        .flatMap(CopyEvent::views)
         .containsExactly(blockedView.getFileName().toString());
     assertThat(other.resolve("result")).hasContent("2");
+
+    write(copy.user("result"), "mine");
+    assertThat(copy.collect().atHome())
+        .filteredOn(event -> event.kind() == Kind.NOTE)
+        .flatMap(CopyEvent::views)
+        .containsExactly(blockedView.getFileName().toString());
   }
 
   @ParameterizedTest

@@ -40,7 +40,7 @@ final class CopyNotes {
         Stream.of(
                 Stream.ofNullable(job.note()),
                 Stream.ofNullable(omissionNote(copy.omittedPaths(number), job.slurm() != null)),
-                copy.notesOf(number, submittedMillis),
+                copy.notesOf(number, view, submittedMillis),
                 Stream.ofNullable(problem))
             .flatMap(texts -> texts)
             .collect(Collectors.joining("; "));

@@ -1,9 +1,10 @@
 package dev.mosey.node.gateway.copy;
 
 import dev.mosey.protocol.id.NodeName;
-import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -17,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  * @param problem why the last return has failed as a whole
  * @param backlog the results that the last complete return had to leave behind
  */
-@RecordBuilder
-@RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
 record CopyState(
     NodeName origin,
     String user,
@@ -49,12 +48,21 @@ record CopyState(
   /**
    * Concerns only the jobs that work on certain views.
    *
+   * @param reasonByView why some results of a view could not return
    * @param returned takes the place of the copy's cutoff for those jobs
    */
-  record Backlog(String reason, Set<String> views, Cutoff returned) {}
+  record Backlog(Map<String, String> reasonByView, Cutoff returned) {}
 
-  /** Concerns the jobs that could have written files between two returns. */
-  record Note(Cutoff after, long atMillis, String text) {}
+  /**
+   * Concerns the jobs that could have written files between two returns.
+   *
+   * @param views those on which such a job works, or none for all
+   */
+  record Note(Cutoff after, long atMillis, String text, Set<String> views) {
+    Note {
+      views = Objects.requireNonNullElse(views, Set.of());
+    }
+  }
 
   /** A path that a job has used although it was not copied. */
   record Omission(long job, String path) {}
@@ -72,39 +80,44 @@ record CopyState(
         List.of());
   }
 
-  private CopyStateBuilder toBuilder() {
-    return CopyStateBuilder.builder(this);
-  }
-
   /** Returns the state in which new jobs, or these old ones, may change the copy. */
   CopyState inUse(Set<Long> retriedJobs) {
-    return toBuilder()
-        .settled(false)
-        .returned(returned.without(retriedJobs))
-        .backlog(
-            backlog == null
-                ? null
-                : new Backlog(backlog.reason, backlog.views, backlog.returned.without(retriedJobs)))
-        .build();
+    return new CopyState(
+        origin,
+        user,
+        /* settled= */ false,
+        usedMillis,
+        returned.without(retriedJobs),
+        problem,
+        backlog == null
+            ? null
+            : new Backlog(backlog.reasonByView, backlog.returned.without(retriedJobs)),
+        notes,
+        omissions);
   }
 
   CopyState afterReturn(Cutoff cutoff, boolean isFinal) {
-    return toBuilder()
-        .settled(isFinal)
-        .usedMillis(cutoff.atMillis())
-        .returned(cutoff)
-        .problem(null)
-        .backlog(null)
-        .build();
+    return afterReturn(cutoff, isFinal, /* remaining= */ null);
+  }
+
+  private CopyState afterReturn(Cutoff cutoff, boolean isFinal, @Nullable Backlog remaining) {
+    return new CopyState(
+        origin,
+        user,
+        isFinal,
+        cutoff.atMillis(),
+        cutoff,
+        /* problem= */ null,
+        remaining,
+        notes,
+        omissions);
   }
 
   /** Records a return that has delivered all results except some of these views. */
-  CopyState afterPartialReturn(Cutoff cutoff, String reason, Set<String> views) {
+  CopyState afterPartialReturn(Cutoff cutoff, Map<String, String> reasonByView) {
     return settled
         ? this
-        : afterReturn(cutoff, /* isFinal= */ false).toBuilder()
-            .backlog(new Backlog(reason, views, lastFullReturn()))
-            .build();
+        : afterReturn(cutoff, /* isFinal= */ false, new Backlog(reasonByView, lastFullReturn()));
   }
 
   private Cutoff lastFullReturn() {
@@ -113,35 +126,55 @@ record CopyState(
 
   /** Returns the jobs on this view whose results the origin has. */
   Cutoff returnedOf(String view) {
-    return backlog != null && backlog.views.contains(view) ? backlog.returned : returned;
+    return backlog != null && backlog.reasonByView.containsKey(view) ? backlog.returned : returned;
   }
 
   /** Returns why the results of a view cannot return, or null. */
   @Nullable String problemOf(String view) {
-    return problem == null && backlog != null && backlog.views.contains(view)
-        ? backlog.reason
-        : problem;
+    return problem == null && backlog != null ? backlog.reasonByView.get(view) : problem;
   }
 
   CopyState withUse(long nowMillis) {
-    return toBuilder().usedMillis(nowMillis).build();
+    return new CopyState(
+        origin, user, settled, nowMillis, returned, problem, backlog, notes, omissions);
   }
 
   /** A settled copy has no results that a problem could block. */
   CopyState withProblem(String text) {
-    return settled ? this : toBuilder().problem(text).build();
+    return settled
+        ? this
+        : new CopyState(
+            origin, user, settled, usedMillis, returned, text, backlog, notes, omissions);
   }
 
-  CopyState withNote(String text, long nowMillis) {
-    Note note = new Note(lastFullReturn(), nowMillis, text);
-    return toBuilder().notes(appended(notes, note, NOTES_MAX)).build();
+  CopyState withNote(String text, Set<String> views, long nowMillis) {
+    Note note = new Note(lastFullReturn(), nowMillis, text, views);
+    return new CopyState(
+        origin,
+        user,
+        settled,
+        usedMillis,
+        returned,
+        problem,
+        backlog,
+        appended(notes, note, NOTES_MAX),
+        omissions);
   }
 
   CopyState withOmission(Omission omission) {
     return omissions.contains(omission)
             || omittedPaths(omission.job()).size() >= OMISSIONS_PER_JOB_MAX
         ? this
-        : toBuilder().omissions(appended(omissions, omission, OMISSIONS_MAX)).build();
+        : new CopyState(
+            origin,
+            user,
+            settled,
+            usedMillis,
+            returned,
+            problem,
+            backlog,
+            notes,
+            appended(omissions, omission, OMISSIONS_MAX));
   }
 
   private static <T> List<T> appended(List<T> items, T item, int sizeMax) {
@@ -154,8 +187,9 @@ record CopyState(
     return omissions.stream().filter(entry -> entry.job() == job).map(Omission::path).toList();
   }
 
-  Stream<String> notesOf(long job, long submittedMillis) {
+  Stream<String> notesOf(long job, String view, long submittedMillis) {
     return notes.stream()
+        .filter(note -> note.views().isEmpty() || note.views().contains(view))
         .filter(
             note ->
                 submittedMillis <= note.atMillis() && !note.after().includes(job, submittedMillis))

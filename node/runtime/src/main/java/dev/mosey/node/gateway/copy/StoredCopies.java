@@ -193,7 +193,12 @@ public final class StoredCopies {
         copy.state().user(),
         request(id, copy, task),
         channel,
-        event -> isDone.set(event.kind() == CopyEvent.Kind.DONE),
+        event -> {
+          isDone.set(event.kind() == CopyEvent.Kind.DONE);
+          if (event.kind() == CopyEvent.Kind.NOTE) {
+            addNote(copy, event);
+          }
+        },
         () -> {
           if (isDone.get()) {
             copy.use(Set.of());
@@ -203,23 +208,28 @@ public final class StoredCopies {
         });
   }
 
+  private static void addNote(StoredCopy copy, CopyEvent note) {
+    copy.update(state -> state.withNote(note.text(0), note.views(), System.currentTimeMillis()));
+  }
+
   private void offer(String id, StoredCopy copy, CopyChannel channel) throws IOException {
     long startMillis = System.currentTimeMillis();
     ReturnSchedule.Pass pass = copy.beginReturn(progressOf(id));
     AtomicBoolean isDone = new AtomicBoolean();
     AtomicReference<String> problem = new AtomicReference<>();
-    Set<String> blockedViews = ConcurrentHashMap.newKeySet();
+    Map<String, String> problemByView = new ConcurrentHashMap<>();
     helpers.run(
         copy.state().user(),
         request(id, copy, new CopyRequest.Offer(copy.state().returned().atMillis())),
         channel,
         event -> {
           switch (event.kind()) {
-            case NOTE ->
-                copy.update(state -> state.withNote(event.text(0), System.currentTimeMillis()));
+            case NOTE -> addNote(copy, event);
             case PROBLEM -> {
-              problem.set(event.text(0));
-              event.fields().stream().skip(1).forEach(blockedViews::add);
+              event.views().forEach(view -> problemByView.put(view, event.text(0)));
+              if (event.views().isEmpty()) {
+                problem.set(event.text(0));
+              }
             }
             case FAILED -> problem.set(event.text(0));
             case DONE -> isDone.set(true);
@@ -228,7 +238,7 @@ public final class StoredCopies {
         },
         () ->
             copy.endReturn(
-                pass, startMillis, isDone.get(), problem.get(), Set.copyOf(blockedViews)));
+                pass, startMillis, isDone.get(), problem.get(), Map.copyOf(problemByView)));
   }
 
   /** Maps the unfinished jobs of a copy to their numbers of finished tasks; blocks. */
@@ -306,7 +316,7 @@ public final class StoredCopies {
       copy.update(
           state ->
               state
-                  .withNote("results that had not returned were discarded", nowMillis)
+                  .withNote("results that had not returned were discarded", Set.of(), nowMillis)
                   .afterReturn(new CopyState.Cutoff(nowMillis, Set.of()), /* isFinal= */ true));
     } finally {
       copy.files().unlock();

@@ -61,27 +61,26 @@ final class StoredCopy {
   /**
    * Ends a return whose jobs were listed after the given time.
    *
-   * @param blockedViews the views that the problem concerns, or none if it concerns all
+   * @param problem one that concerns all views, or null
    */
   synchronized void endReturn(
       ReturnSchedule.Pass pass,
       long startMillis,
       boolean isDone,
       @Nullable String problem,
-      Set<String> blockedViews) {
+      Map<String, String> problemByView) {
     CopyState.Cutoff cutoff = new CopyState.Cutoff(startMillis, pass.unfinishedJobs());
-    if (isDone && problem == null) {
+    boolean hasProblem = problem != null || !problemByView.isEmpty();
+    if (isDone && !hasProblem) {
       boolean isFinal = schedule.complete(pass, now());
       update(old -> old.afterReturn(cutoff, isFinal || old.settled()));
       return;
     }
-    schedule.fail(pass, problem != null, now());
+    schedule.fail(pass, hasProblem, now());
     if (problem != null) {
-      update(
-          old ->
-              isDone && !blockedViews.isEmpty()
-                  ? old.afterPartialReturn(cutoff, problem, blockedViews)
-                  : old.withProblem(problem));
+      update(old -> old.withProblem(problem));
+    } else if (isDone) {
+      update(old -> old.afterPartialReturn(cutoff, problemByView));
     }
   }
 }

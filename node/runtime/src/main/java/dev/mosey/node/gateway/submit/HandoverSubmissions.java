@@ -69,6 +69,9 @@ public final class HandoverSubmissions {
                 notes.add(
                     "%s also has your installed software (%s)"
                         .formatted(handover.home(), Sizes.describe(bytes)));
+              } else {
+                String option = spec.slurm() == null ? "--system home" : "MOSEY_SYSTEM=home";
+                notes.add("installed programs are each host's own, unless you add " + option);
               }
               notes.addAll(stored.notes());
               JobSpec complete =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.node.gateway.copy.CopyState.Cutoff;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +15,7 @@ class CopyStateTest {
 
   private final CopyState settled = CopyState.empty(NodeName.of("laptop"), "ann", 0);
   private final CopyState blocked =
-      settled.inUse(Set.of()).afterPartialReturn(at(20), "no directory", Set.of("moved"));
+      settled.inUse(Set.of()).afterPartialReturn(at(20), Map.of("moved", "no directory"));
 
   private static Cutoff at(long millis) {
     return new Cutoff(millis, Set.of());
@@ -26,7 +27,7 @@ class CopyStateTest {
 
   @Test
   void blockedViewDoesNotHoldUpOthers() {
-    CopyState again = blocked.afterPartialReturn(at(30), "no directory", Set.of("moved"));
+    CopyState again = blocked.afterPartialReturn(at(30), Map.of("moved", "no directory"));
     for (CopyState state : Set.of(blocked, Json.parse(Json.bytes(again), CopyState.class))) {
       assertThat(state.settled()).isFalse();
       assertThat(hasReturned(state, "moved")).isFalse();
@@ -38,10 +39,12 @@ class CopyStateTest {
 
   @Test
   void lateReturnUnblocksTheJobAndGivesItTheConflicts() {
-    CopyState state = blocked.withNote("conflict", 40).afterReturn(at(40), /* isFinal= */ false);
+    CopyState state =
+        blocked.withNote("conflict", Set.of("moved"), 40).afterReturn(at(40), /* isFinal= */ false);
     assertThat(hasReturned(state, "moved")).isTrue();
     assertThat(state.problemOf("moved")).isNull();
-    assertThat(state.notesOf(JOB, SUBMITTED_MILLIS)).containsExactly("conflict");
+    assertThat(state.notesOf(JOB, "moved", SUBMITTED_MILLIS)).containsExactly("conflict");
+    assertThat(state.notesOf(JOB, "other", SUBMITTED_MILLIS)).isEmpty();
   }
 
   @Test

@@ -128,18 +128,17 @@ public final class HandoverPlanner {
 
   /** The user would otherwise leave, and find the job still pending. */
   private @Nullable String noHostWarning(JobSpec spec) {
-    List<@Nullable Exclusion> candidates =
+    List<NodeName> hosts =
         otherNodes()
             .filter(node -> node.resources().get(Resources.NODE_CORES) > 0)
             .map(MembershipView.Node::name)
             .filter(spec::mayRunOn)
-            .map(spec.origin()::exclusionOf)
             .toList();
-    Exclusion first = candidates.isEmpty() ? null : candidates.getFirst();
-    return first == null || candidates.contains(null)
+    DirectoryOrigin origin = spec.origin();
+    return hosts.isEmpty() || hosts.stream().anyMatch(host -> origin.exclusionOf(host) == null)
         ? null
         : "the job will wait, because none of its reachable hosts can mount the copy (%s: %s)"
-            .formatted(first.node(), first.cannotMount());
+            .formatted(hosts.getFirst(), origin.exclusionOf(hosts.getFirst()).cannotMount());
   }
 
   private JobSpec withOrigin(JobSpec spec, Exports exports, List<Exclusion> exclusions) {

@@ -15,6 +15,18 @@ record Change(Entry base, Entry incoming) {
     return incoming.path();
   }
 
+  /** True if the sender has written the file, even if that has restored its agreed content. */
+  boolean isWritten() {
+    return incoming.is(Entry.Type.FILE) && incoming.modifiedNanos() != base.modifiedNanos();
+  }
+
+  /** Makes a file that was written again count as new, so that it returns like any result. */
+  Change asResult() {
+    return isWritten() && incoming.version().equals(base.version())
+        ? new Change(base.withContent(base.size(), "earlier").withStamp(Entry.NO_STAMP), incoming)
+        : this;
+  }
+
   void write(DataOutputStream out) throws IOException {
     base.write(out);
     incoming.write(out);

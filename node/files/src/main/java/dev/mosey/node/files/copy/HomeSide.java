@@ -76,7 +76,7 @@ final class HomeSide {
   }
 
   private Staging staging() throws IOException {
-    return new Staging(directory.resolve("incoming"));
+    return new Staging(directory.resolve("incoming"), Merge.Receiver.COPY);
   }
 
   void store(CopyRequest.Store limits) throws IOException {
@@ -143,7 +143,7 @@ final class HomeSide {
             first ->
                 "your unfinished jobs now also see the changes to "
                     + first
-                    + (edited.size() == 1 ? "" : " and " + (edited.size() - 1) + " more files"));
+                    + (edited.size() == 1 ? "" : " and " + (edited.size() - 1) + " more"));
   }
 
   private void requireSpace(

@@ -109,6 +109,24 @@ class CopyTransferTest {
   }
 
   @Test
+  void resultThatAJobWritesAgainReturnsEvenWithTheSameContent() throws IOException {
+    write(copy.user("recent"), "not written by the job");
+    copy.upload();
+    for (String name : List.of("input", "notes", "sub/deep/file")) {
+      write(copy.job(name), name);
+    }
+    write(copy.user("input"), "damaged");
+    write(copy.user("recent"), "edited");
+    Trees.delete(copy.user("sub"));
+
+    assertThat(copy.fetch(directory.resolve("fetched")).texts(Kind.CHANGED)).containsExactly("3");
+    assertThat(copy.collect().texts(Kind.NOTE)).singleElement().asString().contains("input.from");
+    assertThat(copy.user("input")).hasContent("damaged");
+    assertThat(copy.user("input.from-server")).hasContent("input");
+    assertThat(copy.user("sub/deep/file")).hasContent("sub/deep/file");
+  }
+
+  @Test
   void growingResultKeepsOneConflictingVersion() throws IOException {
     copy.upload();
     write(copy.user("log"), "mine");
@@ -410,7 +428,9 @@ class CopyTransferTest {
     assertThat(copy.job("input")).doesNotExist();
     if (isDamaged) {
       Entry large = new Tree(Path.of("/")).describe(copy.user("large").toString());
-      write(new Staging(copy.store.resolve("incoming")).fileOf(large), "\0".repeat(700_000));
+      write(
+          new Staging(copy.store.resolve("incoming"), Merge.Receiver.COPY).fileOf(large),
+          "\0".repeat(700_000));
     }
 
     Outcome resumed = copy.upload();
@@ -443,7 +463,7 @@ class CopyTransferTest {
   void uploadThatWasKilledWhileMergingIsFinishedAndNotReturned(int mergedCount) throws IOException {
     copy.upload();
     Base base = new Base(copy.store.resolve("base"));
-    Staging staging = new Staging(copy.store.resolve("incoming"));
+    Staging staging = new Staging(copy.store.resolve("incoming"), Merge.Receiver.COPY);
     List<Change> changes = new ArrayList<>();
     for (String name : List.of("input", "script")) {
       Entry entry = new Tree(Path.of("/")).describe(write(copy.user(name), "new").toString());

@@ -9,6 +9,7 @@ import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
@@ -93,7 +94,7 @@ public final class HandoverPlanner {
         draft.warn("--notify runs on " + home + ", where it does not see the job's files");
       }
       JobSpec placed = withOrigin(spec, exports, exclusions(spec, exports, partners));
-      draft.warn(noHostWarning(placed));
+      draft.warn(noHostWarning(spec, placed.origin()));
       return placed;
     } catch (IllegalArgumentException | IOException e) {
       throw ApiException.refused(
@@ -127,14 +128,13 @@ public final class HandoverPlanner {
   }
 
   /** The user would otherwise leave, and find the job still pending. */
-  private @Nullable String noHostWarning(JobSpec spec) {
+  private @Nullable String noHostWarning(JobSpec spec, DirectoryOrigin origin) {
     List<NodeName> hosts =
         otherNodes()
             .filter(node -> node.resources().get(Resources.NODE_CORES) > 0)
             .map(MembershipView.Node::name)
-            .filter(spec::mayRunOn)
+            .filter(Eligibility.of(spec)::allowsName)
             .toList();
-    DirectoryOrigin origin = spec.origin();
     return hosts.isEmpty() || hosts.stream().anyMatch(host -> origin.exclusionOf(host) == null)
         ? null
         : "the job will wait, because none of its reachable hosts can mount the copy (%s: %s)"

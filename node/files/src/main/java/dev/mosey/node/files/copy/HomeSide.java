@@ -156,7 +156,8 @@ final class HomeSide {
     long ownBytes = entries.stream().mapToLong(Entry::diskBytes).sum();
     if (missingBytes <= freeBytes && ownBytes <= limits.quotaBytes()) {
       throw new CopyException(
-          "your files do not fit on %s: they need %s, and your earlier jobs use %s of mosd.files.copy-quota (%s)"
+          ("your files do not fit on %s: they need %s, and your earlier jobs use %s of"
+                  + " mosd.files.copy-quota (%s)")
               .formatted(
                   home,
                   Sizes.describe(ownBytes),

@@ -5,6 +5,7 @@ declare -g systems work sockets
 declare -gA NUMBER=([deb12]=12 [deb13]=13) RELEASE=([deb12]=bookworm [deb13]=trixie)
 # Only the Intel model has protection keys and CLWB, and only the AMD model has SSE4a.
 declare -gA CPU=([deb12]=Skylake-Server [deb13]=EPYC)
+declare -gA EMULATOR_PID
 # Emulated code runs ten to thirty times slower, but most timers have room to spare.
 export TIME_FACTOR=4
 TIMEOUT_SECONDS=900
@@ -35,13 +36,20 @@ on() {
 
 boot() {
   local system=$systems/${RELEASE[$1]}
-  ip tuntap add "$1" mode tap
-  ip link set "$1" master lab up
   qemu-system-x86_64 -accel tcg,tb-size=1024 -cpu "${CPU[$1]},check=off" -smp 1 -m 2560 -nodefaults -display none \
     -kernel "$system.kernel" -initrd "$system.initrd" -serial "file:$work/$1.console" -device virtio-rng-pci \
     -append 'console=ttyS0 quiet net.ifnames=0 mitigations=off no_timer_check tsc=reliable cryptomgr.notests' \
     -drive "file=$work/$1.disk,format=raw,if=virtio,cache=unsafe" -netdev "tap,id=lab,ifname=$1,script=no,downscript=no" \
     -device "virtio-net-pci,netdev=lab,romfile=,mac=52:54:00:00:00:${NUMBER[$1]}" </dev/null >"$work/$1.log" 2>&1 &
+  EMULATOR_PID[$1]=$!
+}
+
+# The machine loses all data that its kernel has not written to the disk.
+cut_power() {
+  local socket
+  kill -KILL "${EMULATOR_PID[$1]}"
+  wait "${EMULATOR_PID[$1]}" 2>/dev/null || true
+  for socket in "$sockets"/*@"$1"; do ssh -F none -q -O exit -S "$socket" lab || true; done
 }
 
 # Installs a package on both machines, and returns once they accept logins.
@@ -55,6 +63,8 @@ create_machines() {
   ip address add 198.18.8.1/24 dev lab
   for name in deb12 deb13; do
     make_disk "$name" "${NUMBER[$name]}" "${RELEASE[$name]}" "$1" >&2
+    ip tuntap add "$name" mode tap
+    ip link set "$name" master lab up
     boot "$name"
   done
   for name in deb12 deb13; do await on "root@$name" true; done

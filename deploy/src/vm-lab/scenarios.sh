@@ -4,9 +4,12 @@
 
 declare -g here work
 # shellcheck disable=SC2034 # deploy/vm-lab runs these in order.
-SCENARIOS=(join_cluster mount_files balance_and_drain migrate_large_job keep_job_built_for_one_cpu keep_job_with_protection_key limit_memory share_by_nfs reboot_host)
+SCENARIOS=(join_cluster mount_files balance_and_drain migrate_large_job keep_job_built_for_one_cpu keep_job_with_protection_key
+  limit_memory share_by_nfs reboot_host hand_over_before_power_cut)
 
 ann() { on ann@deb12 "$1"; }
+
+server() { on root@deb13 "cd /; runuser -u mosey -- env HOME=/var/lib/mosey $1"; }
 
 # Prints a command's output, and fails unless it matches: expect REGEX COMMAND...
 expect() {
@@ -169,4 +172,29 @@ reboot_host() {
   check_count "$job" python3 count.py
   expect '"restarts":0' ann "mosq show $job -o json"
   expect '^6\.12' ann 'mosrun --no-stdin -r deb13 uname -r'
+}
+
+# Both machines lose power once the ID is printed, and deb12 again once it has the results.
+hand_over_before_power_cut() {
+  local job
+  ann 'python3 -m venv --without-pip env; mkdir library project; cd project; seq 1000 >input
+    echo "def scale(values, factor): return [value * factor for value in values]" >~/library/model.py
+    echo ~/library >"$(echo ~/env/lib/*/site-packages)/model.pth"; cat >fit.py' <<'END'
+import sys, model
+values = model.scale(map(int, open("input")), int(sys.argv[1]))
+print(sys.version, values, file=open("result-" + sys.argv[1], "w"))
+END
+  ann '. env/bin/activate; cp -a project local; cd local; for task in 1 2 3; do python fit.py $task; done; sync'
+  job=$(ann '. env/bin/activate; cd project; mosq submit --home deb13 --hold -a 1-3 -- python fit.py {}')
+  cut_power deb13
+  cut_power deb12
+  boot deb13
+  await server "mosq release $job"
+  expect 'results +pending' server "sh -c 'mosq wait $job && mosq show $job'"
+  boot deb12
+  await ann "mosq wait $job"
+  cut_power deb12
+  boot deb12
+  await ann "mosq show $job | grep -E 'results +returned'"
+  ann 'diff -r local project'
 }

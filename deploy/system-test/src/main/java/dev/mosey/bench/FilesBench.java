@@ -156,6 +156,7 @@ assert files and all(len(open(file, "rb").read()) == 8192 for file in files)'
               delay));
     }
     testbed.environment().putAll(Map.of("MOSD_HOST", PROXY_ADDRESS, "MOSD_BIND_HOST", LOOPBACK));
+    Path keys = machines.share(directory.resolve("ssh"));
     testbed.useSmallSnapshots();
     testbed.start();
     if (!keepsDefaults) {
@@ -181,10 +182,10 @@ assert files and all(len(open(file, "rb").read()) == 8192 for file in files)'
               .formatted(workDirectory));
       hasPackages = runOnHome("cd work; " + IMPORT + " || echo missing").isEmpty();
     }
-    runOutsideMachines(SshServer.prepare(directory, LOOPBACK, sshPort));
+    runOnHome(SshServer.prepare(keys, LOOPBACK, sshPort));
     runOutsideMachines(
-        "mkdir sshfs; sshfs -o uid=0,gid=0 %s %s:%s sshfs"
-            .formatted(SshServer.clientOptions(directory, sshPort), PROXY_ADDRESS, workDirectory));
+        "mkdir sshfs; sshfs -o uid=0,gid=0 %s %s@%s:work sshfs"
+            .formatted(SshServer.clientOptions(keys, sshPort), runOnHome("id -un"), PROXY_ADDRESS));
   }
 
   private void measure(List<TestCase> cases, String suffix, BenchReport report)
@@ -325,9 +326,7 @@ mosrun -r beta --stable data %s sh -ec '%s; sleep 1.2; echo $MOSEY_ID; cat' <gat
 
   private void tearDown() {
     try {
-
-      runOutsideMachines(
-          "! mountpoint -q sshfs || umount sshfs; [ ! -e sshd.pid ] || kill $(cat sshd.pid)");
+      runOutsideMachines("! mountpoint -q sshfs || umount sshfs");
       for (DelayProxy proxy : proxies) {
         proxy.close();
       }

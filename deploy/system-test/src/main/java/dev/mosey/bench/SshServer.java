@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A private sshd with generated keys, used as a baseline in benchmarks. */
+/**
+ * A private sshd with generated keys, used as a baseline in benchmarks. It runs as the user of a
+ * testbed's machine, because root's account may be locked, and it exits with that machine.
+ */
 final class SshServer {
   static final Path PROGRAM = Path.of("/usr/sbin/sshd");
 
@@ -14,7 +17,6 @@ final class SshServer {
    * Writes the configuration and returns the shell command that creates the keys and starts sshd.
    */
   static String prepare(Path directory, String address, int port) throws IOException {
-    Files.createDirectories(Path.of("/run/sshd"));
     Files.writeString(
         directory.resolve("sshd"),
         """
@@ -22,7 +24,7 @@ final class SshServer {
         ListenAddress %2$s
         HostKey %1$s/host
         AuthorizedKeysFile %1$s/user.pub
-        PidFile %1$s/sshd.pid
+        PidFile none
         StrictModes no
         UsePAM no
         PasswordAuthentication no

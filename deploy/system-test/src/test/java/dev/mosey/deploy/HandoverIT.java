@@ -102,6 +102,9 @@ class HandoverIT {
     assertThat(onLaptop("cat edited edited.from-beta").out()).isEqualTo("user\njob\n");
     assertThat(file("consumed")).doesNotExist();
     assertThat(onLaptop("mosq show " + id).out()).containsPattern("results +returned");
+    assertThat(onLaptop("mosq show -o json " + id).out())
+        .containsPattern("\"options\":\\{[^}]*\"copied_from\":\"alpha\"")
+        .containsPattern("\"options\":\\{[^}]*\"results\":\"returned\"");
   }
 
   @Test

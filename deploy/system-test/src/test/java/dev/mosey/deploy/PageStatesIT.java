@@ -10,6 +10,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.Point;
@@ -338,6 +340,21 @@ class PageStatesIT extends WebPageTestSupport {
         Instant.now().toString(),
         "state",
         "a socket is open");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "running, unfinished, results return as tasks finish",
+    "done, pending, the results return when n1 is reachable",
+    "done, blocked, the results cannot return",
+    "done, returned, the results have returned"
+  })
+  void showsTheStateOfACopy(String state, String results, String text) {
+    Map<String, String> options = Map.of("copied_from", "n1", "results", results);
+    cluster.respond("jobs/n0.8", job(8, state, Map.of("options", options)));
+    cluster.respond("jobs/n0.8/why", Map.of("summary", state));
+    navigateTo("job/n0.8");
+    awaitText(".facts", "n0 has the files of n1; " + text);
   }
 
   @Test

@@ -160,6 +160,7 @@ class JobScannerTest {
         "installed"
       })
   void doesNotReportCommandThatMayExistLater(String script) throws IOException {
+    program("bin/srun", "");
     program("bin/3dtool", "");
     program("bin/module", "");
     program("bin/conda", "");

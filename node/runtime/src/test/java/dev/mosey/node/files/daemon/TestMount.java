@@ -365,7 +365,8 @@ final class TestMount implements AutoCloseable {
     hosts.values().forEach(FileService::close);
     dropConnections(false);
     hosts.keySet().forEach(host -> helpersOf(host).forEach(ProcessHandle::destroy));
-    helpersOf(HOME.value()).forEach(ProcessHandle::destroy);
+    // On SIGTERM, a server would save its sessions while JUnit deletes their directory.
+    helpersOf(HOME.value()).forEach(TestMount::kill);
     blockingExecutor.shutdownNow();
   }
 }

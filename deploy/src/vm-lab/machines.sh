@@ -46,9 +46,10 @@ boot() {
 
 # The machine loses all data that its kernel has not written to the disk.
 cut_power() {
-  local socket
+  local socket status=0
   kill -KILL "${EMULATOR_PID[$1]}"
-  wait "${EMULATOR_PID[$1]}" 2>/dev/null || true
+  wait "${EMULATOR_PID[$1]}" 2>/dev/null || status=$?
+  ((status == 128 + 9)) || fail "$1 had already stopped, with status $status"
   for socket in "$sockets"/*@"$1"; do ssh -F none -q -O exit -S "$socket" lab || true; done
 }
 

@@ -195,6 +195,61 @@ class HandoverIT {
   }
 
   @Test
+  void discardedResultsDoNotCountAsReturned() {
+    String script =
+        """
+        mkdir work; cd work; mosq submit --home beta --wait -J kept-trip -- touch first
+        mosq submit --home beta --hold -J lost-trip -- touch second
+        cd ..; mv work moved; mosq release lost-trip
+        mosq wait lost-trip || mosq results lost-trip --discard --yes
+        mv moved work
+        """;
+    onLaptop(script).ok();
+    CommandResult waiting = onLaptop("mosq wait lost-trip");
+    assertThat(waiting.status()).isEqualTo(125);
+    assertThat(waiting.err()).contains("were discarded");
+    assertThat(onLaptop("mosq show lost-trip").out()).containsPattern("results +discarded");
+    assertThat(onLaptop("mosq wait kept-trip; mosq show kept-trip").ok().out())
+        .containsPattern("results +returned");
+    mosey.runOn("gamma", "mosq wait " + onLaptop("mosq show -o quiet lost-trip").line()).ok();
+  }
+
+  @Test
+  void hostLossRollsBackTheCopyEvenIfItsChangesHaveReturned() {
+    mosey.assumeLiveMigration();
+    String script =
+        """
+        echo old >input; mosctl block beta >&2
+        mosq submit --home beta --move live -A 1h --lease 4s --lock -- sh -ec 'echo start >>log
+          echo ready; until [ -e /tmp/change-$MOSEY_JOB ]; do sleep 0.1; done
+          cat input >>log; mv input used; echo changed
+          until [ -e /tmp/end-$MOSEY_JOB ]; do sleep 0.1; done'
+        """;
+    String id;
+    try {
+      id = onLaptop(script).ok().line();
+      mosey.await("the start", () -> onLaptop("mosq logs " + id).out(), "ready\n"::equals);
+    } finally {
+      onLaptop("mosctl noblock beta").ok();
+    }
+    onLaptop("migrate " + id + " checkpoint").ok();
+    mosey.await("a checkpoint", () -> mosey.json("mosq", "show", id), job -> job.has("checkpoint"));
+    mosey.runOn("gamma", "touch /tmp/change-" + id).ok();
+    mosey.await("the changes", () -> onLaptop("mosq logs " + id).out(), "ready\nchanged\n"::equals);
+    assertThat(onLaptop("mosq results " + id + " >&2; cat used").ok().line()).isEqualTo("old");
+    mosey.powerOff("gamma");
+    try {
+      mosey.runOn("beta", "touch /tmp/change-%s /tmp/end-%1$s".formatted(id)).ok();
+      onLaptop("mosq wait " + id).ok();
+    } finally {
+      mosey.powerOn("gamma");
+    }
+
+    assertThat(onLaptop("mosq show " + id).out()).contains("resumed from its checkpoint");
+    assertThat(onLaptop("ls; cat log used").out()).isEqualTo("log\nused\nstart\nold\nold\n");
+  }
+
+  @Test
   void nestedJobCannotAskForMoreThanWasCopied() {
     String script =
         """

@@ -347,7 +347,8 @@ class PageStatesIT extends WebPageTestSupport {
     "running, unfinished, results return as tasks finish",
     "done, pending, the results return when n1 is reachable",
     "done, blocked, the results cannot return",
-    "done, returned, the results have returned"
+    "done, returned, the results have returned",
+    "done, discarded, the results were discarded"
   })
   void showsTheStateOfACopy(String state, String results, String text) {
     Map<String, String> options = Map.of("copied_from", "n1", "results", results);

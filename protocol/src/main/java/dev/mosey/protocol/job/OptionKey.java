@@ -75,7 +75,9 @@ public final class OptionKey<T> {
     PENDING,
     /** The last return was incomplete, for the reason in the job's note. */
     BLOCKED,
-    RETURNED
+    RETURNED,
+    /** The copy was deleted on request before they had returned. */
+    DISCARDED
   }
 
   /** The values of {@link #MPI_CHOICES}. */

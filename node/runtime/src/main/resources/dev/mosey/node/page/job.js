@@ -96,6 +96,7 @@ const copyState = ({ home, options: { copied_from: origin, results } }) => `${ho
   pending: `the results return when ${origin} is reachable`,
   blocked: "the results cannot return",
   returned: "the results have returned",
+  discarded: "the results were discarded",
 }[results] ?? results);
 
 const Facts = ({ job }) => dl({ class: "facts" },

@@ -25,8 +25,14 @@ final class CopyNotes {
     long submittedMillis = job.submitted() == null ? 0 : job.submitted().toEpochMilli();
     String viewFile = job.options().get(OptionKey.COPY_VIEW).orElseThrow();
     String view = viewFile.substring(viewFile.lastIndexOf('/') + 1);
+    String discardNote =
+        job.ended() == null
+            ? null
+            : copy.discardNoteOf(number, view, submittedMillis, job.ended().toEpochMilli());
     Results results;
-    if (job.ended() != null
+    if (discardNote != null) {
+      results = Results.DISCARDED;
+    } else if (job.ended() != null
         && (copy.settled() || copy.returnedOf(view).includes(number, submittedMillis))) {
       results = Results.RETURNED;
     } else if (copy.problemOf(view) != null) {
@@ -41,6 +47,7 @@ final class CopyNotes {
                 Stream.ofNullable(job.note()),
                 Stream.ofNullable(omissionNote(copy.omittedPaths(number), job.slurm() != null)),
                 copy.notesOf(number, view, submittedMillis),
+                Stream.ofNullable(discardNote),
                 Stream.ofNullable(problem))
             .flatMap(texts -> texts)
             .collect(Collectors.joining("; "));

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param returned the jobs whose results the origin has
  * @param problem why the last return has failed as a whole
  * @param backlog the results that the last complete return had to leave behind
+ * @param discards concern the jobs whose results were deleted before they had returned
  */
 record CopyState(
     NodeName origin,
@@ -27,10 +28,16 @@ record CopyState(
     @Nullable String problem,
     @Nullable Backlog backlog,
     List<Note> notes,
+    List<Note> discards,
     List<Omission> omissions) {
   private static final int NOTES_MAX = 100;
   private static final int OMISSIONS_MAX = 1_000;
   private static final int OMISSIONS_PER_JOB_MAX = 5;
+  private static final String DISCARDED = "results that had not returned were discarded";
+
+  CopyState {
+    discards = Objects.requireNonNullElse(discards, List.of());
+  }
 
   /** Divides the jobs into those that had finished at some time, and the others. */
   record Cutoff(long atMillis, Set<Long> unfinishedJobs) {
@@ -62,6 +69,12 @@ record CopyState(
     Note {
       views = Objects.requireNonNullElse(views, Set.of());
     }
+
+    boolean concerns(long job, String view, long submittedMillis) {
+      return (views.isEmpty() || views.contains(view))
+          && submittedMillis <= atMillis
+          && !after.includes(job, submittedMillis);
+    }
   }
 
   /** A path that a job has used although it was not copied. */
@@ -76,6 +89,7 @@ record CopyState(
         new Cutoff(nowMillis, Set.of()),
         /* problem= */ null,
         /* backlog= */ null,
+        List.of(),
         List.of(),
         List.of());
   }
@@ -93,6 +107,7 @@ record CopyState(
             ? null
             : new Backlog(backlog.reasonByView, backlog.returned.without(retriedJobs)),
         notes,
+        discards,
         omissions);
   }
 
@@ -110,6 +125,7 @@ record CopyState(
         /* problem= */ null,
         remaining,
         notes,
+        discards,
         omissions);
   }
 
@@ -118,6 +134,31 @@ record CopyState(
     return settled
         ? this
         : afterReturn(cutoff, /* isFinal= */ false, new Backlog(reasonByView, lastFullReturn()));
+  }
+
+  /** Records that the copy has been deleted while none of its jobs was unfinished. */
+  CopyState afterDiscard(long nowMillis) {
+    List<Note> all = discards;
+    if (!settled) {
+      all = appended(all, new Note(returned, nowMillis, DISCARDED, Set.of()), NOTES_MAX);
+    }
+    if (backlog != null) {
+      Note blocked =
+          new Note(backlog.returned, nowMillis, DISCARDED, backlog.reasonByView.keySet());
+      all = appended(all, blocked, NOTES_MAX);
+    }
+    return new CopyState(
+            origin, user, settled, usedMillis, returned, problem, backlog, notes, all, omissions)
+        .afterReturn(new Cutoff(nowMillis, Set.of()), /* isFinal= */ true);
+  }
+
+  /** Returns the note of a finished job whose results were discarded, or null. */
+  @Nullable String discardNoteOf(long job, String view, long submittedMillis, long endedMillis) {
+    return discards.stream()
+        .filter(note -> endedMillis <= note.atMillis() && note.concerns(job, view, submittedMillis))
+        .map(Note::text)
+        .findFirst()
+        .orElse(null);
   }
 
   private Cutoff lastFullReturn() {
@@ -136,7 +177,7 @@ record CopyState(
 
   CopyState withUse(long nowMillis) {
     return new CopyState(
-        origin, user, settled, nowMillis, returned, problem, backlog, notes, omissions);
+        origin, user, settled, nowMillis, returned, problem, backlog, notes, discards, omissions);
   }
 
   /** A settled copy has no results that a problem could block. */
@@ -144,7 +185,7 @@ record CopyState(
     return settled
         ? this
         : new CopyState(
-            origin, user, settled, usedMillis, returned, text, backlog, notes, omissions);
+            origin, user, settled, usedMillis, returned, text, backlog, notes, discards, omissions);
   }
 
   CopyState withNote(String text, Set<String> views, long nowMillis) {
@@ -158,6 +199,7 @@ record CopyState(
         problem,
         backlog,
         appended(notes, note, NOTES_MAX),
+        discards,
         omissions);
   }
 
@@ -174,6 +216,7 @@ record CopyState(
             problem,
             backlog,
             notes,
+            discards,
             appended(omissions, omission, OMISSIONS_MAX));
   }
 
@@ -189,10 +232,7 @@ record CopyState(
 
   Stream<String> notesOf(long job, String view, long submittedMillis) {
     return notes.stream()
-        .filter(note -> note.views().isEmpty() || note.views().contains(view))
-        .filter(
-            note ->
-                submittedMillis <= note.atMillis() && !note.after().includes(job, submittedMillis))
+        .filter(note -> note.concerns(job, view, submittedMillis))
         .map(Note::text)
         .distinct();
   }

@@ -100,6 +100,11 @@ final class ResultsApi {
           "the results of " + job.id() + " return to " + origin,
           "save them here with --to DIR");
     }
+    if (job.options().get(OptionKey.RESULTS).orElse(null) == OptionKey.Results.DISCARDED) {
+      throw ApiException.refused(
+          "the results of " + job.id() + " were discarded before they had returned",
+          "submit the job again");
+    }
     if (destination != null && (!destination.startsWith("/") || destination.contains("\0"))) {
       throw ApiException.badRequest("'to' must be an absolute path");
     }

@@ -305,7 +305,6 @@ public final class StoredCopies {
     }
     copy.files().lock();
     try {
-      long nowMillis = System.currentTimeMillis();
       Set<Long> jobs = progressOf(id).keySet();
       if (!jobs.isEmpty()) {
         throw ApiException.refused(
@@ -313,11 +312,7 @@ public final class StoredCopies {
             "wait for it, or cancel it");
       }
       deleteFiles(id);
-      copy.update(
-          state ->
-              state
-                  .withNote("results that had not returned were discarded", Set.of(), nowMillis)
-                  .afterReturn(new CopyState.Cutoff(nowMillis, Set.of()), /* isFinal= */ true));
+      copy.update(state -> state.afterDiscard(System.currentTimeMillis()));
     } finally {
       copy.files().unlock();
     }

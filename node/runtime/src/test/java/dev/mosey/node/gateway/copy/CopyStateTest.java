@@ -48,6 +48,17 @@ class CopyStateTest {
   }
 
   @Test
+  void discardConcernsOnlyTheJobsWhoseResultsHadNotReturned() {
+    CopyState state = Json.parse(Json.bytes(blocked.afterDiscard(30)), CopyState.class);
+    assertThat(state.discardNoteOf(JOB, "moved", SUBMITTED_MILLIS, 15)).contains("discarded");
+    assertThat(state.discardNoteOf(JOB, "other", SUBMITTED_MILLIS, 15)).isNull();
+    assertThat(state.discardNoteOf(JOB + 1, "other", 22, 25)).contains("discarded");
+    assertThat(state.discardNoteOf(JOB + 2, "other", 35, 40)).as("a later job").isNull();
+    assertThat(state.discardNoteOf(JOB, "moved", SUBMITTED_MILLIS, 40)).as("a retry").isNull();
+    assertThat(settled.afterDiscard(30).discardNoteOf(JOB, "any", SUBMITTED_MILLIS, 15)).isNull();
+  }
+
+  @Test
   void failureOfTheWholeReturnConcernsEveryView() {
     assertThat(blocked.withProblem("disk error").problemOf("other")).isEqualTo("disk error");
   }

@@ -125,19 +125,27 @@ class UpgradeIT {
     }
   }
 
+  /** The directions in which live jobs migrate between a release and this version. */
+  enum LiveMigration {
+    NONE,
+    TO_NEWER,
+    BOTH_WAYS
+  }
+
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void upgradesFromLatestRelease() throws IOException {
     rollingUpgradeNeitherLosesNorRestartsJobs(
-        "d06fa9c3", /* hasLiveMigration= */ true, /* handsOverStreams= */ true);
+        "d06fa9c3", LiveMigration.BOTH_WAYS, /* handsOverStreams= */ true);
   }
 
   @ParameterizedTest
   @Tag("long")
-  @CsvSource({"7d0e033, false, false", "9886756d, true, true", "2f1f9cf2, true, true"})
+  @CsvSource({"7d0e033, NONE, false", "9886756d, TO_NEWER, true", "2f1f9cf2, BOTH_WAYS, true"})
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void rollingUpgradeNeitherLosesNorRestartsJobs(
-      String release, boolean hasLiveMigration, boolean handsOverStreams) throws IOException {
+      String release, LiveMigration liveMigration, boolean handsOverStreams) throws IOException {
+    boolean hasLiveMigration = liveMigration != LiveMigration.NONE;
     startRelease(release);
     List<String> pinnedJobs = new ArrayList<>();
     List<String> heldJobs = new ArrayList<>();
@@ -169,7 +177,13 @@ class UpgradeIT {
         // The first job leaves an old node. The last job stays there through the upgrade.
         migrate(liveJobs.getFirst(), node);
         migrate(liveJobs.get(1), node);
-        migrate(liveJobs.get(1), nextNode(node));
+        if (liveMigration == LiveMigration.BOTH_WAYS || isUpgraded(nextNode(node))) {
+          migrate(liveJobs.get(1), nextNode(node));
+        } else {
+          assertThat(mosey.run("migrate", liveJobs.get(1), nextNode(node)).err())
+              .contains(nextNode(node) + " runs an older Mosey");
+          assertThat(host(liveJobs.get(1))).isEqualTo(node);
+        }
       }
     }
     liveJobs.forEach(id -> migrate(id, "beta"));

@@ -16,9 +16,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Two servers and five desktops on the default timing, while most of the machines are off. */
 @Tag("long")
+@Isolated("nodes postpone the removal of members under load")
 class MachinesOffIT {
   private static final List<String> SERVERS = List.of("server1", "server2");
   private static final List<String> DESKTOPS = List.of("pc1", "pc2", "pc3", "pc4", "pc5");

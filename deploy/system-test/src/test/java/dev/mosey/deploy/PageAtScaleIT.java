@@ -11,6 +11,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * memory come from the browser's counters, so machine load does not affect them.
  */
 @Tag("long")
+@Isolated("the accelerated page occupies both cores")
 class PageAtScaleIT {
   private static final int MACHINES = 500;
   private static final int TASKS = 10_000;

@@ -9,30 +9,36 @@ import java.io.IOException;
  *
  * @param base the agreed version, with the receiver's stamp
  * @param incoming the sender's version, with the sender's stamp
+ * @param isRewritten true if a job has written the copy's version since then, even if that has
+ *     restored the agreed content
  */
-record Change(Entry base, Entry incoming) {
+record Change(Entry base, Entry incoming, boolean isRewritten) {
+  Change(Entry base, Entry incoming) {
+    this(base, incoming, /* isRewritten= */ false);
+  }
+
   String path() {
     return incoming.path();
   }
 
-  /** True if the sender has written the file, even if that has restored its agreed content. */
-  boolean isWritten() {
-    return incoming.is(Entry.Type.FILE) && incoming.modifiedNanos() != base.modifiedNanos();
+  Change withIncoming(Entry entry) {
+    return new Change(base, entry, isRewritten);
   }
 
-  /** Makes a file that was written again count as new, so that it returns like any result. */
+  /** Makes a path that was written again count as new, so that it returns like any result. */
   Change asResult() {
-    return isWritten() && incoming.version().equals(base.version())
-        ? new Change(base.withContent(base.size(), "earlier").withStamp(Entry.NO_STAMP), incoming)
+    return isRewritten && incoming.version().equals(base.version())
+        ? new Change(base.withContent(base.size(), "\0").withStamp(Entry.NO_STAMP), incoming)
         : this;
   }
 
   void write(DataOutputStream out) throws IOException {
     base.write(out);
     incoming.write(out);
+    out.writeBoolean(isRewritten);
   }
 
   static Change read(DataInputStream in) throws IOException {
-    return new Change(Entry.read(in), Entry.read(in));
+    return new Change(Entry.read(in), Entry.read(in), in.readBoolean());
   }
 }

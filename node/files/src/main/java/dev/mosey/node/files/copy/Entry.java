@@ -17,6 +17,9 @@ record Entry(
   /** Matches no stamp, so the content must be compared. */
   static final long NO_STAMP = 0;
 
+  /** Is set in the stamp of a file that is so new that a further write might keep the stamp. */
+  static final long UNSETTLED = 1;
+
   /** Puts each directory before its content. */
   static final Comparator<Entry> BY_PATH = Comparator.comparing(Entry::path);
 
@@ -43,8 +46,30 @@ record Entry(
     return type == other;
   }
 
+  /** True if the path has certainly not changed since it had the other stamp. */
   boolean hasStamp(long other) {
-    return stamp != NO_STAMP && stamp == other;
+    return stamp != NO_STAMP && (stamp & UNSETTLED) == 0 && stamp == other;
+  }
+
+  /** True if the path has certainly changed since it had the other stamp. */
+  boolean differsFromStamp(long other) {
+    return stamp != NO_STAMP && other != NO_STAMP && (stamp | UNSETTLED) != (other | UNSETTLED);
+  }
+
+  /**
+   * True if a file or link may have been written again, even with the same content and time. A new
+   * mode alone does not count.
+   */
+  boolean isRewriteOf(Entry earlier) {
+    if (type != earlier.type || (type != Type.FILE && type != Type.LINK)) {
+      return false;
+    }
+    return modifiedNanos == earlier.modifiedNanos
+        // A ResultScan changes the stamp of a file that its owner cannot read.
+        ? differsFromStamp(earlier.stamp)
+            && mode == earlier.mode
+            && (type == Type.LINK || (mode & 0400) != 0)
+        : differsFromStamp(earlier.stamp) || earlier.stamp == NO_STAMP;
   }
 
   /** Identifies the type and content. Empty if the path does not exist. */

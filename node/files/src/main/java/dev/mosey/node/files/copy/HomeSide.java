@@ -76,7 +76,7 @@ final class HomeSide {
   }
 
   private Staging staging() throws IOException {
-    return new Staging(directory.resolve("incoming"), Merge.Receiver.COPY);
+    return new Staging(directory.resolve("incoming"));
   }
 
   void store(CopyRequest.Store limits) throws IOException {
@@ -116,6 +116,9 @@ final class HomeSide {
     List<String> notes = new ArrayList<>();
     if (!received.isEmpty()) {
       FileSystemSync.run(directory);
+      if (!limits.isIdle()) {
+        received = received.stream().map(this::markIfRewritten).toList();
+      }
       Tree.store(intent(), received, (all, file) -> Wire.writeList(file, all, Change::write));
       notes.addAll(Merge.summarize(commit(received, base, staging), home));
       if (limits.hasJobs()) {
@@ -127,6 +130,19 @@ final class HomeSide {
     Wire.writeText(out, RawPaths.of(viewFile.toRealPath()));
     out.writeBoolean(limits.isIdle());
     Wire.writeTexts(out, notes.stream().map(FileNames::of).toList());
+  }
+
+  /** Must precede the merge, in which deleting one name of a file changes the others' stamps. */
+  private Change markIfRewritten(Change change) {
+    try {
+      return new Change(
+          change.base(),
+          change.incoming(),
+          !change.base().is(Entry.Type.ABSENT)
+              && tree.describe(change.path()).isRewriteOf(change.base()));
+    } catch (IOException parentReplaced) {
+      return change;
+    }
   }
 
   /** Users who edit a file between two submissions may expect each job to keep its version. */
@@ -184,7 +200,13 @@ final class HomeSide {
     FileSystemSync.run(directory);
     for (Change change : changes) {
       if (!merge.failures().containsKey(change.path())) {
-        base.put(change.incoming(), change.incoming().stamp(), merge.stampOf(change.path()));
+        // A job's rewrite stays a result, unless the user's version has taken its place.
+        boolean staysResult =
+            change.isRewritten() && change.incoming().version().equals(change.base().version());
+        base.put(
+            change.incoming(),
+            change.incoming().stamp(),
+            staysResult ? change.base().stamp() : merge.stampOf(change.path()));
       }
     }
     base.save();

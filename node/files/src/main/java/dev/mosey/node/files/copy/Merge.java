@@ -144,7 +144,7 @@ final class Merge {
     // A directory that took the place of a link or file has no agreed content.
     String base = directory.equals(parent) ? change.base().version() : "";
     MergeAction action = MergeAction.of(base, current.version(), change.incoming().version());
-    if (action == MergeAction.REPLACE && isBeingWritten(current)) {
+    if (action == MergeAction.REPLACE && isResultInCopy(current, change)) {
       action = isDeletion(change) ? MergeAction.KEEP_DESPITE_DELETION : MergeAction.KEEP_BOTH;
     }
     switch (action) {
@@ -170,11 +170,11 @@ final class Merge {
     }
   }
 
-  /** A task would go on writing to a file that has lost its name, and its output would be lost. */
-  private boolean isBeingWritten(Entry current) {
+  /** Includes an open file, because a task would go on writing to it after it has lost its name. */
+  private boolean isResultInCopy(Entry current, Change change) {
     return receiver == Receiver.COPY
-        && current.is(Entry.Type.FILE)
-        && tree.isOpenForWriting(current.path());
+        && ((change.isRewritten() && current.is(change.base().type()))
+            || (current.is(Entry.Type.FILE) && tree.isOpenForWriting(current.path())));
   }
 
   /** Describes a path, and reads a file if that is needed to compare it. */
@@ -229,7 +229,7 @@ final class Merge {
     if (mode == change.incoming().mode() && path.equals(change.path())) {
       stamps.put(
           path,
-          change.incoming().is(Entry.Type.FILE)
+          change.incoming().is(Entry.Type.FILE) || change.incoming().is(Entry.Type.LINK)
               ? tree.describe(path).stamp()
               : change.incoming().stamp());
     }
@@ -273,7 +273,7 @@ final class Merge {
     return now.type() != earlier.type()
         || now.size() != earlier.size()
         || now.modifiedNanos() != earlier.modifiedNanos()
-        || (earlier.stamp() != Entry.NO_STAMP && !earlier.hasStamp(now.stamp()));
+        || earlier.differsFromStamp(now.stamp());
   }
 
   /** Copies the file if a rename would cross file systems, or miss the directory's group. */

@@ -108,7 +108,7 @@ final class OriginSide {
         problems.add(new Remark(change.path(), problem));
       }
     }
-    Staging staging = new Staging(directory.resolve("incoming"), Merge.Receiver.ORIGIN);
+    Staging staging = new Staging(directory.resolve("incoming"));
     List<Change> received = List.of();
     try {
       received = receive(accepted, staging).stream().map(Change::asResult).toList();
@@ -184,11 +184,11 @@ final class OriginSide {
       if (!change.incoming().is(Entry.Type.ABSENT)
           && !ExportScope.isWithin(cwd, path)
           && new ExportScope(List.of(""), List.of()).allows(path)) {
-        unchanged.put(path, change.isWritten() ? "" : change.base().version());
+        unchanged.put(path, change.isRewritten() ? "" : change.base().version());
         wanted.add(new Change(Entry.absent(path), change.incoming()));
       }
     }
-    Staging staging = new Staging(directory.resolve("fetched"), Merge.Receiver.ORIGIN);
+    Staging staging = new Staging(directory.resolve("fetched"));
     Path destination = Files.createDirectories(RawPaths.toPath(fetch.destination())).toRealPath();
     Merge merge =
         merge(

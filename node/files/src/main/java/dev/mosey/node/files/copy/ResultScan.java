@@ -50,9 +50,10 @@ final class ResultScan implements Closeable {
       return;
     }
     found.add(entry.path());
-    boolean hasChanged = !entry.hasStamp(base.inCopy(entry.path()).stamp());
+    Entry agreed = base.inCopy(entry.path());
+    boolean hasChanged = !entry.hasStamp(agreed.stamp());
     if (hasChanged) {
-      changes.add(new Change(base.atOrigin(entry.path()), entry));
+      changes.add(new Change(base.atOrigin(entry.path()), entry, entry.isRewriteOf(agreed)));
     }
     int needed =
         entry.is(Entry.Type.DIRECTORY) ? 0500 : hasChanged && entry.is(Entry.Type.FILE) ? 0400 : 0;

@@ -25,15 +25,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Staging {
   private final Path directory;
-  private final Merge.Receiver receiver;
   private final Set<String> leftovers;
   private final byte[] buffer = new byte[Wire.BUFFER_BYTES];
 
   /** After a failed write, the rest is read and dropped, so that the sender hears the reason. */
   private @Nullable CopyException failure;
 
-  Staging(Path directory, Merge.Receiver receiver) throws IOException {
-    this.receiver = receiver;
+  Staging(Path directory) throws IOException {
     this.directory = Files.createDirectories(directory);
     leftovers = Set.of(Objects.requireNonNull(directory.toFile().list()));
   }
@@ -88,7 +86,7 @@ final class Staging {
           Files.delete(fileOf(entry));
           pending.add(change);
         } else if (entry != null) {
-          received.add(new Change(change.base(), entry));
+          received.add(change.withIncoming(entry));
         }
       }
     }
@@ -97,9 +95,10 @@ final class Staging {
   private ContentSender.Request requestFor(Change change) {
     Entry entry = change.incoming();
     // The user may have deleted the file that a job has written again.
-    boolean isResult = receiver == Merge.Receiver.ORIGIN && change.isWritten();
     boolean mayBeEqual =
-        !isResult && change.base().is(Entry.Type.FILE) && change.base().size() == entry.size();
+        !change.isRewritten()
+            && change.base().is(Entry.Type.FILE)
+            && change.base().size() == entry.size();
     return new ContentSender.Request(
         entry.path(), entry.size(), stagedBytes(entry), mayBeEqual ? change.base().content() : "");
   }

@@ -57,14 +57,12 @@ final class Tree {
       case Flags.S_IFREG -> describeFile(path, status);
       case Flags.S_IFLNK -> {
         String target = RawPaths.of(Files.readSymbolicLink(fileOf(path)));
-        yield new Entry(
-            path,
-            Entry.Type.LINK,
-            0,
-            0,
-            0,
-            stampOf(target.chars().asLongStream().toArray()),
-            target);
+        long stamp =
+            stampOf(
+                status.inode(),
+                status.changedNanos(),
+                stampOf(target.chars().asLongStream().toArray()));
+        yield new Entry(path, Entry.Type.LINK, 0, 0, 0, stamp, target);
       }
       default -> new Entry(path, Entry.Type.SPECIAL, 0, 0, 0, Entry.NO_STAMP, "");
     };
@@ -78,10 +76,8 @@ final class Tree {
     long ageMillis =
         System.currentTimeMillis() - TimeUnit.NANOSECONDS.toMillis(file.modifiedNanos());
     long stamp =
-        Math.abs(ageMillis) < SETTLE_MILLIS
-            ? Entry.NO_STAMP
-            : stampOf(
-                file.mode(), file.size(), file.inode(), file.changedNanos(), file.modifiedNanos());
+        stampOf(file.mode(), file.size(), file.inode(), file.changedNanos(), file.modifiedNanos())
+            | (Math.abs(ageMillis) < SETTLE_MILLIS ? Entry.UNSETTLED : 0);
     return new Entry(
         path, Entry.Type.FILE, file.mode() & 0777, file.size(), file.modifiedNanos(), stamp, "");
   }
@@ -91,7 +87,7 @@ final class Tree {
     for (long number : numbers) {
       stamp = Long.rotateLeft((stamp ^ number) * MIX, 29);
     }
-    return stamp;
+    return stamp & ~Entry.UNSETTLED;
   }
 
   /** Returns the sorted paths of a directory's entries. */

@@ -126,6 +126,79 @@ class CopyTransferTest {
     assertThat(copy.user("sub/deep/file")).hasContent("sub/deep/file");
   }
 
+  /** Writes the same content again, like {@code cp -p} and {@code ln -sfn}. */
+  private void rewriteKeepingTimes() throws IOException {
+    awaitNextTick();
+    for (String name : List.of("input", "notes")) {
+      Files.setLastModifiedTime(write(copy.job(name), name), OLD);
+    }
+    Files.delete(copy.job("latest"));
+    Files.createSymbolicLink(copy.job("latest"), Path.of("input"));
+  }
+
+  /** Before Linux 6.13, change times advance only every few milliseconds. */
+  private void awaitNextTick() throws IOException {
+    Path clock = directory.resolve("clock");
+    FileTime start = Files.getLastModifiedTime(write(clock, "1"));
+    while (Files.getLastModifiedTime(write(clock, "1")).equals(start)) {
+      Thread.onSpinWait();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void rewriteThatKeepsContentAndTimeIsAResult(boolean isSubmittedAgain) throws IOException {
+    Files.createSymbolicLink(copy.user("latest"), Path.of("input"));
+    copy.upload();
+    rewriteKeepingTimes();
+    write(copy.user("input"), "mine");
+    Files.delete(copy.user("notes"));
+    Files.delete(copy.user("latest"));
+    Trees.delete(copy.user("sub"));
+    if (isSubmittedAgain) {
+      assertThat(copy.upload().texts(Kind.NOTE)).hasSize(3);
+    }
+
+    copy.collect();
+    assertThat(contentOf(copy.project))
+        .containsOnlyKeys("input", "input.from-server", "notes", "latest");
+    assertThat(copy.user("input")).hasContent("mine");
+    assertThat(copy.user("input.from-server")).hasContent("input");
+    assertThat(copy.user("notes")).hasContent("notes");
+    assertThat(copy.user("latest")).isSymbolicLink();
+  }
+
+  @Test
+  void rewriteStaysAResultIfTheUserOnlyTouchesTheFile() throws IOException {
+    copy.upload();
+    write(copy.job("input"), "input");
+    write(copy.user("input"), "input");
+    assertThat(copy.upload().texts(Kind.NOTE)).isEmpty();
+    Files.delete(copy.user("input"));
+
+    copy.collect();
+    assertThat(copy.user("input")).hasContent("input");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void userCanDeleteResultsThatHaveReturned(boolean isSubmittedAgain) throws IOException {
+    Files.createSymbolicLink(copy.user("latest"), Path.of("input"));
+    copy.upload();
+    rewriteKeepingTimes();
+    Files.createLink(copy.job("second name"), write(copy.job("fresh"), "1"));
+    copy.collect();
+    awaitNextTick();
+    Tree.setMode(copy.job("sub/deep/file"), 0755);
+    Trees.empty(copy.project);
+    if (isSubmittedAgain) {
+      assertThat(copy.upload().texts(Kind.NOTE)).isEmpty();
+    }
+
+    assertThat(copy.collect().texts(Kind.NOTE)).isEmpty();
+    assertThat(copy.project).isEmptyDirectory();
+  }
+
   @Test
   void growingResultKeepsOneConflictingVersion() throws IOException {
     copy.upload();
@@ -428,9 +501,7 @@ class CopyTransferTest {
     assertThat(copy.job("input")).doesNotExist();
     if (isDamaged) {
       Entry large = new Tree(Path.of("/")).describe(copy.user("large").toString());
-      write(
-          new Staging(copy.store.resolve("incoming"), Merge.Receiver.COPY).fileOf(large),
-          "\0".repeat(700_000));
+      write(new Staging(copy.store.resolve("incoming")).fileOf(large), "\0".repeat(700_000));
     }
 
     Outcome resumed = copy.upload();
@@ -463,7 +534,7 @@ class CopyTransferTest {
   void uploadThatWasKilledWhileMergingIsFinishedAndNotReturned(int mergedCount) throws IOException {
     copy.upload();
     Base base = new Base(copy.store.resolve("base"));
-    Staging staging = new Staging(copy.store.resolve("incoming"), Merge.Receiver.COPY);
+    Staging staging = new Staging(copy.store.resolve("incoming"));
     List<Change> changes = new ArrayList<>();
     for (String name : List.of("input", "script")) {
       Entry entry = new Tree(Path.of("/")).describe(write(copy.user(name), "new").toString());

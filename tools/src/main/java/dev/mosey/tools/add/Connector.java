@@ -3,6 +3,7 @@ package dev.mosey.tools.add;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.FileTrouble;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.service.Autostart;
 import dev.mosey.tools.service.JoinCommands;
 import java.io.IOException;
 import java.io.InputStream;
@@ -134,9 +135,7 @@ final class Connector {
     try {
       String launcher = installation == null ? "" : installation.launcher();
       String script =
-          shellAssignment("launcher", launcher)
-              + readResource("autostart.sh")
-              + readResource("there.sh");
+          shellAssignment("launcher", launcher) + Autostart.script() + readResource("there.sh");
       script =
           isService
               ? shellAssignment("script", script + readResource("service.sh") + "main")

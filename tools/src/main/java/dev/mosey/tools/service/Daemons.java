@@ -158,7 +158,7 @@ final class Daemons {
     Files.writeString(nodes.startFile(name), json + "\n");
   }
 
-  private Path findMosd() {
+  Path findMosd() {
     String home = System.getProperty("mosey.home");
     String override = context.caller().variable("MOSEY_MOSD");
     Path installedProgram = home == null ? null : Path.of(home, "bin", "mosd");

@@ -156,6 +156,10 @@ public final class LocalNodeSettings {
     return settings;
   }
 
+  Path stateDirectory() {
+    return stateDirectory;
+  }
+
   private Path file() {
     return file(stateDirectory);
   }

@@ -35,6 +35,10 @@ public final class Mosixd {
               "DIR",
               "Keep the node's data in this local directory, e.g. if your home is on NFS.")
           .of(Values.DIRECTORY);
+  static final Option AUTOSTART =
+      Option.flag("--autostart", "Also start all your nodes whenever this machine boots.");
+  static final Option NO_AUTOSTART =
+      Option.flag("--no-autostart", "Also stop starting your nodes when this machine boots.");
   static final Option TIMEOUT =
       Option.value(
           "--patience, --timeout",
@@ -112,9 +116,10 @@ public final class Mosixd {
                             Values.NODE,
                             "One of your nodes on this machine (default: all). Options for mosd may"
                                 + " follow after --."))
-                    .options(LOCAL, FRESH, NAME, HOST, SEED, SLOTS, DATA, TIMEOUT)
+                    .options(LOCAL, FRESH, NAME, HOST, SEED, SLOTS, DATA, AUTOSTART, TIMEOUT)
                     .examples(
                         "mosixd start",
+                        "mosixd start --autostart",
                         "mosixd start --local 3",
                         "mosixd start beta",
                         "mosixd start --host 10.0.0.5 -- --label fast")
@@ -132,7 +137,7 @@ public final class Mosixd {
                         "Running tasks are migrated, checkpointed or terminated before the daemon"
                             + " exits.")
                     .operands(NODES)
-                    .options(TIMEOUT)
+                    .options(NO_AUTOSTART, TIMEOUT)
                     .examples("mosixd stop", "mosixd stop gamma")
                     .does(SystemServiceCommands::stop),
                 CommandContext.command("restart", "Restart your nodes; running commands continue")

@@ -60,7 +60,13 @@ final class ServiceCommands {
   }
 
   static int start(CommandContext context) {
-    return new ServiceCommands(context).start();
+    ServiceCommands service = new ServiceCommands(context);
+    int status = service.start();
+    if (context.arguments().has(Mosixd.AUTOSTART)) {
+      Path commands = service.daemons.findMosd().toAbsolutePath().getParent();
+      Autostart.enable(context, commands, service.nodes.stateDirectory());
+    }
+    return status;
   }
 
   /** Starts a node that has this role only. */
@@ -74,7 +80,11 @@ final class ServiceCommands {
 
   static int stop(CommandContext context) {
     ServiceCommands service = new ServiceCommands(context);
-    return service.stop(service.selectRunningNodes());
+    int status = service.stop(service.selectRunningNodes());
+    if (context.arguments().has(Mosixd.NO_AUTOSTART)) {
+      Autostart.disable(context);
+    }
+    return status;
   }
 
   private int start() {

@@ -53,6 +53,7 @@ final class SystemServiceCommands {
 
   private int start() {
     context.reportIgnored("this command starts the service on this machine", Common.NODE);
+    context.reportIgnored("for the service, run 'systemctl enable mosd'", Mosixd.AUTOSTART);
     Set<String> alreadyRunning =
         service
             .node()
@@ -88,6 +89,7 @@ final class SystemServiceCommands {
   }
 
   private int stop() {
+    context.reportIgnored("for the service, run 'systemctl disable mosd'", Mosixd.NO_AUTOSTART);
     checkSelection();
     List<String> names = service.node().map(RunNote::name).stream().toList();
     service.stop(commands.timeoutSeconds(ServiceCommands.STOP_TIMEOUT_SECONDS));

@@ -94,6 +94,38 @@ class MosixdTest {
   }
 
   @Test
+  void startsNodesAtBootUntilToldNotTo() throws IOException {
+    // These stand-ins also keep the test away from this machine's services.
+    Path programs = Files.createDirectory(directory.resolve("programs"));
+    for (String name : List.of("loginctl", "systemctl", "pidof", "crontab")) {
+      String test =
+          switch (name) {
+            case "loginctl" -> "[ -e ~/linger ]";
+            case "systemctl" -> "[ \"$3\" != is-enabled ]";
+            default -> "false";
+          };
+      Path program = Files.writeString(programs.resolve(name), "#!/bin/sh\n" + test + "\n");
+      Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+    cli.withEnv("PATH", programs + ":" + System.getenv("PATH"));
+    Path units = directory.resolve(".config/systemd/user");
+
+    assertThat(cli.run("mosixd start --name pc --autostart").err())
+        .contains("will not start at boot", "sudo loginctl enable-linger");
+    Files.createFile(directory.resolve("linger"));
+    assertThat(cli.run("mosixd start --autostart").err()).isEmpty();
+    assertThat(units.toFile().listFiles()[0])
+        .content()
+        .contains(
+            "ExecStart=-\"" + directory + "/mosixd\" start",
+            "XDG_STATE_HOME=" + directory.resolve("state") + "\"");
+    assertThat(cli.run("mosixd stop").status()).isZero();
+    assertThat(units).isNotEmptyDirectory();
+    assertThat(cli.run("mosixd stop --no-autostart").status()).isZero();
+    assertThat(units).isEmptyDirectory();
+  }
+
+  @Test
   void startsThreeNodesWithFirstAsSeed() throws IOException {
     CliResult result = cli.run("mosixd start --local 3");
     assertThat(result.err()).isEmpty();

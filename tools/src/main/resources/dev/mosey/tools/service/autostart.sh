@@ -1,4 +1,4 @@
-# Starts a personal node when its machine boots. there.sh calls these functions.
+# Starts a personal node when its machine boots. mosixd and the there.sh of 'moskey add' call these functions.
 # shellcheck shell=sh
 
 units=${XDG_CONFIG_HOME:-$HOME/.config}/systemd/user
@@ -11,7 +11,7 @@ unit=mosixd-$(printf %.8s "$machine_id").service
 # Prints the unit that runs mosixd from the directory $1 with the variables $2.
 print_unit() {
   cat <<UNIT
-# Installed by 'moskey add'. Control the node with mosixd.
+# Installed by Mosey. Control the node with mosixd.
 [Unit]
 Description=Start the Mosey node at boot
 ConditionHost=$machine_id
@@ -72,15 +72,15 @@ enable_autostart() {
   [ -z "${JAVA_HOME-}" ] || variables="$variables \"JAVA_HOME=$JAVA_HOME\""
 
   if [ "$(stat -f -c %T "$HOME")" = ecryptfs ]; then
-    echo "the home directory is encrypted until you log in; run 'mosixd start' there after each boot"
+    echo "the home directory is encrypted until you log in; run 'mosixd start' on that machine after each boot"
   elif enable_unit "$1" "$variables" >/dev/null 2>&1; then
     disable_cron >/dev/null 2>&1
   elif enable_cron "$1" "$variables" >/dev/null 2>&1; then
     return
   elif systemctl --user show-environment >/dev/null 2>&1; then
-    echo "your account may not run services there; run 'sudo loginctl enable-linger $(id -un)' there, and add the machine again"
+    echo "your account may not run services; run 'sudo loginctl enable-linger $(id -un)' on that machine, and repeat this command"
   else
-    echo "neither systemd's user services nor cron is available to your account; install cron there, and add the machine again"
+    echo "neither systemd's user services nor cron is available to your account; install cron on that machine, and repeat this command"
   fi
 }
 

@@ -79,9 +79,15 @@ final class ServiceCommands {
   }
 
   static int stop(CommandContext context) {
+    boolean endsAutostart = context.arguments().has(Mosixd.NO_AUTOSTART);
+    if (endsAutostart
+        && (!context.arguments().operands().isEmpty() || context.arguments().has(Common.NODE))) {
+      throw Failure.usage(
+          "--no-autostart applies to all your nodes on this machine", "do not name a node");
+    }
     ServiceCommands service = new ServiceCommands(context);
     int status = service.stop(service.selectRunningNodes());
-    if (context.arguments().has(Mosixd.NO_AUTOSTART)) {
+    if (endsAutostart) {
       Autostart.disable(context);
     }
     return status;

@@ -119,6 +119,7 @@ class MosixdTest {
         .contains(
             "ExecStart=-\"" + directory + "/mosixd\" start",
             "XDG_STATE_HOME=" + directory.resolve("state") + "\"");
+    assertThat(cli.run("mosixd stop --no-autostart pc").status()).isEqualTo(2);
     assertThat(cli.run("mosixd stop").status()).isZero();
     assertThat(units).isNotEmptyDirectory();
     assertThat(cli.run("mosixd stop --no-autostart").status()).isZero();

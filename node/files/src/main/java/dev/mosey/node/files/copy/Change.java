@@ -25,10 +25,16 @@ record Change(Entry base, Entry incoming, boolean isRewritten) {
     return new Change(base, entry, isRewritten);
   }
 
+  /** True if the rewrite cannot be told from a rename, a new hard link or a chmod. */
+  boolean mayBeMetadataOnly() {
+    return isRewritten && incoming.modifiedNanos() == base.modifiedNanos();
+  }
+
   /** Makes a path that was written again count as new, so that it returns like any result. */
   Change asResult() {
     return isRewritten && incoming.version().equals(base.version())
-        ? new Change(base.withContent(base.size(), "\0").withStamp(Entry.NO_STAMP), incoming)
+        ? new Change(
+            base.withContent(base.size(), "\0").withStamp(Entry.NO_STAMP), incoming, isRewritten)
         : this;
   }
 

@@ -33,6 +33,10 @@ final class Merge {
   private static final int SET_GROUP = 02000;
   private static final int NAME_BYTES_MAX = 255;
   private static final int NAMED_CONFLICTS_MAX = 3;
+  private static final String KEPT_FOR_USER =
+      "the job deleted %s, which was kept because you changed it";
+  private static final String KEPT_FOR_JOB =
+      "you deleted %s, which was kept because a job may have written it";
 
   /** The machine whose files are changed. */
   enum Receiver {
@@ -154,16 +158,15 @@ final class Merge {
           conflicts.add(
               new Remark(
                   path,
-                  receiver == Receiver.ORIGIN
-                      ? "the job deleted "
-                          + display(path)
-                          + ", which was kept because you changed it"
-                      : "you deleted "
-                          + display(path)
-                          + ", which was kept because a job writes to it"));
+                  (receiver == Receiver.ORIGIN ? KEPT_FOR_USER : KEPT_FOR_JOB)
+                      .formatted(display(path))));
       case REPLACE -> {
         if (!replace(current, change)) {
           keepBoth(path, change);
+        } else if (receiver == Receiver.ORIGIN
+            && current.is(Entry.Type.ABSENT)
+            && change.mayBeMetadataOnly()) {
+          conflicts.add(new Remark(path, KEPT_FOR_JOB.formatted(display(path))));
         }
       }
       case KEEP_BOTH -> keepBoth(path, change);

@@ -155,11 +155,13 @@ class CopyTransferTest {
     Files.delete(copy.user("notes"));
     Files.delete(copy.user("latest"));
     Trees.delete(copy.user("sub"));
+    List<String> notes = new ArrayList<>();
     if (isSubmittedAgain) {
-      assertThat(copy.upload().texts(Kind.NOTE)).hasSize(3);
+      notes.addAll(copy.upload().texts(Kind.NOTE));
     }
 
-    copy.collect();
+    notes.addAll(copy.collect().texts(Kind.NOTE));
+    assertThat(notes).hasSize(3).anyMatch(note -> note.contains("/notes, which was kept"));
     assertThat(contentOf(copy.project))
         .containsOnlyKeys("input", "input.from-server", "notes", "latest");
     assertThat(copy.user("input")).hasContent("mine");

@@ -163,7 +163,7 @@ class EmulatedMachineTest {
       machine = VirtualMachine.inQemu(Kernel.LINUX_6_1, cpu);
       try {
         assertThat(live("save " + cpu + " 1 'exec registers handler'")).endsWith("saved");
-        assertThat(live("probe")).startsWith("able").endsWith("\t" + xsaveBytes);
+        assertThat(live("probe")).containsPattern("^able\t[^\t]+\t" + xsaveBytes + "\t");
         Set<String> flags =
             Set.copyOf(List.of(machine.run("grep ^flags /proc/cpuinfo").split(" ")));
         images.put(

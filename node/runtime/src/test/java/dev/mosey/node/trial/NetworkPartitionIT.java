@@ -2,6 +2,7 @@ package dev.mosey.node.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.parallel.Resources.GLOBAL;
 
 import dev.mosey.machines.VirtualNetwork;
 import dev.mosey.node.testcluster.Await;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests network partitions between nodes that run in separate namespaces and communicate over TLS.
@@ -208,6 +210,7 @@ final class NetworkPartitionIT {
 
   @Test
   @Tag("long")
+  @ResourceLock(GLOBAL) // Under load, nodes wait longer than the lease before they seek a relay.
   void brokenRouteRemovesNoNodeAndRestartsNoTask() {
     cluster.awaitUp(3);
     TestNode alpha = cluster.node("alpha");

@@ -33,7 +33,7 @@ $(OUT)/mosd-view: $(wildcard view/*) Makefile
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(wildcard view/*.c)
 
 STEP = $(filter-out step/mosd-pmix.c,$(wildcard step/*.c)) src/tree.c
-$(OUT)/mosd-step: $(STEP) step/step.h view/command.h src/keeper.h Makefile
+$(OUT)/mosd-step: $(STEP) step/step.h view/command.h src/keeper.h src/kill_stopped.h Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(STEP)
 
@@ -43,7 +43,7 @@ $(OUT)/mosd-pmix: $(PMIX) old-glibc.c step/step.h Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(PMIX) $(OLD_GLIBC) -ldl -pthread
 
-$(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h view/command.h src/task_pid.h Makefile
+$(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h view/command.h src/kill_stopped.h src/task_pid.h Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(LIVE)
 

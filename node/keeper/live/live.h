@@ -114,6 +114,8 @@ int each_process(int (*action)(pid_t));
 int each_thread(int (*action)(pid_t));
 int each_thread_of(pid_t process, int (*action)(pid_t));
 
+void each_process_deepest_first(void (*action)(pid_t));
+
 /* processes.c */
 
 #define SIGNAL_BIT(number) (1ull << ((number) - 1))

@@ -77,14 +77,25 @@ pid_t program_of(pid_t guard) {
 }
 
 /* The kernel's lists of children are exact only while no process forks or exits. */
-int each_process(int (*action)(pid_t)) {
+static struct pids list_processes(void) {
   struct pids job = {0};
-  int sum = 0;
   add_children(getpid(), &job);
   for (size_t i = 0; i < job.count; i++) add_children(job.items[i], &job);
+  return job;
+}
+
+int each_process(int (*action)(pid_t)) {
+  struct pids job = list_processes();
+  int sum = 0;
   EACH(pid, job) sum += action(*pid);
   CLEAR(job);
   return sum;
+}
+
+void each_process_deepest_first(void (*action)(pid_t)) {
+  struct pids job = list_processes();
+  for (size_t i = job.count; i-- > 0;) action(job.items[i]);
+  CLEAR(job);
 }
 
 int each_thread_of(pid_t pid, int (*action)(pid_t)) {

@@ -33,6 +33,7 @@
  * If save or keep is refused, the reply is "unable REASON" and the job continues unaffected.
  */
 #define _GNU_SOURCE
+#include "../src/kill_stopped.h"
 #include "../src/task_pid.h"
 #include "live.h"
 #include "snapshot.h"
@@ -186,6 +187,12 @@ static void complete_image(int64_t bytes_max) {
   else reply(reason ? "unable %s" : "completed", reason);
 }
 
+/* The job is stopped, so one pass finds all its processes. */
+static void kill_all(void) {
+  each_process_deepest_first(kill_stopped);
+  while (waitpid(-1, NULL, 0) > 0 || errno == EINTR) continue;
+}
+
 /* Without this command, the job never runs here again. */
 static void await_resume(void) {
   char command[COMMAND_LINE_BYTES];
@@ -194,6 +201,7 @@ static void await_resume(void) {
     if (strcmp(command, "resume") == 0) return;
     if (starts_with(command, "complete ")) complete_image(atoll(command + strlen("complete ")));
   }
+  kill_all();
   _exit(0);
 }
 
@@ -258,14 +266,6 @@ static bool await_output_drained(int timeout_ms) {
     usleep(1000);
   }
   return false;
-}
-
-static int kill_process(pid_t pid) { return kill(pid, SIGKILL) == 0; }
-
-/* The job is stopped, so one pass finds all its processes. */
-static void kill_all(void) {
-  each_process(kill_process);
-  while (waitpid(-1, NULL, 0) > 0 || errno == EINTR) continue;
 }
 
 /* The commands that precede a save or keep. */

@@ -138,6 +138,7 @@ void log_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
 struct process {
   pid_t pid, parent;
   int threads;
+  int depth; /* of a selected process; 0 for the root's children */
   char state;
   bool selected;
   bool is_step;

@@ -10,6 +10,7 @@
  */
 #define _GNU_SOURCE
 #include "keeper.h"
+#include "kill_stopped.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -50,6 +51,7 @@ static bool parse_stat(char *text, struct process *process) {
   process->cpu_ticks = utime + stime + (uint64_t)cutime + (uint64_t)cstime;
   process->rss_pages = rss > 0 ? (uint64_t)rss : 0;
   process->selected = false;
+  process->depth = 0;
   process->is_step = strstr(text, " (" STEP_NAME_PREFIX);
   process->is_tool_server = strstr(text, " (mosey-tools) ");
   process->holds_job = strstr(text, " (mosd-live:hold)");
@@ -164,6 +166,7 @@ size_t tree_select(struct process *processes, size_t count, pid_t root, const pi
       if (!is_descendant) {
         struct process *parent = bsearch(&key, processes, count, sizeof key, compare_pids);
         is_descendant = parent && parent->selected;
+        if (is_descendant) process->depth = parent->depth + 1;
       }
       if (is_descendant) {
         process->selected = true;
@@ -309,13 +312,18 @@ void tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count) {
   if (!stop_live_helpers(root)) freeze(root, excluded, excluded_count, true, &processes);
 }
 
+static int compare_deepest_first(const void *left, const void *right) {
+  return ((const struct process *)right)->depth - ((const struct process *)left)->depth;
+}
+
 size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count) {
   struct process *processes;
   /* Waiting for a process that is blocked on its home's files would delay the kill beyond the lease's margin. */
   size_t count = freeze(root, excluded, excluded_count, false, &processes), alive = 0;
+  if (count > 0) qsort(processes, count, sizeof *processes, compare_deepest_first);
   for (size_t i = 0; i < count; i++) {
     if (!processes[i].selected || is_dead(&processes[i])) continue;
-    kill(processes[i].pid, SIGKILL);
+    kill_stopped(processes[i].pid);
     alive++;
   }
   return alive;

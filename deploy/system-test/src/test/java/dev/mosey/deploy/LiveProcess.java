@@ -178,6 +178,12 @@ final class LiveProcess implements AutoCloseable {
     return reply;
   }
 
+  /** Abandons a held job, and waits until {@code mosd-live} has exited. */
+  void closeCommands() throws IOException {
+    process.getOutputStream().close();
+    process.onExit().join();
+  }
+
   LiveProcess checkpoint() throws IOException {
     assertThat(sendCommand("keep")).as(this::output).isEqualTo("kept");
     return this;

@@ -75,6 +75,30 @@ class PlainJobIT {
     assertThat(TestMachines.NODES).map(this::scratchFiles).containsOnly("");
   }
 
+  /** {@code timeout} creates a process group. The sleeps give its members time to react. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void runsNoSignalHandlerOnTheNodeThatItLeaves(boolean isHeld) throws IOException {
+    job.start(
+        """
+        export MEMBER='trap ": >woken" HUP; sleep 300 & : >$0; wait'
+        for i in $(seq 200); do sleep 300 & done
+        timeout 300 sh -c '(sh -c "$MEMBER" adopted &); sh -c "$MEMBER" child' &
+        until [ -e adopted ] && [ -e child ]; do sleep 0.02; done; ready
+        """);
+    List<ProcessHandle> processes = job.handle().descendants().toList();
+
+    if (isHeld) {
+      assertThat(job.sendCommand("hold\nsave")).isEqualTo("held");
+      job.closeCommands();
+    } else {
+      job.checkpointAndExit();
+    }
+
+    assertThat(job.folder().resolve("woken")).doesNotExist();
+    assertThat(processes).noneMatch(ProcessHandle::isAlive);
+  }
+
   @Test
   void hasItsOwnScratchDirectoriesAfterMigrationAndKeepsTheirFiles() throws IOException {
     job.start(

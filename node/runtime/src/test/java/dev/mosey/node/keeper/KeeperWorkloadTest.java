@@ -341,6 +341,28 @@ class KeeperWorkloadTest extends KeeperFixture {
     assertThat(KeeperTestSupport.livePids(marker)).isEmpty();
   }
 
+  /** {@code timeout} creates a process group. The sleeps give its members time to react. */
+  @Test
+  void killDoesNotResumeOrphanedProcessGroup() {
+    String script =
+        """
+        export MEMBER='trap ": >woken" HUP; sleep 300 & : >$0; wait'
+        for i in $(seq 200); do sleep 300 & done
+        timeout 300 sh -c '(sh -c "$MEMBER" adopted &); sh -c "$MEMBER" child'; true
+        """;
+    Recorder recorder = new Recorder();
+    KeeperWorkload workload =
+        keeper.spawn(KeeperTestSupport.shell(script).directory(directory).build(), recorder);
+    for (String member : List.of("adopted", "child")) {
+      KeeperTestSupport.await(member, () -> Files.exists(directory.resolve(member)));
+    }
+
+    workload.kill();
+
+    recorder.awaitKilled();
+    assertThat(directory.resolve("woken")).doesNotExist();
+  }
+
   @Test
   void killsOnlyWorkloadWhoseLeaseExpires() {
     String expiringMarker = KeeperTestSupport.newMarker();

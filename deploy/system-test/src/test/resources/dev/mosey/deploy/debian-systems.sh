@@ -83,6 +83,31 @@ boot() {
   await inside systemctl is-active multi-user.target
 }
 
+power_off() {
+  inside systemctl poweroff --no-block
+  wait "$booted" || true
+  booted=
+}
+
+as_ann() { inside runuser -l ann -c "$*"; }
+
+# Checks the README's way to start a node. Nobody logs in after the boot, so only lingering can start it.
+check_autostart() {
+  as_ann 'mosixd start --autostart && mosq submit --hold -- echo after the boot' || fail "cannot start a node with --autostart"
+  power_off
+  boot
+  await inside pgrep -u ann -f MosdMain
+  await as_ann 'mosq release last'
+  [ "$(as_ann 'mosq wait last >&2 && mosq logs last')" = 'after the boot' ] || fail "the node that started at boot did not run its job"
+  as_ann 'mosixd stop --no-autostart' || fail "cannot stop a node with --no-autostart"
+  power_off
+  boot
+  await as_ann 'systemctl --user is-active default.target'
+  ! inside pgrep -u ann -f MosdMain || fail "the node started at boot despite --no-autostart"
+  inside loginctl disable-linger ann
+  await inside mosctl status
+}
+
 with_systemd() {
   boot
   files >"$suite.before"
@@ -95,6 +120,7 @@ with_systemd() {
   # Another account's own nodes beside the service.
   inside useradd -m ann
   [ "$(inside runuser -l ann -c 'mosixd start >&2 && mosq submit --wait -- id -un >/dev/null && mosq logs last && mosixd stop >&2')" = ann ] || fail "no nodes of one's own beside the service"
+  check_autostart
   echo 'MOSD_USERS_SHARED=on' >>"$suite/etc/default/mosd"
   inside systemctl daemon-reload
   [ "$(inside systemctl show -P User mosd)" = root ] || fail "one line does not make a shared node of it"
@@ -121,9 +147,7 @@ with_systemd() {
   [ "$(cd "$suite/var/lib/mosey" && find . -type f)" = ./go ] || fail "a job's file was purged, or more than that is left"
   rm -r "$suite/var/lib/mosey"
   inside userdel -rf ann 2>/dev/null || true
-  inside systemctl poweroff --no-block
-  wait "$booted" || true
-  booted=
+  power_off
   is_clean
 }
 
@@ -131,7 +155,7 @@ make_newer
 for suite; do
   if [ ! -e "$suite.made" ]; then
     rm -rf "$suite"
-    debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,adduser,procps "$suite" "$suite" "$server" >"$suite.log" || fail "debootstrap failed: $(tail -n 3 "$suite.log")"
+    debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,libpam-systemd,polkitd,adduser,procps "$suite" "$suite" "$server" >"$suite.log" || fail "debootstrap failed: $(tail -n 3 "$suite.log")"
     touch "$suite.made"
   fi
   in_a_chroot

@@ -1,6 +1,5 @@
 package dev.mosey.chaos;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.chaos.HistoryChecker.SubmittedTask;
 import dev.mosey.chaos.WitnessLog.Event;
 import dev.mosey.chaos.WitnessLog.Kind;
@@ -102,7 +101,6 @@ final class LoadGenerator implements Runnable {
   private final double leaseSeconds;
   private final int unfinishedJobsMax;
   private final Map<String, SubmittedTask> submittedTasks = new ConcurrentHashMap<>();
-  private final Map<UploadKey, JsonNode> uploadedBlobs = new ConcurrentHashMap<>();
   private final Map<Submission, String> jobIds = new ConcurrentHashMap<>();
   private final List<String> duplicates = new ArrayList<>();
   private final AtomicInteger unansweredCount = new AtomicInteger();
@@ -166,9 +164,6 @@ final class LoadGenerator implements Runnable {
    */
   record JobFiles(
       Path log, Path script, Path jar, Path image, Path home, Map<String, Path> homeDirectories) {}
-
-  /** Identifies a file that was uploaded to a node. */
-  private record UploadKey(ChaosNode node, Path file) {}
 
   /** Stops submitting jobs, so that {@link #run} returns soon. */
   void close() {
@@ -286,7 +281,6 @@ final class LoadGenerator implements Runnable {
       request.put("after", List.of(submission.dependency));
     }
     if (kind == Kind.JAVA) {
-      request.put("jar", upload(submission.node, jobFiles.jar));
       request.put("class_name", WitnessProgram.class.getName());
       request.put("command", arguments);
       return request;
@@ -366,7 +360,6 @@ final class LoadGenerator implements Runnable {
       }
       case FILES -> {
         request.put("move", "never");
-        request.put("in", upload(submission.node, jobFiles.image));
         request.put("out", List.of("*" + WitnessLog.RESULT_SUFFIX));
         request.put("cwd", jobFiles.home.toString());
         request.put("retries", FULL_DISK_RETRIES);
@@ -375,19 +368,21 @@ final class LoadGenerator implements Runnable {
     }
   }
 
-  /** Uploads the file to the node once, and returns its blob reference, or null on failure. */
-  private JsonNode upload(ChaosNode node, Path file) {
-    JsonNode cachedBlob = uploadedBlobs.get(new UploadKey(node, file));
-    if (cachedBlob != null) {
-      return cachedBlob;
+  /** Uploads the job's file each time, because a node that is short of space deletes it early. */
+  private Optional<FailoverClient.Response> post(Submission submission) {
+    Map<String, Object> request = buildRequest(submission);
+    boolean isJava = submission.kind == Kind.JAVA;
+    if (isJava || submission.kind == Kind.FILES) {
+      Optional<FailoverClient.Response> upload =
+          client
+              .put(submission.node, "blobs", isJava ? jobFiles.jar : jobFiles.image)
+              .filter(response -> response.status() == 200 || response.status() == 201);
+      if (upload.isEmpty()) {
+        return Optional.empty();
+      }
+      request.put(isJava ? "jar" : "in", upload.get().body());
     }
-    Optional<JsonNode> uploadedBlob =
-        client
-            .put(node, "blobs", file)
-            .filter(response -> response.status() == 200 || response.status() == 201)
-            .map(FailoverClient.Response::body);
-    uploadedBlob.ifPresent(blob -> uploadedBlobs.put(new UploadKey(node, file), blob));
-    return uploadedBlob.orElse(null);
+    return client.post(submission.node, "jobs", request, submission.key);
   }
 
   private Submission randomSubmission() {
@@ -430,10 +425,6 @@ final class LoadGenerator implements Runnable {
   }
 
   private void submitAndTrack(Submission submission) {
-    if (submission.kind == Kind.JAVA && upload(submission.node, jobFiles.jar) == null
-        || submission.kind == Kind.FILES && upload(submission.node, jobFiles.image) == null) {
-      return;
-    }
     Optional<String> id = submit(submission, () -> isClosing);
     if (id.isEmpty()) {
       unansweredCount.addAndGet(isClosing ? 1 : 0);
@@ -491,8 +482,7 @@ final class LoadGenerator implements Runnable {
   /** Retries until the job is acknowledged and returns its id, or empty after giving up. */
   private Optional<String> submit(Submission submission, BooleanSupplier shouldStop) {
     while (!shouldStop.getAsBoolean()) {
-      Optional<FailoverClient.Response> response =
-          client.post(submission.node, "jobs", buildRequest(submission), submission.key);
+      Optional<FailoverClient.Response> response = post(submission);
       boolean isQueueFull =
           response.filter(reply -> reply.body().path("code").asText().equals("full")).isPresent();
       if (response.isPresent() && response.get().status() == 404 && isLost(submission.dependency)) {

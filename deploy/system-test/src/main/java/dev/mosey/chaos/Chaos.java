@@ -164,12 +164,14 @@ public final class Chaos {
     boolean allDetected = true;
     for (ChaosOptions.SafetyMechanism mechanism : ChaosOptions.SafetyMechanism.values()) {
       log("without " + mechanism.settingName() + ": expecting the checker to find a violation");
+      Optional<List<Violation>> violations = runOnce(options.withDisabled(mechanism));
       boolean isDetected =
-          runOnce(options.withDisabled(mechanism)).stream()
+          violations.stream()
               .flatMap(List::stream)
               .anyMatch(
                   violation -> mechanism.expectedViolations().contains(violation.guarantee()));
-      log("without " + mechanism.settingName() + ": " + (isDetected ? "detected" : "NOT DETECTED"));
+      String failure = violations.isPresent() ? "NOT DETECTED" : "NOT CHECKED: the run failed";
+      log("without " + mechanism.settingName() + ": " + (isDetected ? "detected" : failure));
       allDetected &= isDetected;
     }
     return allDetected;

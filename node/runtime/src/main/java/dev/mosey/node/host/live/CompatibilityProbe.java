@@ -8,14 +8,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -70,26 +68,24 @@ final class CompatibilityProbe {
    */
   static String libraryFingerprint(Path directory) throws IOException {
     SortedMap<String, String> libraries = new TreeMap<>();
-    BiPredicate<Path, BasicFileAttributes> collector =
+    ChangingTree.forEachFile(
+        directory,
+        Set.of(FileVisitOption.FOLLOW_LINKS),
+        /* depthMax= */ 1,
         (file, attributes) -> {
           String name = file.getFileName().toString();
           if (name.contains(".so")) {
             libraries.put(name, attributes.size() + " " + attributes.lastModifiedTime().toMillis());
           }
-          return false;
-        };
+        });
     // Most programs map the locale archive, which each machine generates for itself.
     File locales = new File("/usr/lib/locale/locale-archive");
     if (locales.exists()) {
       libraries.put(locales.getName(), locales.length() + " " + locales.lastModified());
     }
-    // Files.find passes the attributes to the predicate, so each file needs only one stat call.
-    try (Stream<Path> walk = Files.find(directory, 1, collector, FileVisitOption.FOLLOW_LINKS)) {
-      walk.forEach(file -> {});
-      byte[] text = libraries.toString().getBytes(StandardCharsets.UTF_8);
-      byte[] digest = Sha256.newDigest().digest(text);
-      return HexFormat.of().formatHex(digest, 0, 6);
-    }
+    byte[] text = libraries.toString().getBytes(StandardCharsets.UTF_8);
+    byte[] digest = Sha256.newDigest().digest(text);
+    return HexFormat.of().formatHex(digest, 0, 6);
   }
 
   /** Returns the C library's vendor and version, such as {@code debian-glibc-2.36}. */

@@ -1,9 +1,8 @@
 package dev.mosey.node.host.live;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
@@ -44,13 +43,14 @@ final class DirectorySize {
 
   private static long measure(Path directory) {
     LongAdder total = new LongAdder();
-    try (Stream<Path> files =
-        Files.find(directory, Integer.MAX_VALUE, (_, attributes) -> attributes.isRegularFile())) {
-      files.forEach(file -> total.add(file.toFile().length()));
-    } catch (IOException
-        | UncheckedIOException
-            e) { // The program has deleted a directory meanwhile. The sum so far serves as the
-      // estimate.
+    try {
+      ChangingTree.forEachFile(
+          directory,
+          Set.of(),
+          Integer.MAX_VALUE,
+          (_, attributes) -> total.add(attributes.isRegularFile() ? attributes.size() : 0));
+    } catch (IOException e) {
+      // The sum so far serves as the estimate.
     }
     return total.sum();
   }

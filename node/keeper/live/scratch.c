@@ -361,13 +361,21 @@ bool scratch_read_note(char *words) {
   return true;
 }
 
+/* A login can set $TMPDIR without the user's knowledge, as pam_tmpdir does. */
+static const char *hint_for(const char *path) {
+  const char *temporary = getenv("TMPDIR");
+  if (temporary && *temporary && is_below(path, temporary))
+    return "it inherited $TMPDIR, so submit it with 'env -u TMPDIR' to give it one that migrates";
+  return "only files in $MOSEY_TMPDIR (the default $TMPDIR) migrate with the job";
+}
+
 const char *scratch_check(void) {
   const char *reason = NULL;
   EACH(expected, found) {
     struct stat file;
     int64_t created = expected->created_ns ? created_ns(expected->path) : 0;
     if (!reason && (lstat(expected->path, &file) < 0 || file.st_ino != expected->inode || (created && created != expected->created_ns)))
-      reason = format("the job may need %s, which was written on its previous host; only files in $MOSEY_TMPDIR (the default $TMPDIR) migrate with the job", expected->path);
+      reason = format("the job may need %s, which was written on its previous host; %s", expected->path, hint_for(expected->path));
   }
   clear_found();
   return reason;

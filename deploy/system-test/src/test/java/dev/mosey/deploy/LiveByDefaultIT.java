@@ -222,6 +222,15 @@ class LiveByDefaultIT {
   }
 
   @Test
+  void refusalNamesInheritedTemporaryDirectory() throws IOException {
+    String id = start("mosq submit --lock", "f=$(mktemp); echo kept >$f; ready; cat $f; rm $f");
+
+    assertThat(mosey.run("migrate", id, "gamma").err())
+        .contains("the job may need /tmp/user/", "env -u TMPDIR");
+    assertThat(finish(id)).isEqualTo("kept\n");
+  }
+
+  @Test
   void keepsChosenTemporaryDirectory() throws IOException {
     String id = start("TMPDIR=$PWD mosq submit", "ready; echo kept >$TMPDIR/temporary");
     mosey.run("migrate", id, "gamma").ok();

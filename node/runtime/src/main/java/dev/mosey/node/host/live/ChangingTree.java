@@ -9,8 +9,10 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.NullMarked;
 
 /** Walks a directory tree that other processes, such as a job or a package manager, may change. */
+@NullMarked
 final class ChangingTree {
   private ChangingTree() {}
 

@@ -1,5 +1,5 @@
 /*
- * Edits CRIU's images of files, credentials and mappings before a restore. CRIU's --inherit-fd is no substitute: it
+ * Edits CRIU's images of files, threads and mappings before a restore. CRIU's --inherit-fd is no substitute: it
  * gives all descriptors of a path one shared position.
  *
  * Each image has two magic numbers, followed by protobuf messages that are each preceded by their size.
@@ -21,6 +21,7 @@ enum { VARINT = 0, BYTES = 2 };
 enum { FILE_ENTRY_REGULAR = 3, REGULAR_NAME = 6, REGULAR_SIZE = 8 };
 enum { DESCRIPTOR_LABEL = 5 };
 /* From images/core.proto and images/creds.proto. */
+enum { CORE_PROCESS = 3, PROCESS_BLOCKED_SIGNALS = 5, THREAD_BLOCKED_SIGNALS = 6 };
 enum { CORE_THREAD = 5, THREAD_CREDENTIALS = 10, CREDENTIALS_GROUPS = 14, CREDENTIALS_LABEL = 15, CREDENTIALS_SOCKET_LABEL = 16 };
 
 struct edit {
@@ -88,6 +89,13 @@ static bool find_field(const uint8_t *start, const uint8_t *end, uint64_t number
   while (next_field(field, end))
     if (field->number == number) return true;
   return false;
+}
+
+static uint64_t number_in(const struct field *message, uint64_t number) {
+  struct field field;
+  if (!find_field(message->content, message->end, number, &field)) return 0;
+  read_varint(&field.start, field.end);
+  return read_varint(&field.start, field.end);
 }
 
 static const struct edit *edit_for(const struct field *regular) {
@@ -185,10 +193,37 @@ bool criu_apply_edits(const char *images) {
   return is_done;
 }
 
+/* Protobuf lets the last of two values count. The thread's own mask comes first, so a repeated edit still finds it. */
+static void write_blocking_signals(FILE *out, const uint8_t *start, const uint8_t *end, pid_t thread) {
+  struct field part;
+  bool is_leader = find_field(start, end, CORE_PROCESS, &part);
+  if (!is_leader && !find_field(start, end, CORE_THREAD, &part)) {
+    fwrite(start, 1, (size_t)(end - start), out);
+    return;
+  }
+  uint64_t number = is_leader ? PROCESS_BLOCKED_SIGNALS : THREAD_BLOCKED_SIGNALS;
+  signal_masks_add(thread, number_in(&part, number));
+  fwrite(start, 1, (size_t)(part.start - start), out);
+  write_varint(out, part.number << 3 | BYTES);
+  write_varint(out, (uint64_t)(part.end - part.content) + VARINT_FIELD_BYTES_MAX);
+  fwrite(part.content, 1, (size_t)(part.end - part.content), out);
+  write_varint(out, number << 3 | VARINT);
+  write_varint(out, UINT64_MAX);
+  fwrite(part.end, 1, (size_t)(end - part.end), out);
+}
+
 static uint64_t inherited_fields;
+static pid_t edited_thread;
 
 static void write_core(FILE *out, const uint8_t *entry, uint32_t size) {
-  write_without(out, entry, size, (uint64_t[]){CORE_THREAD, THREAD_CREDENTIALS, 0}, inherited_fields);
+  char *blocking = NULL;
+  size_t blocking_size = 0;
+  FILE *buffer = open_memstream(&blocking, &blocking_size);
+  if (!buffer) abort();
+  write_blocking_signals(buffer, entry, entry + size, edited_thread);
+  fclose(buffer);
+  write_without(out, (const uint8_t *)blocking, (uint32_t)blocking_size, (uint64_t[]){CORE_THREAD, THREAD_CREDENTIALS, 0}, inherited_fields);
+  free(blocking);
 }
 
 /* Under SELinux, CRIU would create each socket with its old label. */
@@ -197,14 +232,15 @@ static void write_descriptor(FILE *out, const uint8_t *entry, uint32_t size) { w
 static int has_credentials(const struct dirent *entry) { return starts_with(entry->d_name, "core-") || starts_with(entry->d_name, "fdinfo-"); }
 
 /* CRIU neither compares security modules nor sets a label if a thread's image has none (criu/lsm.c, criu/cr-restore.c). */
-bool criu_inherit_credentials(const char *images, bool keeps_groups) {
+bool criu_prepare_threads(const char *images, bool keeps_groups) {
   struct dirent **entries;
   int count = scandir(images, &entries, has_credentials, NULL);
   if (count < 0) return false;
   inherited_fields = 1 << CREDENTIALS_LABEL | 1 << CREDENTIALS_SOCKET_LABEL | (keeps_groups ? 0 : 1 << CREDENTIALS_GROUPS);
   bool is_done = true;
   for (int i = 0; i < count; i++) {
-    is_done = is_done && rewrite(images, entries[i]->d_name, starts_with(entries[i]->d_name, "core-") ? write_core : write_descriptor);
+    bool is_core = sscanf(entries[i]->d_name, "core-%d", &edited_thread) == 1;
+    is_done = is_done && rewrite(images, entries[i]->d_name, is_core ? write_core : write_descriptor);
     free(entries[i]);
   }
   free(entries);
@@ -221,13 +257,6 @@ enum { REGULAR = 1, FILE_PRIVATE = 1 << 6, ANONYMOUS_PRIVATE = 1 << 9, AIO_RING 
 
 static struct carrier *added_carriers;
 static size_t added_count;
-
-static uint64_t number_in(const struct field *message, uint64_t number) {
-  struct field field;
-  if (!find_field(message->content, message->end, number, &field)) return 0;
-  read_varint(&field.start, field.end);
-  return read_varint(&field.start, field.end);
-}
 
 static void write_mapping(FILE *out, uint64_t from, uint64_t to, uint64_t offset) {
   const uint64_t values[] = {from, to, offset, 0, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, REGULAR | ANONYMOUS_PRIVATE, 0};

@@ -349,7 +349,7 @@ const char *image_restore(const struct options *options, struct image *image, co
   const char *reason = locks_check_host(options);
   if (!reason) reason = pids_check_limit(image->highest_pid);
   if (!reason) reason = restore_files(options, image);
-  if (!reason && !criu_inherit_credentials(options->source, options->is_root)) reason = "cannot prepare the checkpoint for this node";
+  if (!reason && !criu_prepare_threads(options->source, options->is_root)) reason = "cannot prepare the checkpoint for this node";
   if (reason) return reason;
   const char *argv[CRIU_ARGUMENTS_MAX] = {options->criu, "restore", "-D", options->source, "-o", "restore.log", "-v2", "-d", "-S", "--file-locks"};
   size_t count = 10;
@@ -368,6 +368,7 @@ const char *image_restore(const struct options *options, struct image *image, co
   if (!await_stop()) return "timed out waiting for the restored processes to pause";
   if (!memory_fill() || !placement_execute()) return "cannot restore the job's memory";
   if (*root <= 0) return "CRIU failed to restore the job";
+  if (!signal_masks_restore()) return "cannot restore the job's signal masks";
   reason = registers_adapt();
   return reason ? reason : attributes_restore();
 }

@@ -348,6 +348,11 @@ const char *libraries_restore(const char *image);
 bool libraries_is_redirected(const char *path);
 void libraries_clear(void);
 
+/* signal_masks.c */
+
+void signal_masks_add(pid_t thread, uint64_t blocked);
+bool signal_masks_restore(void);
+
 /* criu_files.c: the edits take effect together */
 
 void criu_accept_any_size(const char *path);
@@ -355,9 +360,9 @@ void criu_redirect(const char *path, const char *new_path);
 bool criu_apply_edits(const char *images);
 /*
  * Lets the job inherit this daemon's AppArmor or SELinux label, as a new job does, and its supplementary groups unless
- * they are kept, which only root can do.
+ * they are kept, which only root can do. Also blocks all signals until signal_masks_restore.
  */
-bool criu_inherit_credentials(const char *images, bool keeps_groups);
+bool criu_prepare_threads(const char *images, bool keeps_groups);
 uint64_t read_varint(const uint8_t **cursor, const uint8_t *end);
 enum { VARINT_FIELD_BYTES_MAX = 11 };
 /* Encodes a message whose fields, numbered from 1, have these values. Returns its size. */

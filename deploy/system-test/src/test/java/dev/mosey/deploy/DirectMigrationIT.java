@@ -8,6 +8,7 @@ import dev.mosey.machines.SeparateMachines;
 import dev.mosey.machines.Testbed;
 import dev.mosey.machines.VirtualNetwork;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -110,6 +111,23 @@ class DirectMigrationIT {
         finish
         """;
     assertThat(run(script)).contains(NO_CHECKPOINT).endsWith(VERIFIED);
+  }
+
+  @Test
+  void handlerThatIsDueAtTheRestoreReturnsToTheRightRegisters() throws IOException {
+    awaitBeta();
+    try (InputStream source = getClass().getResourceAsStream("ticking.c")) {
+      Files.copy(
+          source, testbed.machines().file("alpha", SeparateMachines.HOME.resolve("ticking.c")));
+    }
+    String script =
+        """
+        gcc -O2 -pthread -o ticking ticking.c
+        start -A 1h -- ./ticking 100 1
+        migrate last beta
+        finish
+        """;
+    assertThat(run(script)).contains(NO_CHECKPOINT).endsWith("the counts are correct\n");
   }
 
   @Test

@@ -3,11 +3,14 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a live job receives each signal once, wherever it runs. */
 @ResourceLock(TestMachines.SHARED_MACHINES_LOCK)
@@ -57,5 +60,29 @@ class LiveSignalsIT {
   @Test
   void signalsFromMosrunSurviveMigrations() throws IOException {
     assertSignalsArrive("kill -USR1 $client");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void handlerThatIsDueAtTheRestoreReturnsToTheRightRegisters(int threads) throws IOException {
+    TestMachines mosey = TestMachines.shared();
+    mosey.assumeLiveMigration();
+    Path folder = mosey.newFolder();
+    try (InputStream source = getClass().getResourceAsStream("ticking.c")) {
+      Files.copy(source, folder.resolve("ticking.c"));
+    }
+    String script =
+        """
+        gcc -O2 -pthread -o ticking ticking.c
+        id=$(mosq submit --move live --lock --on alpha -- ./ticking 8 %d)
+        trap 'mosq logs $id; mosq cancel $id >&2 || true' EXIT
+        until [ -e started ]; do sleep 0.05; done
+        for node in beta gamma alpha; do migrate $id $node >&2; done
+        : >finish
+        mosq wait $id >&2
+        """;
+    String command = "cd " + folder + "\n" + script.formatted(threads);
+    assertThat(mosey.run(Duration.ofMinutes(2), "sh", "-ec", command).ok().out())
+        .isEqualTo("the counts are correct\n");
   }
 }

@@ -202,6 +202,8 @@ final class TwoHostCluster implements AutoCloseable {
     scheduler.shutdownNow();
     testKit.shutdownTestKit();
     keeper.close();
+    // A program in this JVM finishes its time slice, and may write a checkpoint in it.
+    blobs.values().forEach(FakeBlobStore::stopWriting);
   }
 
   private final class HostTransport implements Transport {

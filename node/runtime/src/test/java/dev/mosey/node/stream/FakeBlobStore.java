@@ -18,12 +18,15 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
 
 /** A minimal blob store for tests that keeps each blob in a plain file. */
 public final class FakeBlobStore implements BlobStore {
   private final Path root;
   private final AtomicLong putCount = new AtomicLong();
+  private final ReadWriteLock writes = new ReentrantReadWriteLock();
 
   /** Set to true to simulate a full disk. */
   public volatile boolean isFull;
@@ -42,8 +45,27 @@ public final class FakeBlobStore implements BlobStore {
     return !isFull;
   }
 
+  /** Waits for the writes in progress, and rejects later ones. */
+  public void stopWriting() {
+    writes.writeLock().lock();
+    try {
+      isFull = true;
+    } finally {
+      writes.writeLock().unlock();
+    }
+  }
+
   @Override
   public Blob put(InputStream bytes) throws IOException {
+    writes.readLock().lock();
+    try {
+      return write(bytes);
+    } finally {
+      writes.readLock().unlock();
+    }
+  }
+
+  private Blob write(InputStream bytes) throws IOException {
     if (isFull) {
       throw new StoreException(StoreException.Kind.FULL, "disk full", null, null);
     }

@@ -73,6 +73,7 @@ class LiveSignalsIT {
     }
     String script =
         """
+        cd %s
         gcc -O2 -pthread -o ticking ticking.c
         id=$(mosq submit --move live --lock --on alpha -- ./ticking 8 %d)
         trap 'mosq logs $id; mosq cancel $id >&2 || true' EXIT
@@ -80,9 +81,9 @@ class LiveSignalsIT {
         for node in beta gamma alpha; do migrate $id $node >&2; done
         : >finish
         mosq wait $id >&2
-        """;
-    String command = "cd " + folder + "\n" + script.formatted(threads);
-    assertThat(mosey.run(Duration.ofMinutes(2), "sh", "-ec", command).ok().out())
+        """
+            .formatted(folder, threads);
+    assertThat(mosey.run(Duration.ofMinutes(2), "sh", "-ec", script).ok().out())
         .isEqualTo("the counts are correct\n");
   }
 }

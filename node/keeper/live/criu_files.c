@@ -193,7 +193,10 @@ bool criu_apply_edits(const char *images) {
   return is_done;
 }
 
-/* Protobuf lets the last of two values count. The thread's own mask comes first, so a repeated edit still finds it. */
+/*
+ * Appends a mask that blocks all signals, which CRIU uses because Protobuf keeps the last value of a duplicate field.
+ * The thread's own mask stays first, where a second restore from the same image finds it.
+ */
 static void write_blocking_signals(FILE *out, const uint8_t *start, const uint8_t *end, pid_t thread) {
   struct field part;
   bool is_leader = find_field(start, end, CORE_PROCESS, &part);

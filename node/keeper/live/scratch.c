@@ -362,7 +362,7 @@ bool scratch_read_note(char *words) {
 }
 
 /* A login can set $TMPDIR without the user's knowledge, as pam_tmpdir does. */
-static const char *hint_for(const char *path) {
+static const char *temporary_file_hint(const char *path) {
   const char *temporary = getenv("TMPDIR");
   if (temporary && *temporary && is_below(path, temporary))
     return "it inherited $TMPDIR, so submit it with 'env -u TMPDIR' to give it one that migrates";
@@ -375,7 +375,8 @@ const char *scratch_check(void) {
     struct stat file;
     int64_t created = expected->created_ns ? created_ns(expected->path) : 0;
     if (!reason && (lstat(expected->path, &file) < 0 || file.st_ino != expected->inode || (created && created != expected->created_ns)))
-      reason = format("the job may need %s, which was written on its previous host; %s", expected->path, hint_for(expected->path));
+      reason = format("the job may need %s, which was written on its previous host; %s", expected->path,
+                      temporary_file_hint(expected->path));
   }
   clear_found();
   return reason;

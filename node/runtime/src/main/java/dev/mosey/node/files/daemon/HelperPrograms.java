@@ -49,6 +49,9 @@ final class HelperPrograms {
                 "-XX:TieredStopAtLevel=1",
                 "-XX:-UsePerfData",
                 "-XX:+ExitOnOutOfMemoryError",
+                // The JVM would write its warnings to standard output, which carries a transfer.
+                "-XX:+DisplayVMOutputToStderr",
+                "-Xlog:disable",
                 "-XX:MinHeapFreeRatio=20",
                 "-XX:MaxHeapFreeRatio=40",
                 "-XX:-ShrinkHeapInSteps",
@@ -75,8 +78,7 @@ final class HelperPrograms {
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:-AOTRecordTraining",
           "-XX:-AOTAdapterCaching",
-          "-XX:-AOTStubCaching",
-          "-Xlog:disable");
+          "-XX:-AOTStubCaching");
     }
     Path cache = ClassLocation.of(main).getParent().resolveSibling("cache").resolve(name);
     return Files.isReadable(cache)
@@ -86,8 +88,7 @@ final class HelperPrograms {
             "-XX:ArchiveRelocationMode=0",
             "-XX:-AOTReplayTraining",
             "-XX:-AOTAdapterCaching",
-            "-XX:-AOTStubCaching",
-            "-Xlog:disable")
+            "-XX:-AOTStubCaching")
         : List.of();
   }
 

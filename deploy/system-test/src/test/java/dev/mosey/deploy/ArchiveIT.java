@@ -95,7 +95,7 @@ class ArchiveIT {
       boolean canMount =
           mosey.run(home.resolve("lib/node/native/mosd-view") + "", "probe").status() == 0;
       try (Stream<Path> files = Files.list(cache)) {
-        assertThat(files).hasSize(canMount ? 5 : 3);
+        assertThat(files).hasSize(canMount ? 6 : 3);
       }
       // The caches move with the installation, so nothing may refer to the old path.
       Path movedHome = Files.move(home, home.resolveSibling("elsewhere"));

@@ -1,6 +1,5 @@
 package dev.mosey.deploy;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mosey.machines.SeparateMachines;
@@ -41,13 +40,21 @@ class OldCpuIT {
             .filter(Matcher::matches)
             .map(match -> match.group(1))
             .toList();
-    assertThat(List.of("tools.aot", "mosd.aot", "Mount.aot", "FileServer.aot"))
-        .allSatisfy(
-            cache -> {
-              String command =
-                  commands.stream().filter(line -> line.contains(cache)).findFirst().orElseThrow();
-              // With AOTMode=on, the JVM fails instead of ignoring an unusable cache.
-              machines.runOn("alpha", EMULATOR + command + " -XX:AOTMode=on -version").ok();
-            });
+    for (String cache : List.of("tools.aot", "mosd.aot", "Mount.aot", "FileServer.aot")) {
+      assertStartsFromCache(commandWith(cache, commands));
+    }
+    // A copy helper exits too soon to be listed, and differs from a file server only in these.
+    assertStartsFromCache(
+        commandWith("FileServer.aot", commands).replace("FileServer.aot", "CopyHelper.aot")
+            + " -XX:TieredStopAtLevel=4 -Xmx2g");
+  }
+
+  private static String commandWith(String cache, List<String> commands) {
+    return commands.stream().filter(line -> line.contains(cache)).findFirst().orElseThrow();
+  }
+
+  private void assertStartsFromCache(String command) {
+    // With AOTMode=on, the JVM fails instead of ignoring an unusable cache.
+    machines.runOn("alpha", EMULATOR + command + " -XX:AOTMode=on -version").ok();
   }
 }

@@ -72,7 +72,9 @@ final class HelperPrograms {
   /** Uses or records a helper's ahead-of-time cache, with the options of {@code bin/launch}. */
   private static List<String> cacheOptions(Class<?> main) {
     String name = main.getSimpleName() + ".aot";
-    if (CACHE_OUTPUT_DIRECTORY != null) {
+    // Only the first helper of a kind records, because both sides of a transfer run the same one.
+    if (CACHE_OUTPUT_DIRECTORY != null
+        && new File(CACHE_OUTPUT_DIRECTORY, name + ".claimed").mkdir()) {
       return List.of(
           "-XX:AOTCacheOutput=" + Path.of(CACHE_OUTPUT_DIRECTORY, name),
           "-XX:+UnlockDiagnosticVMOptions",

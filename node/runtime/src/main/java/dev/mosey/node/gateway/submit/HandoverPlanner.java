@@ -66,11 +66,17 @@ public final class HandoverPlanner {
     JobScan scan = inputs.scan();
     Path userHome = SubmitDirectoryCheck.homeDirectoryOf(draft.request(), spec.user(), users);
     List<String> named = Objects.requireNonNullElse(draft.request().exports(), List.of());
+    List<String> paths =
+        Stream.of(programsOf(scan), OutsidePaths.candidates(scan.ownWords(), environment), named)
+            .flatMap(List::stream)
+            .toList();
     try {
       UserSoftware software =
           users.callAs(
               spec.user(),
-              () -> new UserSoftware(userHome, Path.of(spec.cwd()), environment, programsOf(scan)));
+              () ->
+                  new UserSoftware(
+                      userHome, Path.of(spec.cwd()), environment, paths, scan.ownWords()));
       List<String> exported = new ArrayList<>(named);
       exported.addAll(users.callAs(spec.user(), () -> outsideHome(spec, software, userHome)));
       Exports planned = planner.plan(spec.user(), userHome, Path.of(spec.cwd()), exported);

@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -55,23 +57,35 @@ final class UserSoftware {
       Pattern.compile("(?m)^\\s*R_LIBS(?:_USER)?\\s*=\\s*[\"']?([^\"'\\n]+)");
   private static final Pattern BASE_INTERPRETER = Pattern.compile("(?m)^home\\s*=\\s*(/.*)/bin/?$");
   private static final Pattern EDITABLE_URL = Pattern.compile("\"url\":\\s*\"(file:[^\"]+)\"");
+  private static final Pattern ENTRY_POINT =
+      Pattern.compile("/(bin|condabin|etc/profile[.]d)/[^/]+$");
+  private static final Pattern PRECEDES_ENVIRONMENT_NAME =
+      Pattern.compile("(.*/)?activate|-n|--name");
 
   private final Path home;
   private final Path cwd;
   private final Set<Path> environments = new LinkedHashSet<>();
   private final Set<Path> libraries = new LinkedHashSet<>();
 
-  /** A program that lies in an environment brings it along, even if it is not active. */
-  UserSoftware(Path home, Path cwd, Map<String, String> variables, List<String> programs) {
+  /**
+   * Finds the active environments, and those that the job runs a program of or activates itself.
+   *
+   * @param namedPaths the job's programs, and the other paths that it names
+   * @param words those of its command and scripts, in order
+   */
+  UserSoftware(
+      Path home,
+      Path cwd,
+      Map<String, String> variables,
+      List<String> namedPaths,
+      List<String> words) {
     this.home = home;
     this.cwd = cwd;
     Stream.of("CONDA_PREFIX", "VIRTUAL_ENV")
         .flatMap(name -> paths(variables.getOrDefault(name, "")))
         .forEach(this::addEnvironment);
-    programs.stream()
-        .flatMap(program -> paths(program.replaceFirst("/bin/[^/]+$", "")))
-        .filter(prefix -> exists(prefix, "pyvenv.cfg") || exists(prefix, "conda-meta"))
-        .forEach(this::addEnvironment);
+    namedPaths.stream().flatMap(this::environmentOf).forEach(this::addEnvironment);
+    addNamedEnvironments(words, variables);
     IN_HOME.forEach(name -> libraries.add(home.resolve(name)));
     PATH_VARIABLES.stream()
         .flatMap(name -> paths(variables.getOrDefault(name, "")))
@@ -120,6 +134,36 @@ final class UserSoftware {
       return Stream.of(directory.resolve(path).normalize());
     } catch (InvalidPathException unusable) {
       return Stream.empty();
+    }
+  }
+
+  /** Returns the environment that a path names, or whose program or shell script it names. */
+  private Stream<Path> environmentOf(String path) {
+    return paths(ENTRY_POINT.matcher(path).replaceFirst(""))
+        .filter(prefix -> exists(prefix, "pyvenv.cfg") || exists(prefix, "conda-meta"));
+  }
+
+  /** Adds the environments of commands such as {@code conda activate ml}, with conda itself. */
+  private void addNamedEnvironments(List<String> words, Map<String, String> variables) {
+    List<Path> conda = environmentOf(variables.getOrDefault("CONDA_EXE", "")).toList();
+    List<Path> installations = new ArrayList<>(environments);
+    installations.addAll(conda);
+    installations.add(home.resolve(".conda"));
+    paths(variables.getOrDefault("MAMBA_ROOT_PREFIX", "")).forEach(installations::add);
+    Set<String> names =
+        IntStream.range(1, words.size())
+            .filter(i -> PRECEDES_ENVIRONMENT_NAME.matcher(words.get(i - 1)).matches())
+            .mapToObj(words::get)
+            .collect(Collectors.toSet());
+    List<Path> named =
+        installations.stream()
+            .flatMap(installation -> list(installation.resolve("envs")).stream())
+            .filter(prefix -> names.contains(String.valueOf(prefix.getFileName())))
+            .filter(prefix -> exists(prefix, "conda-meta"))
+            .toList();
+    if (!named.isEmpty()) {
+      Stream.concat(named.stream(), conda.stream()).forEach(this::addEnvironment);
+      paths(variables.getOrDefault("MAMBA_EXE", "")).forEach(libraries::add);
     }
   }
 

@@ -19,7 +19,30 @@ class UserSoftwareTest {
   }
 
   private UserSoftware find(Map<String, String> variables, String... programs) {
-    return new UserSoftware(home, home.resolve("project"), variables, List.of(programs));
+    return new UserSoftware(home, home.resolve("project"), variables, List.of(programs), List.of());
+  }
+
+  @Test
+  void scriptBringsTheEnvironmentThatItActivates() throws IOException {
+    write("venv/pyvenv.cfg", "");
+    for (String name : List.of("conda", "conda/envs/ml", "conda/envs/unused", ".conda/envs/r")) {
+      write(name + "/conda-meta/history", "");
+    }
+    assertThat(find(Map.of(), "../venv/bin/activate", home + "/conda/envs").environments())
+        .containsExactly(home.resolve("venv"));
+
+    List<String> words = List.of("conda activate ml echo unused conda run -n r".split(" "));
+    List<String> setup = List.of(home + "/conda/etc/profile.d/conda.sh");
+    Map<String, String> variables = Map.of("CONDA_EXE", home + "/conda/bin/conda");
+    for (UserSoftware software :
+        List.of(
+            new UserSoftware(home, home, Map.of(), setup, words),
+            new UserSoftware(home, home, variables, List.of(), words))) {
+      assertThat(software.environments())
+          .map(path -> home.relativize(path).toString())
+          .containsExactlyInAnyOrder("conda", "conda/envs/ml", ".conda/envs/r");
+    }
+    assertThat(find(variables).environments()).isEmpty();
   }
 
   @Test

@@ -10,7 +10,8 @@ import java.io.IOException;
  * @param base the agreed version, with the receiver's stamp
  * @param incoming the sender's version, with the sender's stamp
  * @param isRewritten true if a job has written the copy's version since then, even if that has
- *     restored the agreed content
+ *     restored the agreed content. For a directory that the user has deleted, true if the results
+ *     that remain in it must be moved aside.
  */
 record Change(Entry base, Entry incoming, boolean isRewritten) {
   Change(Entry base, Entry incoming) {

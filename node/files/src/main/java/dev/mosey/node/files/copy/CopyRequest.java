@@ -13,7 +13,7 @@ import java.io.IOException;
  */
 public record CopyRequest(String home, String directory, Task task) {
   /** An upgrade replaces the helper's code before the daemon restarts. */
-  private static final int VERSION = 1;
+  private static final int VERSION = 2;
 
   /** One side of a transfer. */
   public sealed interface Task {}
@@ -31,8 +31,10 @@ public record CopyRequest(String home, String directory, Task task) {
    * Receives an {@link Upload}.
    *
    * @param isIdle true if no job or result needs the files of earlier submissions
+   * @param hasNewResults true if a job or task may have finished since the last complete return
    */
-  public record Store(long quotaBytes, long reserveBytes, boolean isIdle, boolean hasJobs)
+  public record Store(
+      long quotaBytes, long reserveBytes, boolean isIdle, boolean hasJobs, boolean hasNewResults)
       implements Task {}
 
   /** Answers a {@link Collect} or {@link Fetch}. Reports no stray file from before that time. */
@@ -50,11 +52,12 @@ public record CopyRequest(String home, String directory, Task task) {
         writeText(out, workingDirectory);
         writeText(out, destination);
       }
-      case Store(long quotaBytes, long reserveBytes, boolean isIdle, boolean hasJobs) -> {
-        out.writeLong(quotaBytes);
-        out.writeLong(reserveBytes);
-        out.writeBoolean(isIdle);
-        out.writeBoolean(hasJobs);
+      case Store store -> {
+        out.writeLong(store.quotaBytes());
+        out.writeLong(store.reserveBytes());
+        out.writeBoolean(store.isIdle());
+        out.writeBoolean(store.hasJobs());
+        out.writeBoolean(store.hasNewResults());
       }
       case Offer(long sinceMillis) -> out.writeLong(sinceMillis);
     }
@@ -78,7 +81,12 @@ public record CopyRequest(String home, String directory, Task task) {
           case "Collect" -> new Collect(Selection.read(in));
           case "Fetch" -> new Fetch(Wire.readText(in), Wire.readText(in));
           case "Store" ->
-              new Store(in.readLong(), in.readLong(), in.readBoolean(), in.readBoolean());
+              new Store(
+                  in.readLong(),
+                  in.readLong(),
+                  in.readBoolean(),
+                  in.readBoolean(),
+                  in.readBoolean());
           case "Offer" -> new Offer(in.readLong());
           default -> throw new IOException("unknown task");
         });

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The side of a transfer on the node that stores the copy. Its directory holds:
@@ -117,13 +118,19 @@ final class HomeSide {
     if (!received.isEmpty()) {
       FileSystemSync.run(directory);
       if (!limits.isIdle()) {
-        received = received.stream().map(this::markIfRewritten).toList();
+        received = received.stream().map(change -> markIfRewritten(change, listed)).toList();
       }
       Tree.store(intent(), received, (all, file) -> Wire.writeList(file, all, Change::write));
       notes.addAll(Merge.summarize(commit(received, base, staging), home));
       if (limits.hasJobs()) {
         editWarning(received).ifPresent(notes::add);
       }
+    }
+    // While jobs run, new results are expected, unless the user is cleaning up.
+    if (limits.hasNewResults()
+        && (!limits.hasJobs()
+            || received.stream().anyMatch(change -> change.incoming().is(Entry.Type.ABSENT)))) {
+      resultWarning(base, view).ifPresent(notes::add);
     }
     Path viewFile = storeView(view, foreign, limits.isIdle());
     Wire.writeSuccess(out);
@@ -133,7 +140,11 @@ final class HomeSide {
   }
 
   /** Must precede the merge, in which deleting one name of a file changes the others' stamps. */
-  private Change markIfRewritten(Change change) {
+  private Change markIfRewritten(Change change, Set<String> listed) {
+    if (change.base().is(Entry.Type.DIRECTORY) && change.incoming().is(Entry.Type.ABSENT)) {
+      boolean isOutermost = listed.contains(Tree.parentOf(change.path()));
+      return new Change(change.base(), change.incoming(), isOutermost);
+    }
     try {
       return new Change(
           change.base(),
@@ -147,19 +158,37 @@ final class HomeSide {
 
   /** Users who edit a file between two submissions may expect each job to keep its version. */
   private static Optional<String> editWarning(List<Change> changes) {
-    List<String> edited =
-        changes.stream()
-            .filter(change -> change.base().is(Entry.Type.FILE))
-            .filter(change -> !change.base().version().equals(change.incoming().version()))
-            .map(change -> FileNames.displayName(change.path()))
-            .toList();
-    return edited.stream()
+    return nameFirst(
+            changes.stream()
+                .filter(change -> change.base().is(Entry.Type.FILE))
+                .filter(change -> !change.base().version().equals(change.incoming().version())))
+        .map(names -> "warning: your unfinished jobs now also see the changes to " + names);
+  }
+
+  /** The user cannot have deleted these files, and may expect the job to start without them. */
+  private Optional<String> resultWarning(Base base, CopyView view) throws IOException {
+    try (ResultScan scan = new ResultScan(tree, base)) {
+      return nameFirst(
+              scan.changes().stream()
+                  .filter(change -> change.base().is(Entry.Type.ABSENT) || change.isRewritten())
+                  .filter(change -> !change.incoming().is(Entry.Type.DIRECTORY))
+                  .filter(change -> !change.path().contains(Merge.suffixOf(home)))
+                  .filter(change -> view.covers(change.path())))
+          .map(
+              names ->
+                  "warning: the job sees results of earlier jobs that you do not have yet: "
+                      + names);
+    }
+  }
+
+  private static Optional<String> nameFirst(Stream<Change> changes) {
+    List<String> paths = changes.map(Change::path).toList();
+    return paths.stream()
         .findFirst()
         .map(
             first ->
-                "your unfinished jobs now also see the changes to "
-                    + first
-                    + (edited.size() == 1 ? "" : " and " + (edited.size() - 1) + " more"));
+                FileNames.displayName(first)
+                    + (paths.size() == 1 ? "" : " and " + (paths.size() - 1) + " more"));
   }
 
   private void requireSpace(

@@ -73,8 +73,13 @@ final class Merge {
     this.tree = tree;
     this.staging = staging;
     this.receiver = receiver;
-    this.suffix = ".from-" + home;
+    this.suffix = suffixOf(home);
     this.destination = destination;
+  }
+
+  /** Returns the ending of the name that a job's version gets in a conflict. */
+  static String suffixOf(String home) {
+    return ".from-" + home;
   }
 
   /** Returns the receiver's stamp if it now has the incoming version of the path. */
@@ -176,6 +181,7 @@ final class Merge {
   /** Includes an open file, because a task would go on writing to it after it has lost its name. */
   private boolean isResultInCopy(Entry current, Change change) {
     return receiver == Receiver.COPY
+        && !current.is(Entry.Type.DIRECTORY)
         && ((change.isRewritten() && current.is(change.base().type()))
             || (current.is(Entry.Type.FILE) && tree.isOpenForWriting(current.path())));
   }
@@ -193,11 +199,26 @@ final class Merge {
         (change.base().is(Entry.Type.FILE) && current.size() == change.base().size())
             || (change.incoming().is(Entry.Type.FILE)
                 && current.size() == change.incoming().size());
-    return current.withContent(
-        current.size(),
-        mayBeEqual && Files.isReadable(tree.fileOf(path))
-            ? Sha256.ofFile(tree.fileOf(path))
-            : "other");
+    Path file = tree.fileOf(path);
+    if (mayBeEqual && Files.isReadable(file)) {
+      return current.withContent(current.size(), Sha256.ofFile(file));
+    }
+    return mayBeEqual && receiver == Receiver.COPY
+        ? identifyUnreadable(current)
+        : current.withContent(current.size(), "other");
+  }
+
+  /** Reads a file whose mode a job has set to deny that. This changes its stamp. */
+  private Entry identifyUnreadable(Entry entry) throws IOException {
+    Path file = tree.fileOf(entry.path());
+    String sha256;
+    Tree.setMode(file, entry.mode() | OWNER_ACCESS);
+    try {
+      sha256 = Sha256.ofFile(file);
+    } finally {
+      Tree.setMode(file, entry.mode());
+    }
+    return entry.withContent(entry.size(), sha256).withStamp(tree.describe(entry.path()).stamp());
   }
 
   private void updateMetadata(Entry current, Change change) throws IOException {
@@ -255,6 +276,9 @@ final class Merge {
       try {
         Files.delete(tree.fileOf(path));
       } catch (DirectoryNotEmptyException inUse) {
+        if (isDeletion(change) && change.isRewritten()) {
+          moveResultsAside(path);
+        }
         return isDeletion(change);
       }
       forget(path);
@@ -327,7 +351,7 @@ final class Merge {
       provideDirectory(destination.apply(change.path()));
     } else if (receiver == Receiver.COPY) {
       if (!incoming.is(Entry.Type.FILE) || Files.exists(staging.fileOf(incoming))) {
-        moveAside(path);
+        reportConflict(path, moveAside(path));
         replace(Entry.absent(path), change);
       }
     } else {
@@ -345,14 +369,25 @@ final class Merge {
     }
   }
 
-  private void moveAside(String path) throws IOException {
+  /** The next job would otherwise take them for its own, or skip the work that they stand for. */
+  private void moveResultsAside(String directory) throws IOException {
+    String name = nameOf(moveAside(directory));
+    conflicts.removeIf(conflict -> conflict.path().startsWith(directory + "/"));
+    conflicts.add(
+        new Remark(
+            directory,
+            "you deleted %s before all of its results had returned; those were saved in %s"
+                .formatted(display(directory), name)));
+  }
+
+  /** Returns the new path. */
+  private String moveAside(String path) throws IOException {
     for (int number = 1; ; number++) {
       String other = otherName(path, number);
       if (!changedPaths.contains(other) && tree.describe(other).is(Entry.Type.ABSENT)) {
         Files.move(tree.fileOf(path), tree.fileOf(other), ATOMIC_MOVE);
         forget(path);
-        reportConflict(path, other);
-        return;
+        return other;
       }
     }
   }
@@ -363,13 +398,16 @@ final class Merge {
     return path.substring(0, Math.min(path.length(), lengthMax)) + ending;
   }
 
+  private static String nameOf(String path) {
+    return FileNames.displayName(path.substring(path.lastIndexOf('/') + 1));
+  }
+
   private void reportConflict(String path, String other) {
-    String name = FileNames.displayName(other.substring(other.lastIndexOf('/') + 1));
     conflicts.add(
         new Remark(
             path,
             "your %s differs from the job's, which was saved as %s"
-                .formatted(display(path), name)));
+                .formatted(display(path), nameOf(other))));
   }
 
   private String display(String path) {
@@ -402,7 +440,7 @@ final class Merge {
         number++) {
       if (receiver == Receiver.COPY) {
         unlock(parent);
-        moveAside(path);
+        reportConflict(path, moveAside(path));
       }
       found = tree.describe(receiver == Receiver.COPY ? path : otherName(path, number));
     }

@@ -4,14 +4,20 @@ import dev.mosey.node.files.copy.CopyEvent.Kind;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.FileSystemSync;
 import dev.mosey.policy.files.ExportRules;
+import dev.mosey.protocol.id.Sha256;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Sends the results in a copy to the origin, and records in the base which of them it has. */
@@ -28,6 +34,9 @@ final class ResultOffer {
 
   /** The changes to uploaded paths that the origin does not accept. */
   private final List<Change> withheld = new ArrayList<>();
+
+  /** The withheld deletions of files that a job has moved out of the roots. */
+  private final List<Change> movedOut = new ArrayList<>();
 
   /** The names of the new files outside the roots. */
   private final List<String> strays = new ArrayList<>();
@@ -52,18 +61,26 @@ final class ResultOffer {
     List<String> roots = Wire.readTexts(in);
     List<String> hidden = Wire.readTexts(in);
     try (ResultScan scan = new ResultScan(tree, base)) {
+      List<Entry> remaining = new ArrayList<>();
       for (Change change : scan.changes()) {
-        if (ExportRules.isWithinAny(change.path(), hidden)) {
+        boolean isHidden = ExportRules.isWithinAny(change.path(), hidden);
+        // A fetch names no roots, and takes everything.
+        if (!isHidden && (roots.isEmpty() || isReturnable(change, roots))) {
+          offered.add(change);
+          scan.makeReadable(change.incoming());
           continue;
         }
-        // A fetch names no roots, and takes everything.
-        if (roots.isEmpty() || isReturnable(change, roots)) {
-          offered.add(change);
-        } else if (isReplacement(change)) {
+        remaining.add(change.incoming());
+        if (!isHidden && isReplacement(change)) {
           withheld.add(change);
-        } else if (isStray(change) && scan.changedMillis(change.path()) >= sinceMillis) {
+        } else if (!isHidden
+            && isStray(change)
+            && scan.changedMillis(change.path()) >= sinceMillis) {
           strays.add(FileNames.displayName(change.path()));
         }
+      }
+      if (!roots.isEmpty()) {
+        withholdMoves(remaining, scan);
       }
       Wire.writeSuccess(out);
       Wire.writeList(out, offered, Change::write);
@@ -76,6 +93,35 @@ final class ResultOffer {
       settle(acknowledgement, sender.checksums());
     }
     Wire.writeSuccess(out);
+  }
+
+  /** Deleting a file whose new name does not return would leave its only version on the home. */
+  private void withholdMoves(List<Entry> remaining, ResultScan scan) throws IOException {
+    Set<Long> sizes =
+        offered.stream()
+            .filter(ResultOffer::deletesContent)
+            .map(change -> change.base().size())
+            .collect(Collectors.toSet());
+    Set<String> checksums = new HashSet<>();
+    for (Entry entry : remaining) {
+      if (entry.is(Entry.Type.FILE) && sizes.contains(entry.size())) {
+        scan.makeReadable(entry);
+        try {
+          checksums.add(Sha256.ofFile(tree.fileOf(entry.path())));
+        } catch (NoSuchFileException deletedMeanwhile) {
+          // The job has not kept it either.
+        }
+      }
+    }
+    Predicate<Change> isMove =
+        change -> deletesContent(change) && checksums.contains(change.base().content());
+    offered.stream().filter(isMove).forEach(movedOut::add);
+    offered.removeIf(isMove);
+    withheld.addAll(movedOut);
+  }
+
+  private static boolean deletesContent(Change change) {
+    return change.incoming().is(Entry.Type.ABSENT) && change.base().size() > 0;
   }
 
   /** The loss of a whole root is never passed on, because it may be damage to the copy. */
@@ -104,13 +150,10 @@ final class ResultOffer {
             Kind.NOTE, acknowledgement.conflicts(), views, texts -> Merge.summarize(texts, home))
         .forEach(events);
     List<Remark> lostRoots =
-        withheld.stream()
-            .map(Change::path)
-            .filter(roots::contains)
-            .sorted()
-            .map(path -> new Remark(path, FileNames.displayName(path)))
-            .toList();
+        namesOf(withheld.stream().filter(change -> roots.contains(change.path())));
     Remark.toEvents(Kind.NOTE, lostRoots, views, ResultOffer::describeLoss).forEach(events);
+    Remark.toEvents(Kind.NOTE, namesOf(movedOut.stream()), views, ResultOffer::describeMove)
+        .forEach(events);
     if (!strays.isEmpty()) {
       events.accept(
           CopyEvent.of(
@@ -118,6 +161,20 @@ final class ResultOffer {
               "%s stayed on %s, outside the copied directories; use 'mosq results ID --to DIR'"
                   .formatted(enumerate(strays), home)));
     }
+  }
+
+  private static List<Remark> namesOf(Stream<Change> changes) {
+    return changes
+        .map(Change::path)
+        .sorted()
+        .map(path -> new Remark(path, FileNames.displayName(path)))
+        .toList();
+  }
+
+  private static List<String> describeMove(List<String> names) {
+    return List.of(
+        "the job moved %s out of the copied directories, so yours was kept"
+            .formatted(enumerate(names)));
   }
 
   private static List<String> describeLoss(List<String> names) {

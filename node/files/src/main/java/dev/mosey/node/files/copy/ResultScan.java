@@ -12,7 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Finds what jobs have changed in a copy. It keeps those files readable until it is closed. */
+/** Finds what jobs have changed in a copy. Closing it restores the modes that it has changed. */
 final class ResultScan implements Closeable {
   private final Tree tree;
   private final Base base;
@@ -51,18 +51,30 @@ final class ResultScan implements Closeable {
     }
     found.add(entry.path());
     Entry agreed = base.inCopy(entry.path());
-    boolean hasChanged = !entry.hasStamp(agreed.stamp());
-    if (hasChanged) {
+    if (!entry.hasStamp(agreed.stamp())) {
       changes.add(new Change(base.atOrigin(entry.path()), entry, entry.isRewriteOf(agreed)));
     }
-    int needed =
-        entry.is(Entry.Type.DIRECTORY) ? 0500 : hasChanged && entry.is(Entry.Type.FILE) ? 0400 : 0;
-    if ((entry.mode() & needed) != needed) {
-      Tree.setMode(tree.fileOf(entry.path()), entry.mode() | needed);
-      madeReadable.add(entry);
-    }
     if (entry.is(Entry.Type.DIRECTORY)) {
+      grant(entry, 0500);
       visitChildren(entry.path());
+    }
+  }
+
+  /** Lets the owner read a file. If that changes its mode, it also changes its stamp. */
+  void makeReadable(Entry entry) throws IOException {
+    if (entry.is(Entry.Type.FILE)) {
+      grant(entry, 0400);
+    }
+  }
+
+  private void grant(Entry entry, int access) throws IOException {
+    if ((entry.mode() & access) != access) {
+      try {
+        Tree.setMode(tree.fileOf(entry.path()), entry.mode() | access);
+        madeReadable.add(entry);
+      } catch (NoSuchFileException deletedMeanwhile) {
+        // The next scan sees what a running task has done.
+      }
     }
   }
 

@@ -252,6 +252,78 @@ class CopyTransferTest {
     assertThat(copy.user("result")).hasContent("1");
   }
 
+  @Test
+  void nextJobDoesNotSeeUnreturnedResultsInADeletedDirectory() throws IOException {
+    copy.upload();
+    write(copy.job("sub/deep/result"), "1");
+    write(copy.job("sub/deep/file"), "changed");
+    Trees.delete(copy.user("sub"));
+    copy.hasNewResults = true;
+
+    assertThat(copy.upload().texts(Kind.NOTE))
+        .containsExactly(
+            "you deleted %s before all of its results had returned; those were saved in %s"
+                .formatted(copy.user("sub"), "sub.from-server"));
+    assertThat(copy.job("sub")).doesNotExist();
+    copy.collect();
+    assertEqualTrees();
+    assertThat(contentOf(copy.user("sub.from-server")))
+        .containsOnlyKeys("deep", "deep/file", "deep/result");
+  }
+
+  @Test
+  void idleCopyLeavesStrayFilesWhereTheyAre() throws IOException {
+    copy.roots.set(0, copy.user("sub").toString());
+    copy.upload();
+    write(copy.job("stray"), "1");
+    copy.roots.set(0, Files.createDirectory(copy.home.resolve("other")).toString());
+    copy.isIdle = true;
+
+    assertThat(copy.upload().texts(Kind.NOTE)).isEmpty();
+    assertThat(contentOf(copy.inCopy(copy.project))).containsOnlyKeys("stray");
+  }
+
+  @Test
+  void uploadWarnsOfResultsThatTheUserCannotHaveCleanedUp() throws IOException {
+    copy.upload();
+    write(copy.job("sub/deep/result"), "1");
+    write(copy.job("input"), "changed");
+    write(copy.inCopy(copy.home.resolve("stray")), "");
+    write(copy.user("script"), "just written");
+    copy.hasNewResults = true;
+    String warning = "you do not have yet: " + copy.user("input") + " and 1 more";
+
+    assertThat(copy.upload().texts(Kind.NOTE)).singleElement().asString().endsWith(warning);
+    copy.hasJobs = true;
+    assertThat(copy.upload().texts(Kind.NOTE)).as("beside a running job").isEmpty();
+    Trees.empty(copy.user("sub/deep"));
+    assertThat(copy.upload().texts(Kind.NOTE)).last().asString().endsWith(warning);
+    copy.hasJobs = false;
+    copy.collect();
+    assertThat(copy.upload().texts(Kind.NOTE)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"processed", ".archive", ".ssh"})
+  void fileThatAJobMovesOutOfTheRootsIsNotDeleted(String target) throws IOException {
+    copy.upload();
+    Path outside = Files.createDirectory(copy.inCopy(copy.home.resolve(target)));
+    Files.move(copy.job("sub"), outside.resolve("sub"));
+    write(outside.resolve("renamed"), "input");
+    Files.delete(copy.job("input"));
+    Files.delete(copy.job("notes"));
+
+    assertThat(copy.collect().texts(Kind.NOTE))
+        .contains(
+            "the job moved %s, %s out of the copied directories, so yours was kept"
+                .formatted(copy.user("input"), copy.user("sub/deep/file")));
+    assertThat(contentOf(copy.project))
+        .containsOnlyKeys("input", "sub", "sub/deep", "sub/deep/file");
+    assertThat(copy.collect().texts(Kind.NOTE)).noneMatch(note -> note.contains("moved"));
+    copy.upload();
+    assertEqualTrees();
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void uploadKeepsAFileThatATaskIsWriting(boolean isDeleted) throws IOException {

@@ -49,6 +49,8 @@ final class TestCopy {
   final List<String> excluded = new ArrayList<>();
   long quotaBytes = 1 << 30;
   boolean isIdle;
+  boolean hasJobs;
+  boolean hasNewResults;
 
   /** The next transfer breaks after this many bytes. */
   long bytesMax = Long.MAX_VALUE;
@@ -90,7 +92,7 @@ final class TestCopy {
         new Selection(roots, List.of(), List.of(home.toString()), excluded, hidden(), List.of());
     return run(
         new CopyRequest.Upload(selection),
-        new CopyRequest.Store(quotaBytes, 0, isIdle, /* hasJobs= */ false));
+        new CopyRequest.Store(quotaBytes, 0, isIdle, hasJobs, hasNewResults));
   }
 
   Outcome collect() {

@@ -59,9 +59,14 @@ final class ReturnSchedule {
     }
   }
 
+  /** True unless the last return was complete, and no job or task has come or gone since. */
+  boolean hasNews(Map<Long, Integer> progress) {
+    return last == null || last.isOutdated || !last.progress.equals(progress);
+  }
+
   /** Returns true if the origin should be asked to collect now. */
   boolean poll(Map<Long, Integer> progress, long nowMillis) {
-    boolean hasNews = last == null || last.isOutdated || !last.progress.equals(progress);
+    boolean hasNews = hasNews(progress);
     if (!progress.isEmpty()) {
       activeMillis = nowMillis;
     }

@@ -183,10 +183,16 @@ public final class StoredCopies {
   }
 
   private void store(String id, StoredCopy copy, CopyChannel channel) throws IOException {
-    boolean hasJobs = !progressOf(id).isEmpty();
+    Map<Long, Integer> progress = progressOf(id);
+    boolean hasJobs = !progress.isEmpty();
     boolean isIdle = copy.state().settled() && !hasJobs;
     CopyRequest.Store task =
-        new CopyRequest.Store(helpers.quotaBytes(), helpers.reserveBytes(), isIdle, hasJobs);
+        new CopyRequest.Store(
+            helpers.quotaBytes(),
+            helpers.reserveBytes(),
+            isIdle,
+            hasJobs,
+            copy.mayHaveNewResults(progress));
     AtomicBoolean isDone = new AtomicBoolean();
     copy.update(state -> state.withUse(System.currentTimeMillis()));
     helpers.run(

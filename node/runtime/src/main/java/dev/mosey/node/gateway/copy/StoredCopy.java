@@ -54,6 +54,10 @@ final class StoredCopy {
     return !state.settled() && schedule.poll(progress, now());
   }
 
+  synchronized boolean mayHaveNewResults(Map<Long, Integer> progress) {
+    return !state.settled() && schedule.hasNews(progress);
+  }
+
   synchronized ReturnSchedule.Pass beginReturn(Map<Long, Integer> progress) {
     return schedule.begin(progress, now());
   }

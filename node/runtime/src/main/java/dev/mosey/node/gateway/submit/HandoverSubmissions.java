@@ -63,7 +63,8 @@ public final class HandoverSubmissions {
                   copies
                       .handovers()
                       .upload(handover.home(), spec.user(), handover.selection(), transfer);
-              List<String> notes = new ArrayList<>(List.of(stored.summary()));
+              List<String> notes = new ArrayList<>(stored.notes());
+              notes.add(stored.summary());
               if (snapshot != null) {
                 long bytes = copies.snapshots().send(snapshot, handover.home(), transfer);
                 notes.add(
@@ -73,7 +74,6 @@ public final class HandoverSubmissions {
                 String option = spec.slurm() == null ? "--system home" : "MOSEY_SYSTEM=home";
                 notes.add("installed programs are each host's own, unless you add " + option);
               }
-              notes.addAll(stored.notes());
               JobSpec complete =
                   spec.toBuilder()
                       .options(spec.options().with(OptionKey.COPY_VIEW, stored.view()))
@@ -92,10 +92,9 @@ public final class HandoverSubmissions {
     }
     ObjectNode body = Json.parse(response.body(), ObjectNode.class);
     last.set(user, Optional.of(ProcessId.parse(body.get("id").asText())));
-    StringBuilder note = new StringBuilder(String.join("; ", notes));
-    if (body.hasNonNull("note")) {
-      note.append("; ").append(body.get("note").asText());
-    }
-    return new ApiResponse(response.status(), Json.bytes(body.put("note", note.toString())));
+    // Warnings come first, because users stop reading a summary that they know.
+    String warnings = body.hasNonNull("note") ? body.get("note").asText() + "; " : "";
+    return new ApiResponse(
+        response.status(), Json.bytes(body.put("note", warnings + String.join("; ", notes))));
   }
 }

@@ -293,7 +293,8 @@ public final class Gateway {
         dependencies.history(),
         dependencies.output(),
         new TaskInputs(dependencies.blobs().store()),
-        job -> copies.withState(software.withNote(job)),
+        software::withNote,
+        copies::withState,
         clusterQueries::nodes,
         blockingExecutor);
   }

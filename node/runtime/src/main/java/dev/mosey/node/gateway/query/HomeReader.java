@@ -55,7 +55,8 @@ public final class HomeReader implements JobReader {
   private final JobHistory history;
   private final OutputStore output;
   private final TaskInputs inputs;
-  private final UnaryOperator<JobView> addNote;
+  private final UnaryOperator<JobView> addSoftwareNote;
+  private final UnaryOperator<JobView> addCopyState;
   private final Supplier<Collection<MembershipView.Node>> members;
   private final Executor blockingExecutor;
 
@@ -64,7 +65,8 @@ public final class HomeReader implements JobReader {
       JobHistory history,
       OutputStore output,
       TaskInputs inputs,
-      UnaryOperator<JobView> addNote,
+      UnaryOperator<JobView> addSoftwareNote,
+      UnaryOperator<JobView> addCopyState,
       Supplier<Collection<MembershipView.Node>> members,
       Executor blockingExecutor) {
     this.queries = queries;
@@ -72,7 +74,8 @@ public final class HomeReader implements JobReader {
     this.history = history;
     this.output = output;
     this.inputs = inputs;
-    this.addNote = addNote;
+    this.addSoftwareNote = addSoftwareNote;
+    this.addCopyState = addCopyState;
     this.members = members;
     this.blockingExecutor = blockingExecutor;
   }
@@ -96,7 +99,8 @@ public final class HomeReader implements JobReader {
                     .active()
                     .or(() -> history.find(id, lookup.pendingHistory(), arrayId -> lookup.array()))
                     .map(history::withTotals)
-                    .map(addNote),
+                    .map(addSoftwareNote)
+                    .map(addCopyState),
             blockingExecutor)
         // The job records may still have a job that the history has pruned.
         .thenCompose(
@@ -204,7 +208,11 @@ public final class HomeReader implements JobReader {
         .thenApplyAsync(
             page ->
                 page.withItems(
-                    page.items().stream().map(history::withTotals).map(JobRows::fit).toList()),
+                    page.items().stream()
+                        .map(history::withTotals)
+                        .map(addCopyState)
+                        .map(JobRows::fit)
+                        .toList()),
             blockingExecutor);
   }
 

@@ -9,6 +9,7 @@ import dev.mosey.tools.add.ChangeReport.State;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.job.UnreturnedResults;
 import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import java.time.Duration;
@@ -24,7 +25,7 @@ public final class RemoveCommand {
   private static final Option FORCE =
       Option.flag(
           "--force",
-          "Abandon the machine's unfinished jobs, and terminate the tasks that remain there.");
+          "Abandon the machine's unfinished jobs and results, and terminate its remaining tasks.");
   private static final double DEFAULT_DEADLINE_SECONDS = 60;
   private static final double STOP_TIMEOUT_SECONDS = 100;
   private static final int LISTED_JOBS_MAX = 5;
@@ -48,8 +49,8 @@ public final class RemoveCommand {
                 + " makes the cluster forget the nodes. Settings, job history and output stay on"
                 + " the machine's disk, where mosq can no longer read them.",
             "A machine is not removed while tasks run there, or while jobs submitted there are"
-                + " unfinished. Run the command on another node, with sudo if the nodes are system"
-                + " services.")
+                + " unfinished or have results to return. Run the command on another node, with"
+                + " sudo if the nodes are system services.")
         .options(DEADLINE, FORCE)
         .exits("0:all machines were removed", "1:a machine was not removed", "2:usage error")
         .examples("moskey remove ann@pc1", "moskey remove pc2 --deadline 2h")
@@ -134,6 +135,26 @@ public final class RemoveCommand {
               + String.join(", ", ids)
               + (page.has("next") ? ", ..." : ""),
           "wait for them or cancel them");
+    }
+    checkNoResults(name);
+  }
+
+  private void checkNoResults(String name) {
+    List<String> ids;
+    try {
+      ids = UnreturnedResults.find(context.client(), name);
+    } catch (Failure unlisted) {
+      refuseUnlessForced(unlisted.getMessage(), "try again");
+      return;
+    }
+    if (!ids.isEmpty()) {
+      refuseUnlessForced(
+          "results on %s have not returned: %s%s"
+              .formatted(
+                  name,
+                  String.join(", ", ids.subList(0, Math.min(ids.size(), LISTED_JOBS_MAX))),
+                  ids.size() > LISTED_JOBS_MAX ? ", ..." : ""),
+          UnreturnedResults.HINT);
     }
   }
 

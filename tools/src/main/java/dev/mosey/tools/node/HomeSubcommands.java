@@ -6,6 +6,7 @@ import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.conf.Setcl;
+import dev.mosey.tools.job.UnreturnedResults;
 import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.json.NodeKey;
@@ -95,8 +96,8 @@ final class HomeSubcommands {
   }
 
   /**
-   * Drains a node and waits for its own jobs. Shuts the daemon down if they all finish before the
-   * deadline.
+   * Drains a node and waits for its own jobs and their results. Shuts the daemon down if none
+   * remain at the deadline.
    */
   static int retire(CommandContext context) {
     String deadlineText = context.arguments().text(Mosctl.DEADLINE);
@@ -117,6 +118,12 @@ final class HomeSubcommands {
         }
       }
       String message = node + " is drained but has unfinished jobs, so it was not shut down";
+      if (unfinishedIds.isEmpty()) {
+        unfinishedIds.addAll(UnreturnedResults.await(context.client(), node, deadlineNanos));
+        message =
+            "%s is drained but has results that have not returned, so it was not shut down; %s"
+                .formatted(node, UnreturnedResults.HINT);
+      }
       if (unfinishedIds.isEmpty()) {
         context.client().execute(Request.json("POST", "/nodes/" + node + "/shutdown", body)).json();
         message = node + " is shutting down; once it has stopped, run 'mosctl forget " + node + "'";

@@ -182,9 +182,9 @@ public final class Mosctl {
         nodeAction("rejoin", "Let a node share work again (undo isolate)"),
         CommandContext.command("retire", "Shut down a node once its jobs have finished")
             .details(
-                "Drains the node, waits for the jobs that were submitted on it, and stops its"
-                    + " daemon. Jobs that have not finished by the deadline are listed, and the"
-                    + " node stays up but drained. Run the command again to wait longer.")
+                "Drains the node, waits for its own jobs and the return of their results, and stops"
+                    + " its daemon. Jobs that remain at the deadline are listed, and the node stays"
+                    + " up but drained. Run the command again to wait longer.")
             .operands(NODES)
             .options(DEADLINE)
             .examples("mosctl retire gamma --deadline 2h")

@@ -275,13 +275,18 @@ class AddCommandTest extends ToolTestBase {
   @CsvSource(
       delimiter = '|',
       value = {
-        "{\"id\":\"pc7.1\"} | jobs submitted on pc7 are unfinished: pc7.1",
-        "'' | pc7 is still running 1 task"
+        "{\"id\":\"pc7.1\"} | returned | jobs submitted on pc7 are unfinished: pc7.1",
+        "'' | pending | results on pc7 have not returned: pc7.2",
+        "'' | blocked | results on pc7 have not returned: pc7.2",
+        "'' | returned | pc7 is still running 1 task"
       })
-  void removeRefusesToLoseWork(String jobs, String reason) throws IOException {
+  void removeRefusesToLoseWork(String jobs, String results, String reason) throws IOException {
     createMember("pc7");
     node.on("GET /status", "{\"node\":\"alpha\"}");
     node.on("GET /jobs?scope=cluster&home=pc7&limit=5", "{\"items\":[" + jobs + "]}");
+    node.on(
+        "GET /history?scope=cluster&home=pc7&limit=500",
+        "{\"items\":[{\"id\":\"pc7.2\",\"options\":{\"results\":\"" + results + "\"}}]}");
     node.on(
         "POST /nodes/pc7/drain",
         "{\"message\":\"pc7 is still running 1 task\",\"left\":[\"alpha.1\"]}");

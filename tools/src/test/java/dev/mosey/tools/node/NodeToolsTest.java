@@ -291,6 +291,17 @@ class NodeToolsTest extends ToolTestBase {
         "GET /jobs/beta.7/wait?timeout=1",
         "{\"id\":\"beta.7\",\"state\":\"done\",\"ended\":\"2030-01-01T00:00:00Z\"}");
     node.on("POST /nodes/beta/shutdown", "{\"node\":\"beta\",\"message\":\"shuts down\"}");
+    String pending = "{\"id\":\"beta.7\",\"options\":{\"results\":\"pending\"}}";
+    node.on("GET /history?scope=cluster&home=beta&limit=500", "{\"items\":[" + pending + "]}");
+    node.on("GET /jobs/beta.7", pending);
+    result = cli.run("mosctl retire beta --deadline 0.5s");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(result.out()).contains("results that have not returned");
+    assertThat(node.requestLines()).doesNotContain("POST /nodes/beta/shutdown");
+
+    node.on(
+        "GET /history?scope=cluster&home=beta&limit=500",
+        "{\"items\":[" + pending.replace("pending", "returned") + "]}");
     assertThat(cli.run("mosctl retire beta --deadline 0.5s").status()).isZero();
     assertThat(node.requestLines()).contains("POST /nodes/beta/shutdown");
   }

@@ -140,6 +140,34 @@ class HandoverIT {
   }
 
   @Test
+  void scriptTakesTheEnvironmentThatItActivates() {
+    Prerequisites.assumeInstalled("python3");
+    String script =
+        """
+        python3 -m venv --without-pip ~/script-env
+        printf '%s\\n' '#!/bin/bash' 'source ~/script-env/bin/activate' \\
+          'python3 -c "import sys; print(sys.prefix)"' >job.sh
+        MOSEY_SUBMIT_HOME=beta sbatch -W -o prefix job.sh
+        """;
+    assertThat(onLaptop(SLURM + script).ok().err()).doesNotContain("not copied");
+    assertThat(file("prefix")).hasContent("/home/user/script-env");
+  }
+
+  @Test
+  void unreadableResultCausesNoConflictAndCanBeMadeReadable() {
+    String script =
+        """
+        mosq submit --home beta --wait -- sh -c 'echo secret | tee opened >closed; chmod 0 *'
+        chmod 644 opened
+        mosq submit --home beta --follow -- cat opened; mosq results last >&2
+        stat -c '%n %a' *
+        """;
+    CommandResult result = onLaptop(script).ok();
+    assertThat(result.out()).endsWith("secret\nclosed 0\nopened 644\n");
+    assertThat(result.err()).doesNotContain("you deleted");
+  }
+
+  @Test
   void jobNeverReadsAnOutdatedFileOrAShortListingSilently() {
     String script =
         """
@@ -187,11 +215,38 @@ class HandoverIT {
       onLaptop("cd kept; mosq submit --home beta --wait -- touch result").ok();
       assertThat(file("kept/result")).exists();
       assertThat(onLaptop("mosq show " + blocked).out()).containsPattern("results +blocked");
+      assertThat(onLaptop("mosq status").out()).contains("results cannot return");
+
+      CommandResult retiring = onLaptop("mosctl retire beta --deadline 2s");
+      assertThat(retiring.status()).isEqualTo(1);
+      assertThat(retiring.out()).contains("results that have not returned");
+      assertThat(retiring.err()).contains(blocked);
     } finally {
-      onLaptop("mkdir gone").ok();
+      onLaptop("mkdir gone; mosctl undrain beta").ok();
     }
     onLaptop("mosq wait " + blocked).ok();
     assertThat(file("gone/result")).hasContent("old");
+  }
+
+  @Test
+  void newJobDoesNotTakeUnreturnedResultsForItsOwnSilently() {
+    // Moving the project blocks the return, which is tried again only after a minute.
+    String script =
+        """
+        mkdir -p work/out; cd work
+        mosq submit --home beta --hold -J stale-trip -- sh -c 'echo old | tee out/1 >summary'
+        cd ..; mv work moved; mosq release stale-trip; mosq wait stale-trip || mv moved work
+        """;
+    onLaptop(script).ok();
+    CommandResult again =
+        onLaptop(
+                "cd work; rm -r out; mosq submit --home beta --wait --"
+                    + " sh -c 'mkdir -p out; [ -e out/1 ] || echo new >out/1'")
+            .ok();
+
+    assertThat(again.err())
+        .contains("you do not have yet: /home/user/" + project + "/work/summary;");
+    assertThat(onLaptop("cat work/out/1 work/out.from-beta/1").out()).isEqualTo("new\nold\n");
   }
 
   @Test

@@ -66,10 +66,7 @@ public final class HandoverPlanner {
     JobScan scan = inputs.scan();
     Path userHome = SubmitDirectoryCheck.homeDirectoryOf(draft.request(), spec.user(), users);
     List<String> named = Objects.requireNonNullElse(draft.request().exports(), List.of());
-    List<String> paths =
-        Stream.of(programsOf(scan), OutsidePaths.candidates(scan.ownWords(), environment), named)
-            .flatMap(List::stream)
-            .toList();
+    List<String> paths = Stream.concat(programsOf(scan).stream(), named.stream()).toList();
     try {
       UserSoftware software =
           users.callAs(

@@ -1,6 +1,8 @@
 package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.user.UserPath;
+import dev.mosey.policy.files.OutsidePaths;
+import dev.mosey.policy.script.ShellScript;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -10,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +31,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class UserSoftware {
   private static final int TEXT_BYTES_MAX = 1 << 20;
+  private static final int SOURCED_FILES_MAX = 10;
 
   private static final List<String> IN_HOME =
       List.of(
@@ -70,7 +74,7 @@ final class UserSoftware {
   /**
    * Finds the active environments, and those that the job runs a program of or activates itself.
    *
-   * @param namedPaths the job's programs, and the other paths that it names
+   * @param namedPaths the job's programs, and the paths of {@code --files}
    * @param words those of its command and scripts, in order
    */
   UserSoftware(
@@ -84,8 +88,11 @@ final class UserSoftware {
     Stream.of("CONDA_PREFIX", "VIRTUAL_ENV")
         .flatMap(name -> paths(variables.getOrDefault(name, "")))
         .forEach(this::addEnvironment);
-    namedPaths.stream().flatMap(this::environmentOf).forEach(this::addEnvironment);
-    addNamedEnvironments(words, variables);
+    List<String> allWords = withSourcedFiles(words);
+    Stream.concat(namedPaths.stream(), OutsidePaths.candidates(allWords, variables).stream())
+        .flatMap(this::environmentOf)
+        .forEach(this::addEnvironment);
+    addNamedEnvironments(allWords, variables);
     IN_HOME.forEach(name -> libraries.add(home.resolve(name)));
     PATH_VARIABLES.stream()
         .flatMap(name -> paths(variables.getOrDefault(name, "")))
@@ -135,6 +142,24 @@ final class UserSoftware {
     } catch (InvalidPathException unusable) {
       return Stream.empty();
     }
+  }
+
+  /**
+   * Appends the words of sourced files. Start-up files are skipped, because their aliases name
+   * environments that the job does not use.
+   */
+  private List<String> withSourcedFiles(List<String> words) {
+    List<String> all = new ArrayList<>(words);
+    Set<Path> files = new HashSet<>();
+    for (int i = 1; i < all.size() && files.size() < SOURCED_FILES_MAX; i++) {
+      if (List.of("source", ".").contains(all.get(i - 1))
+          && !ENTRY_POINT.matcher(all.get(i)).find()) {
+        paths(all.get(i))
+            .filter(file -> !IN_HOME.contains(home.relativize(file).toString()) && files.add(file))
+            .forEach(file -> all.addAll(ShellScript.parse(read(file)).words()));
+      }
+    }
+    return all;
   }
 
   /** Returns the environment that a path names, or whose program or shell script it names. */

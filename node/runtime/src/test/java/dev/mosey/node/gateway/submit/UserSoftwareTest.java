@@ -46,6 +46,22 @@ class UserSoftwareTest {
   }
 
   @Test
+  void followsSourcedFilesExceptStartUpFiles() throws IOException {
+    write("used/pyvenv.cfg", "");
+    write("unused/pyvenv.cfg", "");
+    write("project/setup.sh", ". ./setup.sh; source inner.sh");
+    write("project/inner.sh", "source ~/used/bin/activate");
+    write(".bashrc", "alias other='source ~/unused/bin/activate'");
+
+    List<String> words = List.of("source", "~/.bashrc", "source", "setup.sh");
+    Map<String, String> variables = Map.of("HOME", home.toString());
+    assertThat(
+            new UserSoftware(home, home.resolve("project"), variables, List.of(), words)
+                .environments())
+        .containsExactly(home.resolve("used"));
+  }
+
+  @Test
   void environmentBringsItsInterpreterAndEditablePackages() throws IOException {
     String packages = "env/lib/python3.12/site-packages/";
     write("env/pyvenv.cfg", "home = " + home + "/.pyenv/versions/3.12/bin\n");

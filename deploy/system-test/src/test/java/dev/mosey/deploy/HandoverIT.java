@@ -164,7 +164,9 @@ class HandoverIT {
         """;
     CommandResult result = onLaptop(script).ok();
     assertThat(result.out()).endsWith("secret\nclosed 0\nopened 644\n");
-    assertThat(result.err()).doesNotContain("you deleted");
+    assertThat(result.err())
+        .contains("you cannot read /home/user/" + project + "/closed,")
+        .doesNotContain("you deleted");
   }
 
   @Test
@@ -245,7 +247,7 @@ class HandoverIT {
             .ok();
 
     assertThat(again.err())
-        .contains("you do not have yet: /home/user/" + project + "/work/summary;");
+        .contains("you do not have yet (/home/user/" + project + "/work/summary)");
     assertThat(onLaptop("cat work/out/1 work/out.from-beta/1").out()).isEqualTo("new\nold\n");
   }
 

@@ -35,6 +35,10 @@ import java.util.stream.Stream;
  * </pre>
  */
 final class HomeSide {
+  private static final String RESULT_WARNING =
+      "warning: the job sees results of earlier jobs that you do not have yet (%s); to start"
+          + " without them, cancel it, run 'mosq wait', and delete them";
+
   private final String home;
   private final Path directory;
   private final DataInputStream in;
@@ -126,10 +130,7 @@ final class HomeSide {
         editWarning(received).ifPresent(notes::add);
       }
     }
-    // While jobs run, new results are expected, unless the user is cleaning up.
-    if (limits.hasNewResults()
-        && (!limits.hasJobs()
-            || received.stream().anyMatch(change -> change.incoming().is(Entry.Type.ABSENT)))) {
+    if (limits.hasNewResults()) {
       resultWarning(base, view).ifPresent(notes::add);
     }
     Path viewFile = storeView(view, foreign, limits.isIdle());
@@ -174,21 +175,12 @@ final class HomeSide {
                   .filter(change -> !change.incoming().is(Entry.Type.DIRECTORY))
                   .filter(change -> !change.path().contains(Merge.suffixOf(home)))
                   .filter(change -> view.covers(change.path())))
-          .map(
-              names ->
-                  "warning: the job sees results of earlier jobs that you do not have yet: "
-                      + names);
+          .map(names -> RESULT_WARNING.formatted(names));
     }
   }
 
   private static Optional<String> nameFirst(Stream<Change> changes) {
-    List<String> paths = changes.map(Change::path).toList();
-    return paths.stream()
-        .findFirst()
-        .map(
-            first ->
-                FileNames.displayName(first)
-                    + (paths.size() == 1 ? "" : " and " + (paths.size() - 1) + " more"));
+    return Remark.nameFirst(changes.map(Change::path).toList());
   }
 
   private void requireSpace(

@@ -43,6 +43,7 @@ final class OriginScan {
 
   private final List<Entry> entries = new ArrayList<>();
   private final List<String> omitted = new ArrayList<>();
+  private final List<String> unreadable = new ArrayList<>();
   private int omittedBytes;
 
   /** Scans the files, and sends each entry at once, so that the home works at the same time. */
@@ -77,6 +78,11 @@ final class OriginScan {
 
   List<Entry> entries() {
     return entries;
+  }
+
+  /** Returns the paths that stay behind because the user may not read them. */
+  List<String> unreadable() {
+    return unreadable;
   }
 
   CopyView view() {
@@ -172,9 +178,13 @@ final class OriginScan {
         add(entry);
       } else if (!entry.is(Entry.Type.ABSENT)) {
         omit(path);
+        if (entry.is(Entry.Type.FILE) && !Files.isReadable(tree.fileOf(path))) {
+          unreadable.add(path);
+        }
       }
-    } catch (AccessDeniedException unreadable) {
+    } catch (AccessDeniedException denied) {
       omit(path);
+      unreadable.add(path);
     } catch (NoSuchFileException deletedMeanwhile) {
       // The job would not find it on the origin either.
     }

@@ -77,6 +77,9 @@ final class OriginSide {
                 Sizes.describe(sender.sentBytes()));
     events.accept(
         CopyEvent.of(Kind.STORED, FileNames.text(Wire.readText(in)), in.readBoolean(), summary));
+    Remark.nameFirst(scan.unreadable())
+        .map("warning: you cannot read %s, so the job does not see that"::formatted)
+        .ifPresent(warning -> events.accept(CopyEvent.of(Kind.NOTE, warning)));
     Wire.readTexts(in)
         .forEach(note -> events.accept(CopyEvent.of(Kind.NOTE, FileNames.text(note))));
   }

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -27,6 +28,12 @@ record Remark(String path, String text) {
 
   static Remark read(DataInputStream in) throws IOException {
     return new Remark(Wire.readText(in), FileNames.text(Wire.readText(in)));
+  }
+
+  /** Names the first path and counts the others. Returns empty if there are none. */
+  static Optional<String> nameFirst(List<String> paths) {
+    String others = paths.size() > 1 ? " and " + (paths.size() - 1) + " more" : "";
+    return paths.stream().findFirst().map(first -> FileNames.displayName(first) + others);
   }
 
   static List<String> texts(List<Remark> remarks) {

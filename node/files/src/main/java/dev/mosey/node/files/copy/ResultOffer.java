@@ -70,17 +70,24 @@ final class ResultOffer {
           scan.makeReadable(change.incoming());
           continue;
         }
-        remaining.add(change.incoming());
+        boolean isRecent =
+            change.incoming().is(Entry.Type.FILE)
+                && scan.changedMillis(change.path()) >= sinceMillis;
+        if (isRecent) {
+          remaining.add(change.incoming());
+        }
         if (!isHidden && isReplacement(change)) {
           withheld.add(change);
-        } else if (!isHidden
-            && isStray(change)
-            && scan.changedMillis(change.path()) >= sinceMillis) {
+        } else if (!isHidden && isRecent && !change.path().contains("/.cache/")) {
           strays.add(FileNames.displayName(change.path()));
         }
       }
       if (!roots.isEmpty()) {
         withholdMoves(remaining, scan);
+      }
+      // Programs create hidden files all the time, but one may be the archive of a lost version.
+      if (offered.stream().noneMatch(ResultOffer::replacesContent)) {
+        strays.removeIf(path -> path.contains("/."));
       }
       Wire.writeSuccess(out);
       Wire.writeList(out, offered, Change::write);
@@ -104,7 +111,7 @@ final class ResultOffer {
             .collect(Collectors.toSet());
     Set<String> checksums = new HashSet<>();
     for (Entry entry : remaining) {
-      if (entry.is(Entry.Type.FILE) && sizes.contains(entry.size())) {
+      if (sizes.contains(entry.size())) {
         scan.makeReadable(entry);
         try {
           checksums.add(Sha256.ofFile(tree.fileOf(entry.path())));
@@ -124,6 +131,10 @@ final class ResultOffer {
     return change.incoming().is(Entry.Type.ABSENT) && change.base().size() > 0;
   }
 
+  private static boolean replacesContent(Change change) {
+    return deletesContent(change) || (change.isRewritten() && change.base().size() > 0);
+  }
+
   /** The loss of a whole root is never passed on, because it may be damage to the copy. */
   private boolean isReturnable(Change change, List<String> roots) throws IOException {
     String path = change.path();
@@ -137,11 +148,6 @@ final class ResultOffer {
   /** True if a job has deleted an uploaded path, or given it another type or target. */
   private static boolean isReplacement(Change change) {
     return !change.base().is(Entry.Type.ABSENT) && !OriginSide.mayChangeRoot(change);
-  }
-
-  /** Hidden files outside the roots are the caches and settings that programs create. */
-  private static boolean isStray(Change change) {
-    return change.incoming().is(Entry.Type.FILE) && !change.path().contains("/.");
   }
 
   private void reportNotes(

@@ -290,15 +290,14 @@ class CopyTransferTest {
     write(copy.job("input"), "changed");
     write(copy.inCopy(copy.home.resolve("stray")), "");
     write(copy.user("script"), "just written");
-    copy.hasNewResults = true;
-    String warning = "you do not have yet: " + copy.user("input") + " and 1 more";
-
-    assertThat(copy.upload().texts(Kind.NOTE)).singleElement().asString().endsWith(warning);
     copy.hasJobs = true;
-    assertThat(copy.upload().texts(Kind.NOTE)).as("beside a running job").isEmpty();
-    Trees.empty(copy.user("sub/deep"));
-    assertThat(copy.upload().texts(Kind.NOTE)).last().asString().endsWith(warning);
-    copy.hasJobs = false;
+    assertThat(copy.upload().texts(Kind.NOTE)).as("before a task has finished").isEmpty();
+
+    copy.hasNewResults = true;
+    assertThat(copy.upload().texts(Kind.NOTE))
+        .singleElement()
+        .asString()
+        .contains("you do not have yet (" + copy.user("input") + " and 1 more)");
     copy.collect();
     assertThat(copy.upload().texts(Kind.NOTE)).isEmpty();
   }
@@ -322,6 +321,35 @@ class CopyTransferTest {
     assertThat(copy.collect().texts(Kind.NOTE)).noneMatch(note -> note.contains("moved"));
     copy.upload();
     assertEqualTrees();
+  }
+
+  @Test
+  void deletionReturnsDespiteAnEqualFileOfAnEarlierJob() throws IOException {
+    copy.upload();
+    Path cached = write(copy.inCopy(copy.home.resolve(".tool/status")), "input");
+    copy.returnedMillis = ((FileTime) Files.getAttribute(cached, "unix:ctime")).toMillis() + 1;
+    Files.delete(copy.job("input"));
+
+    assertThat(copy.collect().texts(Kind.NOTE)).isEmpty();
+    assertThat(copy.user("input")).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void hiddenFileIsReportedIfItMayHoldALostVersion(boolean isDeleted) throws IOException {
+    copy.upload();
+    write(copy.inCopy(copy.home.resolve(".archive/input.gz")), "compressed");
+    write(copy.inCopy(copy.home.resolve(".cache/tool")), "cached");
+    assertThat(copy.collect().texts(Kind.NOTE)).isEmpty();
+    Files.delete(copy.job("input"));
+    if (!isDeleted) {
+      write(copy.job("input"), "rotated");
+    }
+
+    assertThat(copy.collect().texts(Kind.NOTE))
+        .singleElement()
+        .asString()
+        .startsWith(copy.home + "/.archive/input.gz stayed on server");
   }
 
   @ParameterizedTest

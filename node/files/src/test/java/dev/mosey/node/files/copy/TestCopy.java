@@ -52,6 +52,9 @@ final class TestCopy {
   boolean hasJobs;
   boolean hasNewResults;
 
+  /** The time of the last return. */
+  long returnedMillis;
+
   /** The next transfer breaks after this many bytes. */
   long bytesMax = Long.MAX_VALUE;
 
@@ -97,7 +100,8 @@ final class TestCopy {
 
   Outcome collect() {
     return run(
-        new CopyRequest.Collect(Selection.ofResults(roots, hidden())), new CopyRequest.Offer(0));
+        new CopyRequest.Collect(Selection.ofResults(roots, hidden())),
+        new CopyRequest.Offer(returnedMillis));
   }
 
   Outcome fetch(Path destination) {

@@ -26,6 +26,8 @@ final class ReturnSchedule {
     private final Map<Long, Integer> progress;
     private final Set<Long> unfinishedJobs;
     private boolean isOutdated;
+    private boolean isComplete;
+    private int admittedJobs;
 
     private Pass(long startMillis, Map<Long, Integer> progress) {
       this.startMillis = startMillis;
@@ -59,14 +61,27 @@ final class ReturnSchedule {
     }
   }
 
-  /** True unless the last return was complete, and no job or task has come or gone since. */
-  boolean hasNews(Map<Long, Integer> progress) {
-    return last == null || last.isOutdated || !last.progress.equals(progress);
+  /** Counts a new or retried job, which may finish before it appears in any progress. */
+  void onJobAdmitted() {
+    if (last != null) {
+      last.admittedJobs++;
+    }
+  }
+
+  /** True if a job or task may have finished since the last complete return. */
+  boolean hasFinishedWork(Map<Long, Integer> progress) {
+    Pass pass = last;
+    return pass == null
+        || !pass.isComplete
+        || !progress.keySet().containsAll(pass.progress.keySet())
+        || progress.size() < pass.progress.size() + pass.admittedJobs
+        || progress.entrySet().stream()
+            .anyMatch(job -> !job.getValue().equals(pass.progress.getOrDefault(job.getKey(), 0)));
   }
 
   /** Returns true if the origin should be asked to collect now. */
   boolean poll(Map<Long, Integer> progress, long nowMillis) {
-    boolean hasNews = hasNews(progress);
+    boolean hasNews = last == null || last.isOutdated || !last.progress.equals(progress);
     if (!progress.isEmpty()) {
       activeMillis = nowMillis;
     }
@@ -88,6 +103,7 @@ final class ReturnSchedule {
 
   /** Returns true if no further return is needed. */
   boolean complete(Pass pass, long nowMillis) {
+    pass.isComplete = true;
     retryMillis = nowMillis;
     pausedUntilMillis =
         nowMillis + Math.min(PAUSE_MILLIS_MAX, PAUSE_FACTOR * (nowMillis - pass.startMillis));

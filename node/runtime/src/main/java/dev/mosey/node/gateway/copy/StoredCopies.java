@@ -100,7 +100,7 @@ public final class StoredCopies {
     if (copy == null || !isOwner(user, copy) || Files.notExists(Path.of(view))) {
       return false;
     }
-    copy.use(retriedJobs);
+    copy.admit(retriedJobs);
     return true;
   }
 

@@ -47,6 +47,12 @@ final class StoredCopy {
     update(old -> old.inUse(retriedJobs));
   }
 
+  /** Like {@link #use}, for exactly one job. */
+  synchronized void admit(Set<Long> retriedJobs) {
+    schedule.onJobAdmitted();
+    use(retriedJobs);
+  }
+
   synchronized boolean isReturnDue(Map<Long, Integer> progress) {
     if (state.settled() && !progress.isEmpty()) {
       use(progress.keySet());
@@ -55,7 +61,7 @@ final class StoredCopy {
   }
 
   synchronized boolean mayHaveNewResults(Map<Long, Integer> progress) {
-    return !state.settled() && schedule.hasNews(progress);
+    return !state.settled() && schedule.hasFinishedWork(progress);
   }
 
   synchronized ReturnSchedule.Pass beginReturn(Map<Long, Integer> progress) {

@@ -33,6 +33,23 @@ class ReturnScheduleTest {
   }
 
   @Test
+  void noticesFinishedWorkBesideOtherJobs() {
+    Map<Long, Integer> other = Map.of(1L, 3);
+    assertThat(schedule.hasFinishedWork(other)).as("after a restart").isTrue();
+    returnAt(other, 1_000, 2_000);
+    assertThat(schedule.hasFinishedWork(other)).isFalse();
+    assertThat(schedule.hasFinishedWork(Map.of(1L, 4))).isTrue();
+
+    schedule.onJobAdmitted();
+    assertThat(schedule.hasFinishedWork(Map.of(1L, 3, 2L, 0))).as("a new job").isFalse();
+    assertThat(schedule.hasFinishedWork(Map.of(1L, 3, 2L, 1))).as("its first task").isTrue();
+    assertThat(schedule.hasFinishedWork(other)).as("its end").isTrue();
+
+    schedule.fail(schedule.begin(other, 3_000), /* hasProblem= */ true, 4_000);
+    assertThat(schedule.hasFinishedWork(other)).isTrue();
+  }
+
+  @Test
   void jobThatIsRetriedDuringAReturnNeedsAnother() {
     ReturnSchedule.Pass pass = schedule.begin(IDLE, 60_000);
     schedule.onUse(Set.of(7L), 60_500);

@@ -235,20 +235,20 @@ class HandoverIT {
     // Moving the project blocks the return, which is tried again only after a minute.
     String script =
         """
-        mkdir -p work/out; cd work
+        mkdir -p fit/out; cd fit
         mosq submit --home beta --hold -J stale-trip -- sh -c 'echo old | tee out/1 >summary'
-        cd ..; mv work moved; mosq release stale-trip; mosq wait stale-trip || mv moved work
+        cd ..; mv fit moved; mosq release stale-trip; mosq wait stale-trip || mv moved fit
         """;
     onLaptop(script).ok();
     CommandResult again =
         onLaptop(
-                "cd work; rm -r out; mosq submit --home beta --wait --"
+                "cd fit; rm -r out; mosq submit --home beta --wait --"
                     + " sh -c 'mkdir -p out; [ -e out/1 ] || echo new >out/1'")
             .ok();
 
     assertThat(again.err())
-        .contains("you do not have yet (/home/user/" + project + "/work/summary)");
-    assertThat(onLaptop("cat work/out/1 work/out.from-beta/1").out()).isEqualTo("new\nold\n");
+        .contains("you do not have yet (/home/user/" + project + "/fit/summary)");
+    assertThat(onLaptop("cat fit/out/1 fit/out.from-beta/1").out()).isEqualTo("new\nold\n");
   }
 
   @Test

@@ -35,10 +35,6 @@ import java.util.stream.Stream;
  * </pre>
  */
 final class HomeSide {
-  private static final String RESULT_WARNING =
-      "warning: the job sees results of earlier jobs that you do not have yet (%s); to start"
-          + " without them, cancel it, run 'mosq wait', and delete them";
-
   private final String home;
   private final Path directory;
   private final DataInputStream in;
@@ -175,7 +171,12 @@ final class HomeSide {
                   .filter(change -> !change.incoming().is(Entry.Type.DIRECTORY))
                   .filter(change -> !change.path().contains(Merge.suffixOf(home)))
                   .filter(change -> view.covers(change.path())))
-          .map(names -> RESULT_WARNING.formatted(names));
+          .map(
+              names ->
+                  "warning: the job sees results of earlier jobs that you do not have yet ("
+                      + names
+                      + "); to start without them, cancel it, run 'mosq wait last', and delete"
+                      + " them");
     }
   }
 

@@ -4,8 +4,10 @@ import dev.mosey.protocol.option.TimeFactor;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.Reachability;
@@ -15,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the {@link RemovalPolicy} to Pekko's membership, in place of its split brain resolver.
- * Confined to the {@link Membership} actor.
+ * Applies {@link RemovalPolicy} and {@link JoinConfirmation} to Pekko's membership, in place of its
+ * split brain resolver. Confined to the {@link Membership} actor.
  */
 final class MemberRemover {
   private static final Logger LOG = LoggerFactory.getLogger(MemberRemover.class);
@@ -26,14 +28,19 @@ final class MemberRemover {
 
   private static final long SLOWDOWN_MAX = 6;
 
+  private static final Set<MemberStatus> NEWCOMER_STATUSES =
+      Set.of(MemberStatus.joining(), MemberStatus.weaklyUp());
+
   private final Cluster cluster;
   private final RemovalPolicy<UniqueAddress> policy;
+  private final JoinConfirmation<Address> join;
   private long lastTickMillis;
   private long awakeMillis;
 
   MemberRemover(ActorSystem<?> system, Duration stableAfter) {
     this.cluster = Cluster.get(system);
     this.policy = new RemovalPolicy<>(stableAfter);
+    this.join = new JoinConfirmation<>(stableAfter);
   }
 
   void onTick(long nowMillis) {
@@ -58,6 +65,31 @@ final class MemberRemover {
       LOG.info("event=member-removed address={}", member.address().hostPort());
       cluster.down(member.address());
     }
+    if (hasJoinFailed()) {
+      LOG.warn("event=join-unconfirmed: the other members have not heard of this node");
+      cluster.down(cluster.selfAddress());
+    }
+  }
+
+  private boolean hasJoinFailed() {
+    if (!NEWCOMER_STATUSES.contains(cluster.selfMember().status())) {
+      return false;
+    }
+    CurrentClusterState state = cluster.state();
+    Set<Address> up = new HashSet<>();
+    Set<Address> newcomers = new HashSet<>();
+    for (Member member : state.getMembers()) {
+      if (!cluster.failureDetector().isMonitoring(member.address())
+          || !cluster.failureDetector().isAvailable(member.address())) {
+        continue;
+      }
+      if (member.status().equals(MemberStatus.up())) {
+        up.add(member.address());
+      } else if (NEWCOMER_STATUSES.contains(member.status())) {
+        newcomers.add(member.address());
+      }
+    }
+    return join.hasFailed(up, newcomers, state.getSeenBy(), awakeMillis);
   }
 
   /** Leaves the cluster if one of its members has already removed this node. */

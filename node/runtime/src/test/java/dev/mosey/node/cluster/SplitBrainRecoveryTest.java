@@ -2,6 +2,7 @@ package dev.mosey.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.machines.TestPorts;
 import dev.mosey.node.cluster.address.ListenAddress;
 import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NodeSettings;
@@ -22,26 +23,44 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Gossip;
+import org.apache.pekko.cluster.Gossip$;
+import org.apache.pekko.cluster.GossipOverview;
+import org.apache.pekko.cluster.InternalClusterAction;
 import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.Member$;
+import org.apache.pekko.cluster.Reachability;
+import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
 import org.apache.pekko.remote.RARP;
 import org.apache.pekko.remote.artery.ArteryTransport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import scala.collection.immutable.TreeSet;
 
-/** Tests recovery after two live nodes remove each other and remoting drops all their traffic. */
+/** Tests recovery after live nodes have come to disagree about who is a member. */
 final class SplitBrainRecoveryTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
   private static final NodeName BETA = NodeName.of("beta");
+  private static final NodeName GAMMA = NodeName.of("gamma");
   private static final Set<NodeName> BOTH_NODES = Set.of(ALPHA, BETA);
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   @TempDir Path directory;
 
   private ClusterLifecycle startNode(NodeName name, String... seeds) throws IOException {
+    return startNode(name, /* port= */ 0, seeds);
+  }
+
+  private ClusterLifecycle startNode(NodeName name, int port, String... seeds) throws IOException {
     Map<String, Object> flags =
-        new HashMap<>(Map.of("name", name.value(), "data", directory.toString(), "port", "0"));
+        new HashMap<>(
+            Map.of("name", name.value(), "data", directory.toString(), "port", "" + port));
     flags.put("seed", List.of(seeds));
     flags.put("cluster.stable-after", "1s");
     NodeSettings settings = SettingsLoader.load(flags, null, Map.of(), new ConfigProblems());
@@ -92,6 +111,74 @@ final class SplitBrainRecoveryTest {
     ((ArteryTransport) remoting.provider().transport())
         .quarantine(
             member.address(), scala.Some.apply(member.uniqueAddress().longUid()), "removed", false);
+  }
+
+  private static Member joiningMember(UniqueAddress address, Member template) {
+    return Member$.MODULE$.apply(address, template.roles(), template.appVersion());
+  }
+
+  /**
+   * Sends the newcomer the welcome of a member that is gone, so that the newcomer knows the founder
+   * but not the other way round.
+   */
+  private static void welcomeUnannounced(
+      ClusterLifecycle newcomer, ClusterLifecycle founder, boolean wasContactCutOff) {
+    org.apache.pekko.cluster.Cluster cluster =
+        org.apache.pekko.cluster.Cluster.get(newcomer.system());
+    Member founderMember = Cluster.get(founder.system()).selfMember();
+    UniqueAddress contact =
+        new UniqueAddress(
+            new Address(
+                "pekko", cluster.system().name(), "127.0.0.1", TestPorts.allocate(1).getFirst()),
+            1L);
+    TreeSet<Member> members =
+        new TreeSet<>(Member.ordering())
+            .incl(founderMember)
+            .incl(joiningMember(contact, founderMember).copyUp(2))
+            .incl(joiningMember(cluster.selfUniqueAddress(), cluster.selfMember()));
+    Reachability reachability =
+        wasContactCutOff
+            ? Reachability.empty().unreachable(contact, founderMember.uniqueAddress())
+            : Reachability.empty();
+    Gossip initial = Gossip$.MODULE$.apply(members).seen(contact);
+    Gossip gossip =
+        new Gossip(
+            members,
+            new GossipOverview(initial.overview().seen(), reachability),
+            initial.version(),
+            initial.tombstones());
+    cluster
+        .clusterCore()
+        .tell(new InternalClusterAction.Welcome(contact, gossip), ActorRef.noSender());
+  }
+
+  /**
+   * If the contact was cut off, the newcomer makes itself weakly up; otherwise it stays joining.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void nodeJoinsAgainIfItsContactDisappearedBeforeAnnouncingIt(boolean wasContactCutOff)
+      throws IOException {
+    ClusterLifecycle alpha = startNode(ALPHA);
+    awaitMembers("alpha to form a cluster", Set.of(ALPHA), alpha);
+    int betaPort = TestPorts.allocate(1).getFirst();
+    ClusterLifecycle gamma = startNode(GAMMA, "127.0.0.1:" + betaPort);
+    List<ClusterLifecycle> nodes = new ArrayList<>(List.of(gamma, alpha));
+    try {
+      ActorSystem<?> alphaSystem = alpha.system();
+      ActorSystem<?> gammaSystem = gamma.system();
+      welcomeUnannounced(gamma, alpha, wasContactCutOff);
+      nodes.addFirst(startNode(BETA, betaPort, alpha.view().nodes().get(ALPHA).address()));
+
+      awaitMembers("gamma to join", Set.of(ALPHA, BETA, GAMMA), alpha, gamma);
+      assertThat(alpha.system()).isSameAs(alphaSystem);
+      assertThat(gamma.system()).isNotSameAs(gammaSystem);
+    } finally {
+      for (ClusterLifecycle node : nodes) {
+        node.leave(Duration.ZERO);
+        node.close();
+      }
+    }
   }
 
   @Test

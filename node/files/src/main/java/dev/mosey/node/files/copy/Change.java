@@ -10,12 +10,20 @@ import java.io.IOException;
  * @param base the agreed version, with the receiver's stamp
  * @param incoming the sender's version, with the sender's stamp
  * @param isRewritten true if a job has written the copy's version since then, even if that has
- *     restored the agreed content. For a directory that the user has deleted, true if the results
- *     that remain in it must be moved aside.
+ *     restored the agreed content
+ * @param displacesResults true if the user has deleted this directory, and the results that remain
+ *     in it must be moved aside
  */
-record Change(Entry base, Entry incoming, boolean isRewritten) {
+record Change(Entry base, Entry incoming, boolean isRewritten, boolean displacesResults) {
+  private static final int REWRITTEN = 1;
+  private static final int DISPLACES_RESULTS = 2;
+
   Change(Entry base, Entry incoming) {
     this(base, incoming, /* isRewritten= */ false);
+  }
+
+  Change(Entry base, Entry incoming, boolean isRewritten) {
+    this(base, incoming, isRewritten, /* displacesResults= */ false);
   }
 
   String path() {
@@ -23,7 +31,7 @@ record Change(Entry base, Entry incoming, boolean isRewritten) {
   }
 
   Change withIncoming(Entry entry) {
-    return new Change(base, entry, isRewritten);
+    return new Change(base, entry, isRewritten, displacesResults);
   }
 
   /** True if the rewrite cannot be told from a rename, a new hard link or a chmod. */
@@ -42,10 +50,13 @@ record Change(Entry base, Entry incoming, boolean isRewritten) {
   void write(DataOutputStream out) throws IOException {
     base.write(out);
     incoming.write(out);
-    out.writeBoolean(isRewritten);
+    out.writeByte((isRewritten ? REWRITTEN : 0) | (displacesResults ? DISPLACES_RESULTS : 0));
   }
 
   static Change read(DataInputStream in) throws IOException {
-    return new Change(Entry.read(in), Entry.read(in), in.readBoolean());
+    Entry base = Entry.read(in);
+    Entry incoming = Entry.read(in);
+    int flags = in.readByte();
+    return new Change(base, incoming, (flags & REWRITTEN) != 0, (flags & DISPLACES_RESULTS) != 0);
   }
 }

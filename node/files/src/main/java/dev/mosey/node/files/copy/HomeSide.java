@@ -140,7 +140,7 @@ final class HomeSide {
   private Change markIfRewritten(Change change, Set<String> listed) {
     if (change.base().is(Entry.Type.DIRECTORY) && change.incoming().is(Entry.Type.ABSENT)) {
       boolean isOutermost = listed.contains(Tree.parentOf(change.path()));
-      return new Change(change.base(), change.incoming(), isOutermost);
+      return new Change(change.base(), change.incoming(), /* isRewritten= */ false, isOutermost);
     }
     try {
       return new Change(
@@ -159,7 +159,11 @@ final class HomeSide {
             changes.stream()
                 .filter(change -> change.base().is(Entry.Type.FILE))
                 .filter(change -> !change.base().version().equals(change.incoming().version())))
-        .map(names -> "warning: your unfinished jobs now also see the changes to " + names);
+        .map(
+            names ->
+                "warning: unfinished jobs now also see the changes to "
+                    + names
+                    + ", if they use that path");
   }
 
   /** The user cannot have deleted these files, and may expect the job to start without them. */

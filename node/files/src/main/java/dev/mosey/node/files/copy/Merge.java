@@ -276,7 +276,7 @@ final class Merge {
       try {
         Files.delete(tree.fileOf(path));
       } catch (DirectoryNotEmptyException inUse) {
-        if (receiver == Receiver.COPY && isDeletion(change) && change.isRewritten()) {
+        if (receiver == Receiver.COPY && change.displacesResults()) {
           moveResultsAside(path);
         }
         return isDeletion(change);

@@ -78,7 +78,7 @@ final class OriginSide {
     events.accept(
         CopyEvent.of(Kind.STORED, FileNames.text(Wire.readText(in)), in.readBoolean(), summary));
     Remark.nameFirst(scan.unreadable())
-        .map("warning: you cannot read %s, so the job does not see that"::formatted)
+        .map("warning: did not copy %s, because you have no read permission"::formatted)
         .ifPresent(warning -> events.accept(CopyEvent.of(Kind.NOTE, warning)));
     Wire.readTexts(in)
         .forEach(note -> events.accept(CopyEvent.of(Kind.NOTE, FileNames.text(note))));

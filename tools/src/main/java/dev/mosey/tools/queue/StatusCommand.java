@@ -227,6 +227,9 @@ final class StatusCommand {
               + ")"
               + (error == null ? "" : ": " + (job.isArray() ? failedTaskId + ": " : "") + error);
       print(text);
+      if (job.json().has(JobKey.NOTE) && !job.state().equals("done")) {
+        print("  note: " + Table.printable(job.json().text(JobKey.NOTE)));
+      }
     }
   }
 

@@ -60,6 +60,19 @@ class StatusCommandTest extends ToolTestBase {
   }
 
   @Test
+  void showsNoteOfFailedJob() {
+    node.on("GET /jobs?*", "{\"items\":[]}");
+    node.on(
+        "GET /history?*",
+        """
+        {"items":[{"id":"alpha.3","state":"failed","command":["sim"],"note":"add --files /data"}]}
+        """);
+    node.on("GET /jobs/alpha.3/output?*", 200, Map.of(), "no such file\n");
+    assertThat(cli.run("mosq status").out())
+        .endsWith("(sim): no such file\n  note: add --files /data\n");
+  }
+
+  @Test
   void truncatesErrorOnTerminalButNotInPipe() {
     String error = "no such file: " + "x".repeat(100);
     for (int i = 0; i < 2; i++) {

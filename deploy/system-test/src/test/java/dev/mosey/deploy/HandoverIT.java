@@ -145,12 +145,16 @@ class HandoverIT {
     String script =
         """
         python3 -m venv --without-pip ~/script-env
-        printf '%s\\n' '#!/bin/bash' 'source ~/script-env/bin/activate' \\
+        mkdir ~/settings; echo 'NAME=script-env; source ~/$NAME/bin/activate' >~/settings/env.sh
+        printf '%s\\n' '#!/bin/bash' 'DIR=~/settings; source "$DIR/env.sh"' \\
           'python3 -c "import sys; print(sys.prefix)"' >job.sh
         MOSEY_SUBMIT_HOME=beta sbatch -W -o prefix job.sh
         """;
     assertThat(onLaptop(SLURM + script).ok().err()).doesNotContain("not copied");
     assertThat(file("prefix")).hasContent("/home/user/script-env");
+
+    String unknown = "mosq submit --home beta --wait -- bash -c '. $(echo ~/x)/bin/activate; true'";
+    assertThat(onLaptop(unknown).ok().err()).contains("cannot find the environment");
   }
 
   @Test
@@ -165,7 +169,7 @@ class HandoverIT {
     CommandResult result = onLaptop(script).ok();
     assertThat(result.out()).endsWith("secret\nclosed 0\nopened 644\n");
     assertThat(result.err())
-        .contains("you cannot read /home/user/" + project + "/closed,")
+        .contains("did not copy /home/user/" + project + "/closed,")
         .doesNotContain("you deleted");
   }
 

@@ -11,6 +11,8 @@ import java.util.regex.Pattern;
  * @param programs the programs and interpreters that exist, in order
  * @param missing the commands that the job would not find, or could not execute
  * @param commands the commands, including those behind wrappers such as {@code timeout}
+ * @param ownCommands the command line and the commands of the user's shell code as written,
+ *     including builtins and assignments
  * @param words the words of the command line and of shell code
  * @param ownWords the same without installed scripts, which name many paths that they rarely use
  * @param hereDocuments the lines of here-documents
@@ -20,6 +22,7 @@ public record JobScan(
     List<Program> programs,
     List<String> missing,
     List<ShellCommand> commands,
+    List<ShellCommand> ownCommands,
     List<String> words,
     List<String> ownWords,
     List<String> hereDocuments,
@@ -42,6 +45,7 @@ public record JobScan(
   /** The result if the scan failed or timed out. */
   public static final JobScan UNKNOWN =
       new JobScan(
+          List.of(),
           List.of(),
           List.of(),
           List.of(),

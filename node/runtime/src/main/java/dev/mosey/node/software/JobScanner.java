@@ -82,6 +82,7 @@ public final class JobScanner {
   private final Set<String> missing = new LinkedHashSet<>();
   private final Set<String> optionalNames = new HashSet<>();
   private final List<ShellCommand> commands = new ArrayList<>();
+  private final List<ShellCommand> ownCommands = new ArrayList<>();
   private final List<String> words = new ArrayList<>();
   private final List<String> ownWords = new ArrayList<>();
   private final List<String> hereDocuments = new ArrayList<>();
@@ -110,6 +111,7 @@ public final class JobScanner {
     JobScanner scanner = new JobScanner(cwd, environment);
     Context context = new Context(/* isCertain= */ true, /* isOwn= */ true, /* depth= */ 0);
     scanner.addWords(command, context);
+    scanner.ownCommands.add(new ShellCommand(List.of(), command));
     if (script == null) {
       scanner.addCommand(command, context);
     } else if (!scanner.addScript(script, context)) {
@@ -121,6 +123,7 @@ public final class JobScanner {
         List.copyOf(scanner.programs),
         List.copyOf(scanner.missing),
         scanner.commands,
+        scanner.ownCommands,
         scanner.words,
         scanner.ownWords,
         scanner.hereDocuments,
@@ -301,6 +304,9 @@ public final class JobScanner {
             || script.commands().stream().noneMatch(ShellCommand::mayProvideCommands);
     for (int i = 0; i < script.commands().size(); i++) {
       ShellCommand written = script.commands().get(i);
+      if (context.isOwn()) {
+        ownCommands.add(written);
+      }
       ShellCommand command =
           new ShellCommand(
               written.assignments(), written.words().stream().map(lookup::expand).toList());

@@ -71,9 +71,7 @@ public final class HandoverPlanner {
       UserSoftware software =
           users.callAs(
               spec.user(),
-              () ->
-                  new UserSoftware(
-                      userHome, Path.of(spec.cwd()), environment, paths, scan.ownWords()));
+              () -> new UserSoftware(userHome, Path.of(spec.cwd()), environment, paths, scan));
       List<String> exported = new ArrayList<>(named);
       exported.addAll(users.callAs(spec.user(), () -> outsideHome(spec, software, userHome)));
       Exports planned = planner.plan(spec.user(), userHome, Path.of(spec.cwd()), exported);
@@ -90,7 +88,8 @@ public final class HandoverPlanner {
             CopyPlan plan = new CopyPlan(exports, hidden, SoftwareService.ownDirectory());
             select(plan, spec, named, software, environment, scan);
             requireOutputInCopy(plan, spec);
-            draft.warn(uncopiedPathWarning(plan, spec, scan, environment));
+            draft.warn(software.warning(spec.slurm() != null));
+            draft.warn(uncopiedPathWarning(plan, spec, software.words(), environment));
             draft.setHandover(new Draft.Handover(home, plan.selection()));
           });
       if (draft.request().notice() != null) {
@@ -295,10 +294,9 @@ public final class HandoverPlanner {
 
   /** The user is about to leave, so this should not wait for the job's result. */
   private static @Nullable String uncopiedPathWarning(
-      CopyPlan plan, JobSpec spec, JobScan scan, Map<String, String> environment) {
+      CopyPlan plan, JobSpec spec, List<String> words, Map<String, String> environment) {
     List<String> found =
-        Stream.concat(
-                OutsidePaths.candidates(scan.ownWords(), environment).stream(), linksIn(spec.cwd()))
+        Stream.concat(OutsidePaths.candidates(words, environment).stream(), linksIn(spec.cwd()))
             .flatMap(word -> existingPath(spec.cwd(), word))
             .filter(path -> plan.isExported(path) && !plan.isCopied(path))
             .filter(path -> !plan.isExpectedToStay(path) && !plan.isExcluded(path))

@@ -1,28 +1,28 @@
 package dev.mosey.node.gateway.submit;
 
-import dev.mosey.node.user.UserPath;
+import static dev.mosey.node.gateway.submit.UserFiles.exists;
+import static dev.mosey.node.gateway.submit.UserFiles.list;
+import static dev.mosey.node.gateway.submit.UserFiles.read;
+import static dev.mosey.node.gateway.submit.UserFiles.resolve;
+
+import dev.mosey.node.gateway.submit.Activations.Target;
+import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
-import dev.mosey.policy.script.ShellScript;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import dev.mosey.policy.script.JobScan;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the environments, libraries and start-up files that a job's Python, R and shell would use.
@@ -30,9 +30,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class UserSoftware {
-  private static final int TEXT_BYTES_MAX = 1 << 20;
-  private static final int SOURCED_FILES_MAX = 10;
-
   private static final List<String> IN_HOME =
       List.of(
           ".Rprofile",
@@ -62,37 +59,42 @@ final class UserSoftware {
   private static final Pattern BASE_INTERPRETER = Pattern.compile("(?m)^home\\s*=\\s*(/.*)/bin/?$");
   private static final Pattern EDITABLE_URL = Pattern.compile("\"url\":\\s*\"(file:[^\"]+)\"");
   private static final Pattern ENTRY_POINT =
-      Pattern.compile("/(bin|condabin|etc/profile[.]d)/[^/]+$");
-  private static final Pattern PRECEDES_ENVIRONMENT_NAME =
-      Pattern.compile("(.*/)?activate|-n|--name");
+      Pattern.compile("/(bin|condabin|etc/profile[.]d)(/[^/]*)?$");
 
   private final Path home;
   private final Path cwd;
   private final Set<Path> environments = new LinkedHashSet<>();
   private final Set<Path> libraries = new LinkedHashSet<>();
+  private final List<String> allWords;
+  private final @Nullable String problem;
 
   /**
    * Finds the active environments, and those that the job runs a program of or activates itself.
    *
    * @param namedPaths the job's programs, and the paths of {@code --files}
-   * @param words those of its command and scripts, in order
    */
   UserSoftware(
-      Path home,
-      Path cwd,
-      Map<String, String> variables,
-      List<String> namedPaths,
-      List<String> words) {
+      Path home, Path cwd, Map<String, String> variables, List<String> namedPaths, JobScan scan) {
     this.home = home;
     this.cwd = cwd;
     Stream.of("CONDA_PREFIX", "VIRTUAL_ENV")
         .flatMap(name -> paths(variables.getOrDefault(name, "")))
         .forEach(this::addEnvironment);
-    List<String> allWords = withSourcedFiles(words);
+    Map<String, String> shellVariables = new HashMap<>(variables);
+    shellVariables.putIfAbsent("HOME", home.toString());
+    Activations activations = new Activations(cwd, shellVariables, scan, this::isSetUpFile);
+    allWords = activations.words();
     Stream.concat(namedPaths.stream(), OutsidePaths.candidates(allWords, variables).stream())
         .flatMap(this::environmentOf)
         .forEach(this::addEnvironment);
-    addNamedEnvironments(allWords, variables);
+    Optional<String> unknown = addTargets(activations.targets(), variables);
+    boolean namesEnvironment =
+        namedPaths.stream().flatMap(this::paths).anyMatch(UserSoftware::isEnvironment);
+    problem = namesEnvironment ? null : describe(unknown, activations.isComplete());
+    // A hidden file may hold credentials, so it needs --files.
+    activations.sourcedFiles().stream()
+        .filter(file -> !home.relativize(file).toString().matches("(?s)(.*/)?[.].*"))
+        .forEach(libraries::add);
     IN_HOME.forEach(name -> libraries.add(home.resolve(name)));
     PATH_VARIABLES.stream()
         .flatMap(name -> paths(variables.getOrDefault(name, "")))
@@ -123,6 +125,26 @@ final class UserSoftware {
     return List.copyOf(libraries);
   }
 
+  /** Returns the job's words, with those of the files that it sources. */
+  List<String> words() {
+    return allWords;
+  }
+
+  /** Returns a warning if the job may activate an environment that was not found, or null. */
+  @Nullable String warning(boolean isSlurm) {
+    return problem == null
+        ? null
+        : "%s, so it may run other software than here; name the environment's directory with %s"
+            .formatted(problem, isSlurm ? "MOSEY_FILES" : "--files");
+  }
+
+  private static @Nullable String describe(Optional<String> unknown, boolean isComplete) {
+    return unknown
+        .map(word -> word.replaceAll("[$](?=/|$)", "\\$(...)"))
+        .map("cannot find the environment that the job activates (%s)"::formatted)
+        .orElse(isComplete ? null : "the job is too large to search for environments");
+  }
+
   /** Splits a list of paths. A path with R's %p or %v is reduced to the directory above it. */
   private Stream<Path> paths(String list) {
     return Stream.of(list.split(":"))
@@ -136,60 +158,65 @@ final class UserSoftware {
         .filter(path -> !path.equals(home));
   }
 
-  private static Stream<Path> resolve(Path directory, String path) {
-    try {
-      return Stream.of(directory.resolve(path).normalize());
-    } catch (InvalidPathException unusable) {
-      return Stream.empty();
-    }
-  }
-
   /**
-   * Appends the words of sourced files. Start-up files are skipped, because their aliases name
-   * environments that the job does not use.
+   * True for installed scripts and start-up files, which name many paths and environments that the
+   * job does not use.
    */
-  private List<String> withSourcedFiles(List<String> words) {
-    List<String> all = new ArrayList<>(words);
-    Set<Path> files = new HashSet<>();
-    for (int i = 1; i < all.size() && files.size() < SOURCED_FILES_MAX; i++) {
-      if (List.of("source", ".").contains(all.get(i - 1))
-          && !ENTRY_POINT.matcher(all.get(i)).find()) {
-        paths(all.get(i))
-            .filter(file -> !IN_HOME.contains(home.relativize(file).toString()) && files.add(file))
-            .forEach(file -> all.addAll(ShellScript.parse(read(file)).words()));
-      }
-    }
-    return all;
+  private boolean isSetUpFile(Path file) {
+    return environmentOf(file.toString()).findAny().isPresent()
+        || ExportRules.isWithinAny(file.toString(), List.of("/etc", "/usr"))
+        || IN_HOME.contains(home.relativize(file).toString());
   }
 
   /** Returns the environment that a path names, or whose program or shell script it names. */
   private Stream<Path> environmentOf(String path) {
-    return paths(ENTRY_POINT.matcher(path).replaceFirst(""))
-        .filter(prefix -> exists(prefix, "pyvenv.cfg") || exists(prefix, "conda-meta"));
+    return paths(ENTRY_POINT.matcher(path).replaceFirst("")).filter(UserSoftware::isEnvironment);
   }
 
-  /** Adds the environments of commands such as {@code conda activate ml}, with conda itself. */
-  private void addNamedEnvironments(List<String> words, Map<String, String> variables) {
+  private static boolean isEnvironment(Path prefix) {
+    return exists(prefix, "pyvenv.cfg") || exists(prefix, "conda-meta");
+  }
+
+  /** Adds the environments that the job activates. Returns the first word that selects none. */
+  private Optional<String> addTargets(List<Target> targets, Map<String, String> variables) {
+    targets.stream().flatMap(this::environmentsAt).forEach(this::addEnvironment);
     List<Path> conda = environmentOf(variables.getOrDefault("CONDA_EXE", "")).toList();
     List<Path> installations = new ArrayList<>(environments);
     installations.addAll(conda);
     installations.add(home.resolve(".conda"));
     paths(variables.getOrDefault("MAMBA_ROOT_PREFIX", "")).forEach(installations::add);
-    Set<String> names =
-        IntStream.range(1, words.size())
-            .filter(i -> PRECEDES_ENVIRONMENT_NAME.matcher(words.get(i - 1)).matches())
-            .mapToObj(words::get)
-            .collect(Collectors.toSet());
     List<Path> named =
         installations.stream()
             .flatMap(installation -> list(installation.resolve("envs")).stream())
-            .filter(prefix -> names.contains(String.valueOf(prefix.getFileName())))
             .filter(prefix -> exists(prefix, "conda-meta"))
             .toList();
-    if (!named.isEmpty()) {
-      Stream.concat(named.stream(), conda.stream()).forEach(this::addEnvironment);
+
+    List<String> unknown = new ArrayList<>();
+    for (Target target : targets) {
+      List<Path> matches =
+          named.stream()
+              .filter(prefix -> target.names().contains(String.valueOf(prefix.getFileName())))
+              .toList();
+      matches.forEach(this::addEnvironment);
+      // A literal path that is missing here too is probably one that the job creates.
+      boolean isLiteralPath = target.word().contains("/") && !target.word().contains("$");
+      if (matches.isEmpty()
+          && !isLiteralPath
+          && !target.names().contains("base")
+          && environmentsAt(target).findAny().isEmpty()) {
+        unknown.add(target.word());
+      }
+    }
+    // Only conda selects environments by name, and the job needs conda itself for that.
+    if (targets.stream().anyMatch(target -> !target.names().isEmpty())) {
+      conda.forEach(this::addEnvironment);
       paths(variables.getOrDefault("MAMBA_EXE", "")).forEach(libraries::add);
     }
+    return unknown.stream().findFirst();
+  }
+
+  private Stream<Path> environmentsAt(Target target) {
+    return target.paths().stream().map(Path::toString).flatMap(this::environmentOf);
   }
 
   private void addEnvironment(Path prefix) {
@@ -237,31 +264,6 @@ final class UserSoftware {
       libraries.add(Path.of(URI.create(url)));
     } catch (IllegalArgumentException malformed) {
       // If a task needs the directory, its note names it.
-    }
-  }
-
-  private static boolean exists(Path directory, String name) {
-    return Files.exists(UserPath.of(directory.resolve(name)));
-  }
-
-  private static List<Path> list(Path directory) {
-    List<Path> paths = new ArrayList<>();
-    try (Stream<Path> entries = Files.list(UserPath.of(directory))) {
-      entries.forEach(entry -> resolve(directory, entry.toString()).forEach(paths::add));
-    } catch (IOException | UncheckedIOException missing) {
-      // Python finds nothing there either.
-    }
-    return paths;
-  }
-
-  private static String read(Path file) {
-    if (!Files.isRegularFile(UserPath.of(file))) {
-      return "";
-    }
-    try (InputStream in = Files.newInputStream(UserPath.of(file))) {
-      return new String(in.readNBytes(TEXT_BYTES_MAX), StandardCharsets.UTF_8);
-    } catch (IOException unreadable) {
-      return "";
     }
   }
 }

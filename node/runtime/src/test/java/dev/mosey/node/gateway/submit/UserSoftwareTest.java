@@ -2,6 +2,8 @@ package dev.mosey.node.gateway.submit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.software.JobScanner;
+import dev.mosey.policy.script.JobScan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,6 +11,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class UserSoftwareTest {
   @TempDir Path home;
@@ -19,7 +24,12 @@ class UserSoftwareTest {
   }
 
   private UserSoftware find(Map<String, String> variables, String... programs) {
-    return new UserSoftware(home, home.resolve("project"), variables, List.of(programs), List.of());
+    return new UserSoftware(
+        home, home.resolve("project"), variables, List.of(programs), JobScan.UNKNOWN);
+  }
+
+  private JobScan scanOf(String code) {
+    return JobScanner.scan(List.of("job.sh"), code, home, Map.of());
   }
 
   @Test
@@ -31,13 +41,13 @@ class UserSoftwareTest {
     assertThat(find(Map.of(), "../venv/bin/activate", home + "/conda/envs").environments())
         .containsExactly(home.resolve("venv"));
 
-    List<String> words = List.of("conda activate ml echo unused conda run -n r".split(" "));
+    JobScan scan = scanOf("conda activate ml; echo unused; conda run -n r");
     List<String> setup = List.of(home + "/conda/etc/profile.d/conda.sh");
     Map<String, String> variables = Map.of("CONDA_EXE", home + "/conda/bin/conda");
     for (UserSoftware software :
         List.of(
-            new UserSoftware(home, home, Map.of(), setup, words),
-            new UserSoftware(home, home, variables, List.of(), words))) {
+            new UserSoftware(home, home, Map.of(), setup, scan),
+            new UserSoftware(home, home, variables, List.of(), scan))) {
       assertThat(software.environments())
           .map(path -> home.relativize(path).toString())
           .containsExactlyInAnyOrder("conda", "conda/envs/ml", ".conda/envs/r");
@@ -53,12 +63,105 @@ class UserSoftwareTest {
     write("project/inner.sh", "source ~/used/bin/activate");
     write(".bashrc", "alias other='source ~/unused/bin/activate'");
 
-    List<String> words = List.of("source", "~/.bashrc", "source", "setup.sh");
+    JobScan scan = scanOf("source ~/.bashrc; source setup.sh");
     Map<String, String> variables = Map.of("HOME", home.toString());
     assertThat(
-            new UserSoftware(home, home.resolve("project"), variables, List.of(), words)
+            new UserSoftware(home, home.resolve("project"), variables, List.of(), scan)
                 .environments())
         .containsExactly(home.resolve("used"));
+  }
+
+  private UserSoftware scan(String code, String... namedPaths) throws IOException {
+    write("envs/venv/pyvenv.cfg", "");
+    for (String name : List.of("conda", "conda/envs/ml", "conda/envs/ml-2", "conda/envs/test")) {
+      write(name + "/conda-meta/history", "");
+    }
+    write("project/scripts/job.sh", code);
+    write("project/scripts/env.sh", ". ~/envs/venv/bin/activate");
+    write("project/sub/setup.sh", ". ~/envs/venv/bin/activate");
+    Map<String, String> variables =
+        Map.of(
+            "HOME",
+            home.toString(),
+            "CONDA_EXE",
+            home + "/conda/bin/conda",
+            "PATH",
+            home + "/conda/envs/test/bin:/usr/bin",
+            "INHERITED",
+            "venv");
+    Path cwd = home.resolve("project");
+    JobScan scan = JobScanner.scan(List.of("bash", "scripts/job.sh", "ml-2"), null, cwd, variables);
+    return new UserSoftware(home, cwd, variables, List.of(namedPaths), scan);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "source \"$(dirname \"$0\")/env.sh\"",
+        "DIR=$(cd \"$(dirname \"${BASH_SOURCE[0]}\")\" && pwd); . \"${DIR}/env.sh\"",
+        "cd `dirname $0`; source env.sh",
+        "source ${0%/*}/../../envs/venv/bin/activate",
+        "export DIR=~/project/sub; source $DIR/setup.sh",
+        "cd sub; source setup.sh",
+        "cd ~/envs && source venv/bin/activate",
+        "ROOT=$HOME/envs; source $ROOT/$INHERITED/bin/activate",
+        "source ${VENV:-~/envs/venv}/bin/activate",
+        "ROOT=~/envs; export PATH=$ROOT/venv/bin:$PATH; [ -n \"$X\" ] && test -f x"
+      })
+  void findsEnvironmentBehindComputedPath(String code) throws IOException {
+    UserSoftware software = scan(code);
+    assertThat(software.environments()).containsExactly(home.resolve("envs/venv"));
+    assertThat(software.warning(false)).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "E=ml; conda activate $E, ml",
+    "conda activate \"$1\", ml-2",
+    "for e in ml ml-2; do conda run --no-capture-output -n $e python; done, ml",
+    "N=m; conda activate ${N}l, ml",
+    "source $(conda info --base)/bin/activate ml, ml",
+    "cd ~/conda; conda activate envs/ml, ml"
+  })
+  void findsCondaEnvironmentBehindComputedName(String code, String name) throws IOException {
+    UserSoftware software = scan(code);
+    assertThat(software.environments())
+        .contains(home.resolve("conda"), home.resolve("conda/envs/" + name))
+        .doesNotContain(home.resolve("conda/envs/test"));
+    assertThat(software.warning(false)).isNull();
+  }
+
+  @Test
+  void warnsOfUnknownEnvironmentUnlessTheUserNamesOne() throws IOException {
+    String code = "source $(poetry env info -p)/bin/activate";
+    assertThat(scan(code, home + "/conda/bin/python").warning(false))
+        .contains("the job activates ($(...)/bin/activate)", "--files");
+    assertThat(scan(code, home + "/envs/venv").warning(false)).isNull();
+    assertThat(scan("conda activate elsewhere").warning(true))
+        .contains("(elsewhere)", "MOSEY_FILES");
+    assertThat(scan("python3 -m venv new; . new/bin/activate").warning(false)).isNull();
+    assertThat(scan("conda activate; conda activate base; python x").warning(false)).isNull();
+  }
+
+  @Test
+  void copiesSourcedFilesUnlessTheyAreHidden() throws IOException {
+    write(".api-keys", "");
+    write("step0.sh", ". ~/envs/venv/bin/activate");
+    for (int i = 1; i <= 30; i++) {
+      write("step" + i + ".sh", ". ~/step" + (i - 1) + ".sh");
+    }
+    UserSoftware software = scan(". ~/.api-keys; . ~/step30.sh");
+    assertThat(software.environments()).containsExactly(home.resolve("envs/venv"));
+    assertThat(software.libraries())
+        .contains(home.resolve("step0.sh"), home.resolve("step30.sh"))
+        .doesNotContain(home.resolve(".api-keys"));
+  }
+
+  @Test
+  void warnsIfVariablesGrowBeyondTheLimit() throws IOException {
+    UserSoftware software = scan("A=x;" + "A=$A$A;".repeat(100));
+    assertThat(software.words().stream().mapToInt(String::length).sum()).isLessThan(4 << 20);
+    assertThat(software.warning(false)).contains("too large");
   }
 
   @Test

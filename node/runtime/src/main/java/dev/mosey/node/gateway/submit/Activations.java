@@ -1,0 +1,221 @@
+package dev.mosey.node.gateway.submit;
+
+import dev.mosey.node.software.JobScanner;
+import dev.mosey.policy.script.JobScan;
+import dev.mosey.policy.script.ShellCommand;
+import dev.mosey.policy.script.ShellScript;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Finds what a job's shell code sources and activates, for {@link UserSoftware}. The code is not
+ * run, so a word may stand for several values: an environment too many only costs time, whereas a
+ * failed activation leaves the job on the system's Python. Runs as the job's user; blocks.
+ */
+@NullMarked
+final class Activations {
+  private static final int DIRECTORIES_MAX = 50;
+  private static final int LOOKUPS_MAX = 10_000;
+
+  private static final Pattern VARIABLE =
+      Pattern.compile("\\$(\\w++)|\\$\\{(\\w++)(?::?[-=]([^{}]*+)|:?\\?[^{}]*+)?}");
+  private static final Pattern TILDE = Pattern.compile("(?<=^|[=:])~(?=/|$)");
+  private static final Pattern ASSIGNMENT = Pattern.compile("(?s)([A-Za-z_]\\w*+)=(.*)");
+
+  /** Scripts nearly always compute their own directory, as in {@code $(dirname "$0")/env.sh}. */
+  private static final Pattern COMPUTED_DIRECTORY = Pattern.compile("^\\$(\\w*+|\\{[^{}]*+})(/|$)");
+
+  private static final Set<String> CONDA_COMMANDS = Set.of("conda", "mamba", "micromamba");
+  private static final Set<String> CONDA_OPTIONS = Set.of("-n", "--name", "-p", "--prefix");
+
+  /**
+   * A word that selects an environment.
+   *
+   * @param names the names that it may stand for
+   * @param paths the environments or activation scripts that it may stand for
+   */
+  record Target(String word, Set<String> names, List<Path> paths) {}
+
+  private final Predicate<Path> isIgnored;
+  private final Map<String, String> variables;
+  private final Set<Path> directories = new LinkedHashSet<>();
+  private final Set<Path> sourcedFiles = new LinkedHashSet<>();
+  private final Set<String> words = new LinkedHashSet<>();
+  private final List<Target> targets = new ArrayList<>();
+  private final Deque<ShellCommand> remaining;
+  private int bytesLeft = JobScanner.BYTES_MAX;
+  private int lookupsLeft = LOOKUPS_MAX;
+
+  /**
+   * Reads the job's commands, and those of the files that they source.
+   *
+   * @param isIgnored selects the sourced files that are not read
+   */
+  Activations(Path cwd, Map<String, String> variables, JobScan scan, Predicate<Path> isIgnored) {
+    this.isIgnored = isIgnored;
+    this.variables = new HashMap<>(variables);
+    this.variables.remove("PWD");
+    directories.add(cwd);
+    words.addAll(scan.ownWords());
+    remaining = new ArrayDeque<>(scan.ownCommands());
+    while (!remaining.isEmpty()) {
+      addCommand(remaining.removeFirst());
+    }
+  }
+
+  /** Returns the words of the job and of the sourced files, as written and as expanded. */
+  List<String> words() {
+    return List.copyOf(words);
+  }
+
+  List<Path> sourcedFiles() {
+    return List.copyOf(sourcedFiles);
+  }
+
+  List<Target> targets() {
+    return targets;
+  }
+
+  /** False if the search has reached a limit. */
+  boolean isComplete() {
+    return bytesLeft >= 0 && lookupsLeft >= 0;
+  }
+
+  private void addCommand(ShellCommand command) {
+    List<String> line = command.words().stream().map(this::expand).toList();
+    words.addAll(line);
+    Stream.concat(command.assignments().stream().map(this::expand), line.stream())
+        .forEach(this::assign);
+    if (line.size() > 1 && List.of("source", ".").contains(command.name())) {
+      addSource(command.words(), line);
+    } else if (line.size() > 1 && List.of("cd", "pushd").contains(command.name())) {
+      lookUp(line.getLast()).forEach(this::addDirectory);
+    } else if (!command.isBuiltin() || command.name().equals("exec")) {
+      addCondaArguments(command.words(), line);
+      IntStream.range(0, line.size())
+          .filter(i -> (i == 0 || line.get(i - 1).endsWith("sh") || line.get(i).endsWith("sh")))
+          .mapToObj(line::get)
+          .filter(word -> word.contains("/"))
+          .flatMap(script -> lookUp(script).stream())
+          .filter(UserFiles::isFile)
+          .forEach(this::addParent);
+    }
+  }
+
+  private void assign(String word) {
+    Matcher assignment = ASSIGNMENT.matcher(word);
+    if (assignment.matches()) {
+      variables.put(assignment.group(1), assignment.group(2));
+      words.add(assignment.group(2));
+    }
+  }
+
+  private void addSource(List<String> written, List<String> line) {
+    String path = line.get(1);
+    if (!path.equals("activate") && !path.endsWith("/activate")) {
+      lookUp(path).stream().filter(UserFiles::isFile).forEach(this::readSourcedFile);
+    } else if (line.size() > 2) {
+      // Conda's script takes the environment as an argument.
+      lookUp(path).forEach(file -> words.add(file.toString()));
+      addTarget(written.get(2), line.get(2));
+    } else if (path.contains("/")) {
+      targets.add(new Target(written.get(1), Set.of(), lookUp(path)));
+    }
+  }
+
+  /** Also finds conda behind a wrapper such as {@code srun}. */
+  private void addCondaArguments(List<String> written, List<String> line) {
+    int conda = 0;
+    while (conda < line.size() && !CONDA_COMMANDS.contains(fileName(line.get(conda)))) {
+      conda++;
+    }
+    String subcommand = conda + 1 < line.size() ? line.get(conda + 1) : "";
+    IntStream.range(conda + 2, line.size())
+        .filter(
+            i ->
+                switch (subcommand) {
+                  case "activate" -> !line.get(i).startsWith("-");
+                  case "run" -> CONDA_OPTIONS.contains(line.get(i - 1));
+                  default -> false;
+                })
+        .findFirst()
+        .ifPresent(i -> addTarget(written.get(i), line.get(i)));
+  }
+
+  private static String fileName(String path) {
+    return path.substring(path.lastIndexOf('/') + 1);
+  }
+
+  /** A variable may come from a branch, a loop or an argument, so any word may be its value. */
+  private void addTarget(String word, String value) {
+    targets.add(new Target(word, word.contains("$") ? words : Set.of(value), lookUp(value)));
+  }
+
+  private void readSourcedFile(Path file) {
+    words.add(file.toString());
+    if (!isIgnored.test(file) && bytesLeft >= 0 && sourcedFiles.add(file)) {
+      String code = UserFiles.read(file);
+      bytesLeft -= code.length();
+      addParent(file);
+      ShellScript script = ShellScript.parse(code);
+      words.addAll(script.words());
+      script.commands().reversed().forEach(remaining::addFirst);
+    }
+  }
+
+  private void addParent(Path file) {
+    addDirectory(Objects.requireNonNullElse(file.getParent(), file));
+  }
+
+  private void addDirectory(Path directory) {
+    if (directories.size() < DIRECTORIES_MAX && UserFiles.exists(directory, ".")) {
+      directories.add(directory);
+    }
+  }
+
+  /** Resolves a path against each directory that the job may be in, or that holds a script. */
+  private List<Path> lookUp(String value) {
+    String path = COMPUTED_DIRECTORY.matcher(value).replaceFirst("");
+    if (!ShellCommand.isLiteral(path) || lookupsLeft < 0) {
+      return List.of();
+    }
+    List<Path> paths =
+        directories.stream()
+            .flatMap(directory -> UserFiles.resolve(directory, path))
+            .distinct()
+            .toList();
+    lookupsLeft -= paths.size();
+    return paths;
+  }
+
+  private String expand(String word) {
+    return VARIABLE
+        .matcher(TILDE.matcher(word).replaceAll("\\${HOME}"))
+        .replaceAll(variable -> Matcher.quoteReplacement(valueOf(variable)));
+  }
+
+  /** Leaves lists such as {@code $PATH} as they are, because the job uses few of their entries. */
+  private String valueOf(MatchResult variable) {
+    String value = variables.get(Objects.requireNonNullElse(variable.group(1), variable.group(2)));
+    if (value != null && bytesLeft >= 0) {
+      bytesLeft -= value.length();
+      return value.contains(":") ? variable.group() : value;
+    }
+    return variable.group(3) == null ? variable.group() : expand(variable.group(3));
+  }
+}

@@ -20,6 +20,8 @@ public final class OutsidePaths {
   private static final Pattern QUOTED_PATH = Pattern.compile("[\"']([/$][^\"'\\n]*)");
   private static final Pattern VARIABLE_PREFIX =
       Pattern.compile("(?:~|\\$\\{?(?!TMPDIR)(\\w+)}?)(?=/|$)");
+  private static final Pattern OWN_HOME =
+      Pattern.compile("/home/\\$(\\{?(USER|LOGNAME)}?)?(?=/|$)");
 
   /** Each node is expected to have its own software and state in these trees. */
   private static final List<String> SOFTWARE_TREES =
@@ -35,6 +37,7 @@ public final class OutsidePaths {
         .filter(text -> text.indexOf(0) < 0)
         .flatMap(OutsidePaths::words)
         .map(word -> expandPrefix(SHORT_OPTION.matcher(word).replaceFirst(""), environment))
+        .map(word -> expandOwnHome(word, environment))
         .map(word -> EXPANSION.matcher(word).replaceFirst(""))
         .filter(
             word -> word.contains("/") && word.length() < PATH_LENGTH_MAX && !word.startsWith("//"))
@@ -62,6 +65,15 @@ public final class OutsidePaths {
     }
     return environment.getOrDefault(Objects.requireNonNullElse(prefix.group(1), "HOME"), "$")
         + word.substring(prefix.end());
+  }
+
+  /** Expands {@code /home/$USER} and {@code /home/$(whoami)}, which do not name all of /home. */
+  public static String expandOwnHome(String word, Map<String, String> environment) {
+    Matcher prefix = OWN_HOME.matcher(word);
+    String home = environment.getOrDefault("HOME", "");
+    return prefix.lookingAt() && home.startsWith("/home/")
+        ? home + word.substring(prefix.end())
+        : word;
   }
 
   /**

@@ -43,6 +43,14 @@ class OutsidePathsTest {
   }
 
   @Test
+  void takesHomeDirectoryOfUserVariableForTheUsersOwn() {
+    List<String> words = List.of("PATH=/home/$USER/a:$PATH", "/home/${LOGNAME}/b", "/home/$/c");
+    assertThat(OutsidePaths.candidates(words, Map.of("HOME", "/home/ann")))
+        .contains("/home/ann/a", "/home/ann/b", "/home/ann/c")
+        .doesNotContain("/home/");
+  }
+
+  @Test
   void findsPathAttachedToShortOption() {
     assertThat(OutsidePaths.candidates(List.of("-o/data/out"), Map.of()))
         .containsExactly("/data/out");

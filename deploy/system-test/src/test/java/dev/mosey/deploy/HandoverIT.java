@@ -158,6 +158,18 @@ class HandoverIT {
   }
 
   @Test
+  void noteNamesOnlyTheEntryThatASearchWouldHaveFound() {
+    String script =
+        """
+        mkdir -p ~/lib/own ~/conda/conda-meta ~/conda/envs/used ~/conda/envs/other
+        CONDA_PREFIX=~/conda mosq submit --home beta --wait -- sh -c '
+          cd; for name in lib/python3 conda/envs/used; do test -e $(echo $name); done; true'
+        """;
+    assertThat(onLaptop(script).ok().err())
+        .contains("the job looked for /home/user/conda/envs/used, which was not copied");
+  }
+
+  @Test
   void unreadableResultCausesNoConflictAndCanBeMadeReadable() {
     String script =
         """

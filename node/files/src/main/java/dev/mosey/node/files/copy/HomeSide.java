@@ -174,6 +174,7 @@ final class HomeSide {
                   .filter(change -> change.base().is(Entry.Type.ABSENT) || change.isRewritten())
                   .filter(change -> !change.incoming().is(Entry.Type.DIRECTORY))
                   .filter(change -> !change.path().contains(Merge.suffixOf(home)))
+                  .filter(change -> !change.path().contains("/__pycache__/"))
                   .filter(change -> view.covers(change.path())))
           .map(
               names ->

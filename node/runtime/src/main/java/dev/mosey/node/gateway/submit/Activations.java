@@ -1,6 +1,7 @@
 package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.software.JobScanner;
+import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.policy.script.JobScan;
 import dev.mosey.policy.script.ShellCommand;
 import dev.mosey.policy.script.ShellScript;
@@ -40,14 +41,17 @@ final class Activations {
   /** Scripts nearly always compute their own directory, as in {@code $(dirname "$0")/env.sh}. */
   private static final Pattern COMPUTED_DIRECTORY = Pattern.compile("^\\$(\\w*+|\\{[^{}]*+})(/|$)");
 
+  private static final Pattern NAMED_ENVIRONMENT = Pattern.compile("/envs/([^/]++)/bin(/|$)");
+  private static final Set<String> LIBRARY_VARIABLES =
+      Set.of("PYTHONPATH", "R_LIBS", "R_LIBS_USER");
   private static final Set<String> CONDA_COMMANDS = Set.of("conda", "mamba", "micromamba");
   private static final Set<String> CONDA_OPTIONS = Set.of("-n", "--name", "-p", "--prefix");
 
   /**
-   * A word that selects an environment.
+   * A word that selects an environment, or a directory of programs or libraries.
    *
    * @param names the names that it may stand for
-   * @param paths the environments or activation scripts that it may stand for
+   * @param paths the existing paths that it may stand for
    */
   record Target(String word, Set<String> names, List<Path> paths) {}
 
@@ -55,6 +59,7 @@ final class Activations {
   private final Map<String, String> variables;
   private final Set<Path> directories = new LinkedHashSet<>();
   private final Set<Path> sourcedFiles = new LinkedHashSet<>();
+  private final Set<Path> libraries = new LinkedHashSet<>();
   private final Set<String> words = new LinkedHashSet<>();
   private final List<Target> targets = new ArrayList<>();
   private final Deque<ShellCommand> remaining;
@@ -87,6 +92,11 @@ final class Activations {
     return List.copyOf(sourcedFiles);
   }
 
+  /** Returns the directories that the job adds to the search paths of Python and R. */
+  List<Path> libraries() {
+    return List.copyOf(libraries);
+  }
+
   List<Target> targets() {
     return targets;
   }
@@ -99,8 +109,7 @@ final class Activations {
   private void addCommand(ShellCommand command) {
     List<String> line = command.words().stream().map(this::expand).toList();
     words.addAll(line);
-    Stream.concat(command.assignments().stream().map(this::expand), line.stream())
-        .forEach(this::assign);
+    Stream.concat(command.assignments().stream(), command.words().stream()).forEach(this::assign);
     if (line.size() > 1 && List.of("source", ".").contains(command.name())) {
       addSource(command.words(), line);
     } else if (line.size() > 1 && List.of("cd", "pushd").contains(command.name())) {
@@ -119,9 +128,37 @@ final class Activations {
 
   private void assign(String word) {
     Matcher assignment = ASSIGNMENT.matcher(word);
-    if (assignment.matches()) {
-      variables.put(assignment.group(1), assignment.group(2));
-      words.add(assignment.group(2));
+    if (!assignment.matches()) {
+      return;
+    }
+    String name = assignment.group(1);
+    String value = expand(assignment.group(2));
+    if (name.equals("PATH") || LIBRARY_VARIABLES.contains(name)) {
+      String earlierValue = "\\$" + name + "\\b|\\$\\{" + name + "\\b[^{}]*+}";
+      Stream.of(expand(assignment.group(2).replaceAll(earlierValue, "")).split(":"))
+          .filter(entry -> entry.contains("/"))
+          .forEach(entry -> addSearchEntry(entry, LIBRARY_VARIABLES.contains(name)));
+    }
+    variables.put(name, value);
+    words.add(value);
+  }
+
+  private void addSearchEntry(String entry, boolean isLibrary) {
+    addPath(entry, entry);
+    // Other paths are guesses, and may name a large directory that the job does not use.
+    if (isLibrary && entry.startsWith("/")) {
+      libraries.addAll(lookUp(entry));
+    }
+  }
+
+  /** A literal path that is missing here too is probably one that the job creates. */
+  private void addPath(String word, String value) {
+    List<Path> paths = lookUp(value);
+    paths.forEach(path -> words.add(path.toString()));
+    Matcher named = NAMED_ENVIRONMENT.matcher(value);
+    if (!paths.isEmpty() || !ShellCommand.isLiteral(value)) {
+      Set<String> names = paths.isEmpty() && named.find() ? namesFor(named.group(1)) : Set.of();
+      targets.add(new Target(word, names, paths));
     }
   }
 
@@ -132,9 +169,9 @@ final class Activations {
     } else if (line.size() > 2) {
       // Conda's script takes the environment as an argument.
       lookUp(path).forEach(file -> words.add(file.toString()));
-      addTarget(written.get(2), line.get(2));
+      addCondaTarget(written.get(2), line.get(2));
     } else if (path.contains("/")) {
-      targets.add(new Target(written.get(1), Set.of(), lookUp(path)));
+      addPath(written.get(1), path);
     }
   }
 
@@ -154,16 +191,20 @@ final class Activations {
                   default -> false;
                 })
         .findFirst()
-        .ifPresent(i -> addTarget(written.get(i), line.get(i)));
+        .ifPresent(i -> addCondaTarget(written.get(i), line.get(i)));
   }
 
   private static String fileName(String path) {
     return path.substring(path.lastIndexOf('/') + 1);
   }
 
+  private void addCondaTarget(String word, String value) {
+    targets.add(new Target(word, namesFor(word.contains("$") ? word : value), lookUp(value)));
+  }
+
   /** A variable may come from a branch, a loop or an argument, so any word may be its value. */
-  private void addTarget(String word, String value) {
-    targets.add(new Target(word, word.contains("$") ? words : Set.of(value), lookUp(value)));
+  private Set<String> namesFor(String word) {
+    return word.contains("$") ? words : Set.of(word);
   }
 
   private void readSourcedFile(Path file) {
@@ -183,12 +224,12 @@ final class Activations {
   }
 
   private void addDirectory(Path directory) {
-    if (directories.size() < DIRECTORIES_MAX && UserFiles.exists(directory, ".")) {
+    if (directories.size() < DIRECTORIES_MAX) {
       directories.add(directory);
     }
   }
 
-  /** Resolves a path against each directory that the job may be in, or that holds a script. */
+  /** Finds a path in each directory that the job may be in, or that holds a script. */
   private List<Path> lookUp(String value) {
     String path = COMPUTED_DIRECTORY.matcher(value).replaceFirst("");
     if (!ShellCommand.isLiteral(path) || lookupsLeft < 0) {
@@ -200,12 +241,12 @@ final class Activations {
             .distinct()
             .toList();
     lookupsLeft -= paths.size();
-    return paths;
+    return paths.stream().filter(found -> UserFiles.exists(found, "")).toList();
   }
 
   private String expand(String word) {
     return VARIABLE
-        .matcher(TILDE.matcher(word).replaceAll("\\${HOME}"))
+        .matcher(TILDE.matcher(OutsidePaths.expandOwnHome(word, variables)).replaceAll("\\${HOME}"))
         .replaceAll(variable -> Matcher.quoteReplacement(valueOf(variable)));
   }
 

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class CopyPlan {
   /** Many programs look in these for their own entry, which rarely exists. */
   private static final List<String> PROBED_IN_HOME =
-      List.of(".cache", ".config", ".local/lib", ".local/share", ".local/state");
+      List.of(
+          "bin", "lib", "lib64", ".cache", ".config", ".local/lib", ".local/share", ".local/state");
 
   /** Programs rebuild these caches without changing a result. */
   private static final List<String> UNREPORTED_IN_HOME =
@@ -108,6 +109,8 @@ final class CopyPlan {
           .map(name -> real + "/" + name)
           .filter(path -> Files.isDirectory(UserPath.of(path)))
           .forEach(extras::add);
+      // A note then names the one environment that a task has looked for.
+      probe(real + "/envs");
     }
   }
 

@@ -95,6 +95,7 @@ final class UserSoftware {
     activations.sourcedFiles().stream()
         .filter(file -> !home.relativize(file).toString().matches("(?s)(.*/)?[.].*"))
         .forEach(libraries::add);
+    libraries.addAll(activations.libraries());
     IN_HOME.forEach(name -> libraries.add(home.resolve(name)));
     PATH_VARIABLES.stream()
         .flatMap(name -> paths(variables.getOrDefault(name, "")))
@@ -134,14 +135,14 @@ final class UserSoftware {
   @Nullable String warning(boolean isSlurm) {
     return problem == null
         ? null
-        : "%s, so it may run other software than here; name the environment's directory with %s"
+        : "%s, so it may run other software than here; name its directory with %s"
             .formatted(problem, isSlurm ? "MOSEY_FILES" : "--files");
   }
 
   private static @Nullable String describe(Optional<String> unknown, boolean isComplete) {
     return unknown
         .map(word -> word.replaceAll("[$](?=/|$)", "\\$(...)"))
-        .map("cannot find the environment that the job activates (%s)"::formatted)
+        .map("cannot find the environment that the job selects with %s"::formatted)
         .orElse(isComplete ? null : "the job is too large to search for environments");
   }
 
@@ -198,12 +199,7 @@ final class UserSoftware {
               .filter(prefix -> target.names().contains(String.valueOf(prefix.getFileName())))
               .toList();
       matches.forEach(this::addEnvironment);
-      // A literal path that is missing here too is probably one that the job creates.
-      boolean isLiteralPath = target.word().contains("/") && !target.word().contains("$");
-      if (matches.isEmpty()
-          && !isLiteralPath
-          && !target.names().contains("base")
-          && environmentsAt(target).findAny().isEmpty()) {
+      if (matches.isEmpty() && target.paths().isEmpty() && !target.names().contains("base")) {
         unknown.add(target.word());
       }
     }

@@ -73,6 +73,7 @@ class UserSoftwareTest {
 
   private UserSoftware scan(String code, String... namedPaths) throws IOException {
     write("envs/venv/pyvenv.cfg", "");
+    write("envs/venv/bin/activate", "");
     for (String name : List.of("conda", "conda/envs/ml", "conda/envs/ml-2", "conda/envs/test")) {
       write(name + "/conda-meta/history", "");
     }
@@ -121,6 +122,8 @@ class UserSoftwareTest {
     "for e in ml ml-2; do conda run --no-capture-output -n $e python; done, ml",
     "N=m; conda activate ${N}l, ml",
     "source $(conda info --base)/bin/activate ml, ml",
+    "export PATH=$(conda info --base)/envs/ml/bin:$PATH, ml",
+    "B=$(dirname $(dirname $CONDA_EXE)); PATH=\"$B/envs/$1/bin:${PATH}\" python, ml-2",
     "cd ~/conda; conda activate envs/ml, ml"
   })
   void findsCondaEnvironmentBehindComputedName(String code, String name) throws IOException {
@@ -135,12 +138,32 @@ class UserSoftwareTest {
   void warnsOfUnknownEnvironmentUnlessTheUserNamesOne() throws IOException {
     String code = "source $(poetry env info -p)/bin/activate";
     assertThat(scan(code, home + "/conda/bin/python").warning(false))
-        .contains("the job activates ($(...)/bin/activate)", "--files");
+        .contains("selects with $(...)/bin/activate,", "--files");
     assertThat(scan(code, home + "/envs/venv").warning(false)).isNull();
     assertThat(scan("conda activate elsewhere").warning(true))
-        .contains("(elsewhere)", "MOSEY_FILES");
+        .contains("with elsewhere,", "MOSEY_FILES");
     assertThat(scan("python3 -m venv new; . new/bin/activate").warning(false)).isNull();
     assertThat(scan("conda activate; conda activate base; python x").warning(false)).isNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "source ~/.local/share/virtualenvs/p-*/bin/activate",
+        "export PATH=\"$(cat venv-path.txt)/bin:$PATH\"",
+        "export PYTHONPATH=$(dirname $PWD)/../lib/v2"
+      })
+  void warnsOfComputedPathThatItCannotFind(String code) throws IOException {
+    assertThat(scan(code).warning(false)).contains("cannot find");
+  }
+
+  @Test
+  void copiesLibrariesThatTheScriptAddsToTheSearchPath() throws IOException {
+    write("lib/v2/module.py", "");
+    UserSoftware software =
+        scan("export PYTHONPATH=~/lib/v2:$(pwd)/sub:$(pwd):../${PYTHONPATH:+:$PYTHONPATH}");
+    assertThat(software.libraries()).contains(home.resolve("lib/v2")).doesNotContain(home);
+    assertThat(software.warning(false)).isNull();
   }
 
   @Test

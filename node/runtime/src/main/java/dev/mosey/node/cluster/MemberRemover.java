@@ -1,5 +1,6 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.node.config.ClusterSettings;
 import dev.mosey.protocol.option.TimeFactor;
 import java.time.Duration;
 import java.util.HashSet;
@@ -37,10 +38,10 @@ final class MemberRemover {
   private long lastTickMillis;
   private long awakeMillis;
 
-  MemberRemover(ActorSystem<?> system, Duration stableAfter) {
+  MemberRemover(ActorSystem<?> system, ClusterSettings settings) {
     this.cluster = Cluster.get(system);
-    this.policy = new RemovalPolicy<>(stableAfter);
-    this.join = new JoinConfirmation<>(stableAfter);
+    this.policy = new RemovalPolicy<>(settings.stableAfter());
+    this.join = new JoinConfirmation<>(settings.joinTimeout());
   }
 
   void onTick(long nowMillis) {

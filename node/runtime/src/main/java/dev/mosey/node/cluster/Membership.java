@@ -144,7 +144,7 @@ public final class Membership {
     this.registry =
         new MemberRegistry(dependencies.self().node(), dependencies.memberFile().read());
     this.discovery = new Discovery(dependencies, registry, selfAddress);
-    this.remover = new MemberRemover(context.getSystem(), dependencies.settings().stableAfter());
+    this.remover = new MemberRemover(context.getSystem(), dependencies.settings());
     this.helloExchange = new HelloExchange(dependencies);
     ActorRef<Command> self = context.getSelf();
     this.reachability =

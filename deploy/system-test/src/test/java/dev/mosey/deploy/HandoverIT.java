@@ -161,12 +161,13 @@ class HandoverIT {
   void noteNamesOnlyTheEntryThatASearchWouldHaveFound() {
     String script =
         """
-        mkdir -p ~/lib/own ~/conda/conda-meta ~/conda/envs/used ~/conda/envs/other
-        CONDA_PREFIX=~/conda mosq submit --home beta --wait -- sh -c '
-          cd; for name in lib/python3 conda/envs/used; do test -e $(echo $name); done; true'
+        mkdir -p ~/lib/own ~/sw/lib/own ~/sw/conda/conda-meta ~/sw/conda/envs/used
+        CONDA_PREFIX=~/sw/conda mosq submit --home beta --wait -- sh -c '
+          cd; for name in lib/python3 sw/lib/python3 sw/conda/envs/used; do test -e $name; done
+          true'
         """;
     assertThat(onLaptop(script).ok().err())
-        .contains("the job looked for /home/user/conda/envs/used, which was not copied");
+        .contains("the job looked for /home/user/sw/conda/envs/used, which was not copied");
   }
 
   @Test

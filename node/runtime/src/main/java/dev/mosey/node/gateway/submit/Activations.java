@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +62,7 @@ final class Activations {
   private final Set<Path> sourcedFiles = new LinkedHashSet<>();
   private final Set<Path> libraries = new LinkedHashSet<>();
   private final Set<String> words = new LinkedHashSet<>();
+  private final Set<String> scripts = new HashSet<>();
   private final List<Target> targets = new ArrayList<>();
   private final Deque<ShellCommand> remaining;
   private int bytesLeft = JobScanner.BYTES_MAX;
@@ -119,7 +121,7 @@ final class Activations {
       IntStream.range(0, line.size())
           .filter(i -> (i == 0 || line.get(i - 1).endsWith("sh") || line.get(i).endsWith("sh")))
           .mapToObj(line::get)
-          .filter(word -> word.contains("/"))
+          .filter(word -> word.contains("/") && scripts.add(word))
           .flatMap(script -> lookUp(script).stream())
           .filter(UserFiles::isFile)
           .forEach(this::addParent);
@@ -137,14 +139,14 @@ final class Activations {
       String earlierValue = "\\$" + name + "\\b|\\$\\{" + name + "\\b[^{}]*+}";
       Stream.of(expand(assignment.group(2).replaceAll(earlierValue, "")).split(":"))
           .filter(entry -> entry.contains("/"))
-          .forEach(entry -> addSearchEntry(entry, LIBRARY_VARIABLES.contains(name)));
+          .forEach(entry -> addSearchEntry(word, entry, LIBRARY_VARIABLES.contains(name)));
     }
     variables.put(name, value);
     words.add(value);
   }
 
-  private void addSearchEntry(String entry, boolean isLibrary) {
-    addPath(entry, entry);
+  private void addSearchEntry(String assignment, String entry, boolean isLibrary) {
+    addPath(assignment, entry);
     // Other paths are guesses, and may name a large directory that the job does not use.
     if (isLibrary && entry.startsWith("/")) {
       libraries.addAll(lookUp(entry));

@@ -104,6 +104,10 @@ final class CopyPlan {
   void addEnvironment(String prefix) {
     addIfPresent(prefix);
     String real = realPath(prefix);
+    // Python searches for its library in the directories above its prefix too.
+    for (Path above = Path.of(real).getParent(); above != null; above = above.getParent()) {
+      probe(above.resolve("lib").toString());
+    }
     if (Files.isDirectory(UserPath.of(real + "/conda-meta"))) {
       CONDA_EXTRAS.stream()
           .map(name -> real + "/" + name)

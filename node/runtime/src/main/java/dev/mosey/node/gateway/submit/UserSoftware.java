@@ -135,7 +135,7 @@ final class UserSoftware {
   @Nullable String warning(boolean isSlurm) {
     return problem == null
         ? null
-        : "%s, so it may run other software than here; name its directory with %s"
+        : "%s, so it may run other software than here; name the directory with %s"
             .formatted(problem, isSlurm ? "MOSEY_FILES" : "--files");
   }
 

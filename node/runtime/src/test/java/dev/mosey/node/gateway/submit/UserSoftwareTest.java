@@ -140,6 +140,8 @@ class UserSoftwareTest {
     assertThat(scan(code, home + "/conda/bin/python").warning(false))
         .contains("selects with $(...)/bin/activate,", "--files");
     assertThat(scan(code, home + "/envs/venv").warning(false)).isNull();
+    assertThat(scan("D=$(locate tool); PATH=$D/bin:$PATH").warning(false))
+        .contains("with PATH=$D/bin:$PATH,");
     assertThat(scan("conda activate elsewhere").warning(true))
         .contains("with elsewhere,", "MOSEY_FILES");
     assertThat(scan("python3 -m venv new; . new/bin/activate").warning(false)).isNull();
@@ -178,6 +180,11 @@ class UserSoftwareTest {
     assertThat(software.libraries())
         .contains(home.resolve("step0.sh"), home.resolve("step30.sh"))
         .doesNotContain(home.resolve(".api-keys"));
+  }
+
+  @Test
+  void longListOfCommandsStaysWithinTheLimits() throws IOException {
+    assertThat(scan("./fit.sh data\n".repeat(20_000)).warning(false)).isNull();
   }
 
   @Test

@@ -124,7 +124,8 @@ bool copy_file(const char *from, const char *to) {
 static void remove_children(int parent, const char *name, dev_t device) {
   struct stat file;
   if (fstatat(parent, name, &file, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISDIR(file.st_mode) || file.st_dev != device) return;
-  if ((file.st_mode & S_IRWXU) != S_IRWXU) fchmodat(parent, name, S_IRWXU, 0);
+  /* Another user's directory keeps its mode, which may still let this user delete the children. */
+  if ((file.st_mode & S_IRWXU) != S_IRWXU && fchmodat(parent, name, S_IRWXU, 0) < 0 && errno != EPERM) return;
   DIR *directory = fdopendir(openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   for (struct dirent *child; directory && (child = readdir(directory));) {
     if (strcmp(child->d_name, ".") == 0 || strcmp(child->d_name, "..") == 0 || unlinkat(dirfd(directory), child->d_name, 0) == 0) continue;

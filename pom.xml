@@ -28,13 +28,14 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
     <mosey.root>${maven.multiModuleProjectDirectory}</mosey.root>
+    <compile-c.task>${mosey.root}/.mvn/compile-c.xml</compile-c.task>
 
     <skipTests>false</skipTests>
     <!-- A module that uses @RecordBuilder sets this to full. -->
     <annotation.processing>none</annotation.processing>
     <!-- Whether to skip the format check, Checkstyle and the link check. -->
     <tidy.skip>true</tidy.skip>
-    <!-- A compiler warning fails the build. These Error Prone checks are disabled because they flag intentional code. -->
+    <!-- With -Pchecks, a compiler warning fails the build. These Error Prone checks are disabled because they flag intentional code. -->
     <errorprone.off>-XepDisableWarningsInGeneratedCode -Xep:OperatorPrecedence:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:StringSplitter:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:AssignmentExpression:OFF -Xep:LabelledBreakTarget:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:UnnecessaryParentheses:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF -Xep:ThreadPriorityCheck:OFF -Xep:AnnotateFormatMethod:OFF</errorprone.off>
     <!-- NullAway checks only the packages that are annotated with @NullMarked. -->
     <nullaway.options>-XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:RequireExplicitNullMarking:OFF</nullaway.options>
@@ -327,19 +328,28 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
         <inherited>false</inherited>
         <executions>
           <execution>
             <id>c-toolchain</id>
             <phase>validate</phase>
-            <goals><goal>exec</goal></goals>
+            <goals><goal>run</goal></goals>
             <configuration>
-              <executable>sh</executable>
-              <commandlineArgs>node/keeper/build-if-possible --check</commandlineArgs>
+              <target>
+                <taskdef file="${compile-c.task}"/>
+                <compile-c><arg line="sh node/keeper/build-if-possible --check"/></compile-c>
+              </target>
             </configuration>
           </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <inherited>false</inherited>
+        <executions>
           <execution>
             <id>format</id>
             <phase>validate</phase>
@@ -397,7 +407,6 @@
           <compilerArgs>
             <!-- classfile: Scala's class files name annotations that are not on our class path. -->
             <arg>-Xlint:all,-processing,-serial,-this-escape,-classfile,-options,-path</arg>
-            <arg>-Werror</arg>
             <arg>-J-XX:+UseSerialGC</arg>
             <arg>-J-XX:TieredStopAtLevel=1</arg>
           </compilerArgs>
@@ -448,6 +457,7 @@
                 </path>
               </annotationProcessorPaths>
               <compilerArgs combine.children="append">
+                <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <arg>--should-stop=ifError=FLOW</arg>

@@ -22,21 +22,41 @@
     <plugins>
       <plugin>
         <!-- Builds the native front end if a C compiler is installed. Without it, the tools start more slowly. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
             <id>front</id>
             <phase>generate-resources</phase>
-            <goals><goal>exec</goal></goals>
+            <goals><goal>run</goal></goals>
             <configuration>
-              <executable>sh</executable>
-              <arguments>
-                <argument>${project.basedir}/src/main/c/build-if-possible</argument>
-                <argument>${project.build.directory}/native</argument>
-              </arguments>
+              <target>
+                <taskdef file="${compile-c.task}"/>
+                <compile-c><arg line="sh src/main/c/build-if-possible target/native"/></compile-c>
+              </target>
             </configuration>
           </execution>
+          <execution>
+            <id>sanitized-front</id>
+            <phase>generate-test-resources</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <skip>${skipTests}</skip>
+              <target>
+                <taskdef file="${compile-c.task}"/>
+                <compile-c>
+                  <arg line="gcc -std=c11 -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -static-libasan -static-libubsan"/>
+                  <arg line="-o target/native/sanitized-front src/main/c/front.c ../node/keeper/sanitizer-options.c"/>
+                </compile-c>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
           <execution>
             <id>json-keys</id>
             <phase>generate-sources</phase>
@@ -51,16 +71,6 @@
                 <argument>src/build/GenerateKeys.java</argument>
                 <argument>${project.build.directory}/generated-sources/keys</argument>
               </arguments>
-            </configuration>
-          </execution>
-          <execution>
-            <id>sanitized-front</id>
-            <phase>generate-test-resources</phase>
-            <goals><goal>exec</goal></goals>
-            <configuration>
-              <skip>${skipTests}</skip>
-              <executable>cc</executable>
-              <commandlineArgs>-std=c11 -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -static-libasan -static-libubsan -o "${project.build.directory}/native/sanitized-front" "${project.basedir}/src/main/c/front.c" "${mosey.root}/node/keeper/sanitizer-options.c"</commandlineArgs>
             </configuration>
           </execution>
         </executions>

@@ -3,7 +3,8 @@
 CC ?= cc
 CFLAGS ?= -O2
 OUT ?= target
-WARNINGS = -std=gnu11 -Wall -Wextra -Werror
+# Each compiler warns of different things, so only .ci/c-warnings turns warnings into errors.
+WARNINGS = -std=gnu11 -Wall -Wextra
 STATIC := $(shell echo 'int main(void) { return 0; }' | $(CC) -static -x c - -o /dev/null 2>/dev/null && echo -static)
 SOURCES = $(wildcard src/*.c)
 LIVE = $(filter-out live/guard.c live/receiver.c,$(wildcard live/*.c)) view/ssh_config.c view/temporary.c
@@ -58,8 +59,10 @@ $(OUT)/mosd-receiver.so: live/receiver.c live/transfer.h Makefile
 	$(CC) $(CFLAGS) $(WARNINGS) -shared -fPIC -Wl,-z,relro,-z,now -o $@ live/receiver.c
 
 # The same programs for the tests, with AddressSanitizer and UndefinedBehaviorSanitizer. Any finding aborts the program.
+# Clang links their libraries statically by default, and rejects gcc's options for that.
+STATIC_SANITIZERS = $(if $(findstring clang,$(shell $(CC) --version)),,-static-libasan -static-libubsan)
 sanitized:
-	$(MAKE) STATIC= OLD_GLIBC= SANITIZE="-O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -static-libasan -static-libubsan sanitizer-options.c"
+	$(MAKE) STATIC= OLD_GLIBC= SANITIZE="-O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all $(STATIC_SANITIZERS) sanitizer-options.c"
 
 .PHONY: all clean sanitized
 clean:

@@ -61,29 +61,37 @@
     <plugins>
       <plugin>
         <!-- Builds mosd-keeper, without which a node does not start, and the other native programs. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
             <id>keeper</id>
             <phase>generate-resources</phase>
-            <goals><goal>exec</goal></goals>
+            <goals><goal>run</goal></goals>
             <configuration>
-              <executable>sh</executable>
-              <arguments>
-                <argument>${mosey.root}/node/keeper/build-if-possible</argument>
-                <argument>${project.build.directory}/native</argument>
-              </arguments>
+              <target>
+                <taskdef file="${compile-c.task}"/>
+                <compile-c>
+                  <arg value="sh"/>
+                  <arg value="${mosey.root}/node/keeper/build-if-possible"/>
+                  <arg value="${project.build.directory}/native"/>
+                </compile-c>
+              </target>
             </configuration>
           </execution>
           <execution>
             <id>sanitized-keeper</id>
             <phase>generate-test-resources</phase>
-            <goals><goal>exec</goal></goals>
+            <goals><goal>run</goal></goals>
             <configuration>
               <skip>${skipTests}</skip>
-              <executable>make</executable>
-              <commandlineArgs>-s -j2 -C "${mosey.root}/node/keeper" "OUT=${project.build.directory}/sanitized" sanitized</commandlineArgs>
+              <target>
+                <taskdef file="${compile-c.task}"/>
+                <compile-c>
+                  <arg line="make -s -j2 -C ../keeper sanitized"/>
+                  <arg value="OUT=${project.build.directory}/sanitized"/>
+                </compile-c>
+              </target>
             </configuration>
           </execution>
         </executions>

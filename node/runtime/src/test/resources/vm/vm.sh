@@ -72,7 +72,7 @@ download_kernel() {
 compile() {
   program=$1
   shift
-  gcc -O1 -Wall -Wextra -Werror -Wl,-z,lazy -o "share/$program" "$@"
+  gcc -O1 -Wall -Wextra -Wl,-z,lazy -o "share/$program" "$@"
 }
 
 # The host's glibc and a static build add two dynamic loaders to the machine's own.

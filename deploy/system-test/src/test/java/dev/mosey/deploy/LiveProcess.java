@@ -147,7 +147,7 @@ final class LiveProcess implements AutoCloseable {
       Files.copy(text, folder.resolve(source));
     }
     // Bind symbols at startup, because lazy binding would overflow a small stack.
-    runOn("alpha", "gcc -Wall -Wextra -Werror -pthread -Wl,-z,now -o program " + source).ok();
+    runOn("alpha", "gcc -Wall -Wextra -pthread -Wl,-z,now -o program " + source).ok();
     return this;
   }
 

@@ -154,7 +154,7 @@ static int delete_entry(const char *path, const struct stat *file, int kind, str
   return remove(path);
 }
 
-static const char INSTALL_CRIU[] = "install criu, version 4 or later; on Debian 12, run libexec/get-criu of this installation";
+static const char INSTALL_CRIU[] = "install criu, version 4 or later; libexec/get-criu of this installation downloads it or names the command";
 
 static const char *suggest_fix(const char *reason) {
   static const struct {

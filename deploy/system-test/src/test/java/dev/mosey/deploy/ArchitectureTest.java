@@ -4,7 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -12,22 +12,34 @@ import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.domain.PackageMatchers;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.library.cycle_detection.CycleDetector;
+import com.tngtech.archunit.library.cycle_detection.Edge;
+import dev.mosey.deploy.SourceDependencies.Use;
 import dev.mosey.linux.ThreadCredentials;
 import dev.mosey.node.store.disk.AtomicFile;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Enforces the dependency rules of docs/developers/architecture.md on the compiled classes. */
+/** Enforces the dependency rules of docs/developers/architecture.md on classes and sources. */
 class ArchitectureTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .importPackages("dev.mosey");
+
+  /** The dependencies between the project's packages, including those on inlined constants. */
+  private static final List<Use> USES = findUses();
 
   private static final String JDK = "java..";
   private static final String LINUX = "dev.mosey.linux..";
@@ -127,7 +139,19 @@ class ArchitectureTest {
 
   @Test
   void packagesHaveNoCycles() {
-    slices().matching("dev.mosey.(**)").should().beFreeOfCycles().check(CLASSES);
+    Map<List<String>, String> examples = new HashMap<>();
+    USES.forEach(use -> examples.put(List.of(use.origin(), use.target()), use.description()));
+    Set<String> packages = examples.keySet().stream().flatMap(List::stream).collect(toSet());
+    List<Edge<String>> edges =
+        examples.keySet().stream().map(pair -> Edge.create(pair.get(0), pair.get(1))).toList();
+
+    assertThat(CycleDetector.detectCycles(packages, edges))
+        .map(
+            cycle ->
+                cycle.getEdges().stream()
+                    .map(edge -> examples.get(List.of(edge.getOrigin(), edge.getTarget())))
+                    .toList())
+        .isEmpty();
   }
 
   @Test
@@ -257,6 +281,31 @@ class ArchitectureTest {
         .dependOnClassesThat()
         .resideInAnyPackage(targets)
         .check(CLASSES);
+    PackageMatchers isSource = PackageMatchers.of(source);
+    PackageMatchers isTarget = PackageMatchers.of(targets);
+    assertThat(USES)
+        .filteredOn(use -> isSource.test(use.origin()) && isTarget.test(use.target()))
+        .isEmpty();
+  }
+
+  /** Class files add the types that are used without being named, such as those of results. */
+  private static List<Use> findUses() {
+    Path root = Path.of(System.getProperty("mosey.root"));
+    List<Use> uses = new ArrayList<>();
+    CLASSES.stream()
+        .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+        .map(
+            dependency ->
+                new Use(
+                    dependency.getOriginClass().getPackageName(),
+                    dependency.getTargetClass().getPackageName(),
+                    dependency.getDescription()))
+        .filter(use -> use.target().startsWith("dev.mosey.") && !use.target().equals(use.origin()))
+        .forEach(uses::add);
+    List<Use> namedUses = SourceDependencies.find(SourceDependencies.listMainSources(root));
+    assertThat(namedUses).map(Use::origin).contains("dev.mosey.node.boot", "dev.mosey.tools");
+    uses.addAll(namedUses);
+    return uses;
   }
 
   /** Matches calls, method references and field accesses by regular expressions for their names. */

@@ -1,7 +1,7 @@
 package dev.mosey.node.software;
 
-import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.user.UserPath;
+import dev.mosey.policy.script.SearchPath;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -77,7 +77,7 @@ final class CommandLookup {
     Stream<String> parents =
         name.contains("/")
             ? directories.stream()
-            : Stream.of(environment.getOrDefault("PATH", CommandLine.PATH_DEFAULT).split(":", -1));
+            : Stream.of(environment.getOrDefault("PATH", SearchPath.DEFAULT).split(":", -1));
     return programs.computeIfAbsent(
         name,
         _ -> search(parents, name, file -> Files.isRegularFile(file) && Files.isExecutable(file)));

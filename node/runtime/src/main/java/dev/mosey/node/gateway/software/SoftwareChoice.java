@@ -3,7 +3,6 @@ package dev.mosey.node.gateway.software;
 import dev.mosey.node.gateway.jobs.JobsApi;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.home.Home;
-import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.software.CopyQueue;
 import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.software.MachineZone;
@@ -20,6 +19,7 @@ import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.script.JobScan;
+import dev.mosey.policy.script.SearchPath;
 import dev.mosey.policy.software.SnapshotRules;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
@@ -207,7 +207,7 @@ public final class SoftwareChoice {
       JobSpec spec, Map<String, String> environment, LocalSystem system, Snapshot snapshot) {
     List<String> exports = ExportRules.toMount(spec.exports(), /* sharesDirectory= */ false);
     SortedSet<Path> omitted = new TreeSet<>();
-    for (String directory : environment.getOrDefault("PATH", CommandLine.PATH_DEFAULT).split(":")) {
+    for (String directory : environment.getOrDefault("PATH", SearchPath.DEFAULT).split(":")) {
       try {
         for (Path file :
             system.restrictedPrograms(Path.of(directory).normalize(), snapshot, ownsCopies())) {

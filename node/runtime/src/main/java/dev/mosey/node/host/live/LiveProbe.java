@@ -1,11 +1,11 @@
 package dev.mosey.node.host.live;
 
-import dev.mosey.node.host.workload.CommandLine;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.LiveTools;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.user.Account;
 import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.policy.script.SearchPath;
 import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -118,7 +118,7 @@ public record LiveProbe(
               tools.isMultiUser() ? Keepers.commandAsUser(NOBODY, "/", command) : command);
       if (tools.isMultiUser()) {
         builder.environment().clear();
-        builder.environment().put("PATH", CommandLine.PATH_DEFAULT);
+        builder.environment().put("PATH", SearchPath.DEFAULT);
       }
       Process process = builder.redirectError(ProcessBuilder.Redirect.DISCARD).start();
       process.getOutputStream().close();

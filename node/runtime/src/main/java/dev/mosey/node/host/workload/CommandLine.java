@@ -19,10 +19,6 @@ import java.util.Map;
 
 /** Builds a task's command line and environment from its job specification. */
 public final class CommandLine {
-  /** Used when the job's environment has no PATH. */
-  public static final String PATH_DEFAULT =
-      "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-
   /** Linux reads no more than this many bytes of a shebang line. */
   private static final int SHEBANG_BYTES_MAX = 255;
 

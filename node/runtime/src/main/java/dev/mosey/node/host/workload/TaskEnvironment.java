@@ -2,6 +2,7 @@ package dev.mosey.node.host.workload;
 
 import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.user.Account;
+import dev.mosey.policy.script.SearchPath;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.ThreadVariables;
 import java.util.HashMap;
@@ -55,7 +56,7 @@ public final class TaskEnvironment {
       }
     }
     Map<String, String> environment = WorkloadSpec.environmentOf(account, variables);
-    environment.putIfAbsent("PATH", CommandLine.PATH_DEFAULT);
+    environment.putIfAbsent("PATH", SearchPath.DEFAULT);
     return environment;
   }
 

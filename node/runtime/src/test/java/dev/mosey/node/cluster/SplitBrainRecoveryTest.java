@@ -38,6 +38,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
 import org.apache.pekko.remote.RARP;
 import org.apache.pekko.remote.artery.ArteryTransport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import scala.collection.immutable.TreeSet;
 
 /** Tests recovery after live nodes have come to disagree about who is a member. */
+@Tag("extended")
 final class SplitBrainRecoveryTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
   private static final NodeName BETA = NodeName.of("beta");

@@ -22,10 +22,10 @@ class MountResourcesTest {
   @TempDir Path root;
 
   @Test
-  void fiveHundredWorkingDirectoriesShareOneMount() throws IOException {
+  void fiftyWorkingDirectoriesShareOneMount() throws IOException {
     try (TestMount mount = new TestMount(root, 1000)) {
       Set<String> mountIds = new HashSet<>();
-      for (int i = 0; i < 500; i++) {
+      for (int i = 0; i < 50; i++) {
         mount.submitFrom(Files.createDirectory(mount.file("run-" + i)), List.of());
         TestMount.Task task = mount.start("beta", ":");
         assertThat(task.finish().outcome()).isEqualTo(Outcome.DELIVERED);

@@ -478,9 +478,12 @@ class CommandWorkloadTest {
 
   @Test
   void rejectsCheckpointWithTooManyFilesAndResumes() {
-    String createFiles = "mkdir many; seq -f many/%.0f 100000 | xargs touch";
+    fixture.close();
+    String limit = "mosd.processes.checkpoint.files-max = 100";
+    fixture = new ProcessFixture(directory, HostSettings.from(ConfigFactory.parseString(limit)));
+    String createFiles = "mkdir many; seq -f many/%.0f 100 | xargs touch";
     assertCheckpointRejected(
-        createFiles, "touch saved", "[ -e saved ]", "too many files (the limit is 100000)");
+        createFiles, "touch saved", "[ -e saved ]", "too many files (the limit is 100)");
   }
 
   @Test

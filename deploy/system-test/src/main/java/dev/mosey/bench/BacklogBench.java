@@ -43,12 +43,7 @@ final class BacklogBench {
       Measurements residentMebibytes = new Measurements();
       for (int i = 0; i < RESTARTS; i++) {
         report.step("restart", i + 1, RESTARTS);
-        ProcessHandle daemon = cluster.daemons().getFirst();
-        daemon.destroyForcibly();
-        cluster.await("the daemon to exit", () -> !daemon.isAlive());
-        long startNanos = System.nanoTime();
-        cluster.shell.run("mosixd", "start");
-        restartSeconds.add((System.nanoTime() - startNanos) / 1e9);
+        restartSeconds.add(cluster.measureRestart());
         residentMebibytes.add(ProcessUsage.residentMebibytes(cluster.daemons()));
       }
       if (!cluster.get("alpha", "jobs/alpha." + jobs).path("state").asText().equals("held")) {

@@ -129,6 +129,8 @@ public final class Bench {
         "live",
         (quick, report) ->
             LiveBench.run(startCluster(), distribution, quick, migrationsMax, report));
+    benchmarks.put("recovery", (quick, report) -> RecoveryBench.run(distribution, quick, report));
+    benchmarks.put("mon", MonBench::run);
     benchmarks.put("list", (quick, report) -> report.addAll(ListBench.run(startCluster(), quick)));
     benchmarks.put("history", (quick, report) -> HistoryBench.run(distribution, quick, report));
     benchmarks.put(

@@ -110,6 +110,16 @@ final class BenchCluster implements AutoCloseable {
     }
   }
 
+  /** Kills the first node's daemon, and returns the seconds that it then takes to start. */
+  double measureRestart() {
+    ProcessHandle daemon = daemons().getFirst();
+    daemon.destroyForcibly();
+    await("the daemon to exit", () -> !daemon.isAlive());
+    long startNanos = System.nanoTime();
+    shell.run("mosixd", "start");
+    return (System.nanoTime() - startNanos) / 1e9;
+  }
+
   /** Polls until the condition holds, or fails on timeout. */
   void await(String description, BooleanSupplier condition) {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;

@@ -9,8 +9,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Times listings and lookups with a thousand finished tasks, and again with a million. */
+/**
+ * Times listings, lookups and a restart with a thousand finished tasks, and again with a million.
+ */
 final class HistoryBench {
+  private static final String RESTART = "start after kill -9, ";
   private static final int SMALL_TASKS = 1000;
   private static final int ARRAYS = 10;
 
@@ -34,6 +37,10 @@ final class HistoryBench {
       for (int i = 0; i < ARRAYS; i++) {
         addCancelledArray(cluster, SMALL_TASKS / ARRAYS);
       }
+      double smallRestartSeconds = cluster.measureRestart();
+      report.add(
+          new BenchResult(
+              "history", RESTART + SMALL_TASKS + " tasks", smallRestartSeconds, "s", 1));
       medians(queries, rounds); // Warms up the node and the tools.
       Map<String, Double> small = medians(queries, rounds);
       small.forEach(
@@ -46,16 +53,20 @@ final class HistoryBench {
         addCancelledArray(cluster, arrayTasks);
       }
       Map<String, Double> large = medians(queries, rounds);
+      String largeTasks = (SMALL_TASKS + ARRAYS * arrayTasks) + " tasks";
       for (String name : queries.keySet()) {
         report.add(
             new BenchResult(
                 "history",
-                name + ", " + (SMALL_TASKS + ARRAYS * arrayTasks) + " tasks",
+                name + ", " + largeTasks,
                 large.get(name),
                 "ms",
                 "< " + Math.round(1.5 * small.get(name) + 2),
                 rounds));
       }
+      report.add(
+          new BenchResult(
+              "history", RESTART + largeTasks, cluster.measureRestart(), "s", "< 10", 1));
     }
   }
 

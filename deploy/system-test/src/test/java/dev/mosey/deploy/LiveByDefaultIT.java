@@ -278,22 +278,32 @@ class LiveByDefaultIT {
   }
 
   @Test
-  void cpuTimeAndTimeLimitContinueAcrossMigrations() throws IOException {
-    String id = start("mosq submit --time-limit 15s", "perl -e '1 while (times)[0] < 1'; ready");
-    Supplier<JsonNode> view = () -> mosey.json("mosq", "show", id);
-    mosey.await("the CPU time", view, job -> job.path("cpu_seconds").asDouble() >= 1);
+  void cpuTimeContinuesAcrossMigrations() throws IOException {
+    String id = start("mosq submit", "perl -e '1 while (times)[0] < 1'; ready");
+    Supplier<Double> cpuSeconds =
+        () -> mosey.json("mosq", "show", id).path("cpu_seconds").asDouble();
+    mosey.await("the CPU time", cpuSeconds, seconds -> seconds >= 1);
+    mosey.run("migrate", id, "gamma").ok();
+    mosey.run("migrate", id, "beta").ok();
+    finish(id);
+    assertThat(cpuSeconds.get()).isGreaterThanOrEqualTo(1);
+  }
+
+  /** The job computes nothing, because its low priority could starve it until the limit. */
+  @Test
+  void timeLimitContinuesAcrossMigrations() throws IOException {
+    String id = start("mosq submit --time-limit 15s", "ready");
     // No stay on one node comes close to the limit.
     JsonNode job =
         mosey.await(
             "the time limit",
             () -> {
               run("migrate " + id + " out; sleep 1");
-              return view.get();
+              return mosey.json("mosq", "show", id);
             },
             json -> json.hasNonNull("ended"));
     assertThat(job.path("moves")).isNotEmpty();
     assertThat(job.path("exit").toString()).contains("time limit");
-    assertThat(job.path("cpu_seconds").asDouble()).isGreaterThanOrEqualTo(1);
   }
 
   @Test

@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -216,34 +215,6 @@ class ScreenTest {
             cluster.fetchedAt(), "alpha", nodes, cluster.tasks(), List.of(), List.of(), List.of());
     assertThat(draw(overloadedCluster, INITIAL_VIEW, 80, 24).text())
         .contains("beta  blocked  [~         ]");
-  }
-
-  @Test
-  @Tag("long")
-  void rendersLargeClusterWithin100Millis() {
-    ClusterSnapshot fleet = MonSamples.fleet(500);
-    List<JsonValue> tasks = new ArrayList<>();
-    for (int i = 1; i <= 5000; i++) {
-      String host = "n%03d".formatted(1 + i % 500);
-      tasks.add(MonSamples.task("n001." + i, i % 3 == 0 ? "frozen" : "running", host, 1));
-    }
-    ClusterSnapshot busyCluster =
-        new ClusterSnapshot(
-            fleet.fetchedAt(), "n001", fleet.nodes(), tasks, List.of(), List.of(), List.of());
-    ViewState nodesView = INITIAL_VIEW.with(INITIAL_VIEW.options().withNewPanel().withNewPanel());
-    ViewState listView =
-        INITIAL_VIEW.switchTo(Page.TASKS).with(INITIAL_VIEW.options().withNextOrder(Page.TASKS));
-    ViewState filteredView = listView.with(listView.currentFrame().withFilter("crunch"));
-    for (ViewState view : List.of(nodesView, listView, filteredView)) {
-      // Take the fastest run, because other processes may compete for the CPU.
-      long bestNanos = Long.MAX_VALUE;
-      for (int i = 0; i < 40; i++) {
-        long startNanos = System.nanoTime();
-        draw(busyCluster, view, 200, 50);
-        bestNanos = Math.min(bestNanos, System.nanoTime() - startNanos);
-      }
-      assertThat(bestNanos / 1_000_000).as("ms for %s", view.currentFrame().page()).isLessThan(100);
-    }
   }
 
   @Test

@@ -112,7 +112,7 @@ final class ClusterFormationIT {
     for (String other : List.of("alpha", "gamma")) {
       TestNode node = cluster.node(other);
       Await.until(
-          Duration.ofSeconds(60),
+          TestCluster.REMOVAL_TIMEOUT,
           other + " has removed beta",
           () -> node.members().equals(Set.of("alpha", "gamma")),
           node::tail);

@@ -10,10 +10,16 @@ import org.junit.jupiter.api.Test;
 class BootClockTest {
   @Test
   void matchesKernelUptime() throws IOException {
-    String uptime = Files.readString(Path.of("/proc/uptime"));
-    long expected = (long) (Double.parseDouble(uptime.substring(0, uptime.indexOf(' '))) * 1000);
+    long before = uptimeMillis();
+    long millis = BootClock.system().millis();
 
-    assertThat(BootClock.system().millis()).isBetween(expected - 20, expected + 2_000);
+    // The kernel reports hundredths of a second.
+    assertThat(millis).isBetween(before - 20, uptimeMillis() + 20);
+  }
+
+  private static long uptimeMillis() throws IOException {
+    String uptime = Files.readString(Path.of("/proc/uptime"));
+    return (long) (Double.parseDouble(uptime.substring(0, uptime.indexOf(' '))) * 1000);
   }
 
   @Test

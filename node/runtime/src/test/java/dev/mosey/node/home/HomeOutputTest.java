@@ -209,6 +209,7 @@ class HomeOutputTest {
   void historyShowsRealTimesIfExitArrivesLate(boolean isRequeued) {
     try (TestHome home = new TestHome(directory)) {
       FakeHost beta = home.addHost("beta", 1, false);
+      home.stopClock();
       ProcessId processId = startJob(home, beta, spec("true"));
       home.wallSkewMillis.set(3_600_000);
       if (isRequeued) {
@@ -220,7 +221,7 @@ class HomeOutputTest {
       JobView row = home.history().find(processId).get();
       assertThat(row.started()).isBetween(row.submitted(), row.ended());
       assertThat(row.ended()).isBefore(row.submitted().plusSeconds(600));
-      assertThat(row.runSeconds()).isLessThan(1);
+      assertThat(row.runSeconds()).isLessThan(0.01);
     }
   }
 

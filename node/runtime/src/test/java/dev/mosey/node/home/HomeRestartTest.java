@@ -3,7 +3,6 @@ package dev.mosey.node.home;
 import static dev.mosey.node.home.TestHome.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.management.OperatingSystemMXBean;
 import dev.mosey.node.config.HomeSettings;
 import dev.mosey.node.store.table.Commit.Family;
 import dev.mosey.node.store.table.RowKeys;
@@ -11,9 +10,7 @@ import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.ArraySpec;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +30,7 @@ class HomeRestartTest {
 
   @Test
   @Tag("long")
-  void recovers100kFinishedAnd10kPendingTasksWithinTenSeconds() {
+  void recovers100kFinishedAnd10kPendingTasks() {
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
       FakeHost beta = home.addHost("beta", 1, true);
@@ -46,18 +43,9 @@ class HomeRestartTest {
       home.placeOn(null);
       submit(home, PENDING_JOBS, "waiting");
     }
-    long startNanos = System.nanoTime();
-    long cpuBefore = cpuMillis();
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
-      Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-      long cpuUsedMillis = cpuMillis() - cpuBefore;
-      System.out.printf(
-          "measured: opened in %d ms, CPU %d ms%n", elapsed.toMillis(), cpuUsedMillis);
-
       assertThat(home.read(HomeView::pendingTaskCount)).isEqualTo(PENDING_JOBS);
-      // On a busy machine, wall-clock time includes other processes' work; CPU time does not.
-      assertThat(Math.min(elapsed.toMillis(), cpuUsedMillis)).isLessThan(10_000);
       JobId lastJob =
           new JobId(TestHome.ALPHA, FINISHED_ARRAYS + FINISHED_SINGLE_JOBS + PENDING_JOBS);
       assertThat(home.find(lastJob)).isPresent();
@@ -195,12 +183,6 @@ class HomeRestartTest {
             RowKeys.upperBound(prefix),
             (key, value) -> count[0]++ < Integer.MAX_VALUE);
     return count[0];
-  }
-
-  private static long cpuMillis() {
-    OperatingSystemMXBean system =
-        (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-    return system.getProcessCpuTime() / 1_000_000;
   }
 
   private static void submit(TestHome home, int count, String keyPrefix) {

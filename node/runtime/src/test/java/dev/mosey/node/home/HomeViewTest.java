@@ -174,6 +174,7 @@ class HomeViewTest {
       HostId self = new HostId(TestHome.ALPHA, home.store.directory().identity().session());
       FakeHost localHost = home.addHost("alpha", self.session(), false);
       home.awaitOpen();
+      home.stopClock();
       home.placeOn(beta.id());
       JobId remoteJob = home.submit(spec("true"));
       ConditionWait.until(() -> home.stateOf(remoteJob).equals("running"));

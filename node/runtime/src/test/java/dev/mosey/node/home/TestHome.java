@@ -114,6 +114,7 @@ public final class TestHome implements AutoCloseable {
   public final AtomicLong skewMillis = new AtomicLong();
   final AtomicLong wallSkewMillis = new AtomicLong();
   private volatile LongSupplier clock = () -> System.nanoTime() / 1_000_000;
+  private volatile InstantSource wallClock = InstantSource.system();
   final List<String> fatalErrors = new CopyOnWriteArrayList<>();
 
   /** If set, fails the reader pool's tasks for Pekko's plugins, which include saving snapshots. */
@@ -238,20 +239,22 @@ public final class TestHome implements AutoCloseable {
         settings,
         new HomeDependencies.Rules(BooksLimits.DEFAULTS, LeaseRules.DEFAULTS, SafetyRules.SAFE),
         effect -> {},
-        () -> InstantSource.system().instant().plusMillis(wallSkewMillis.get()),
+        () -> wallClock.instant().plusMillis(wallSkewMillis.get()),
         () -> clock.getAsLong() + skewMillis.get(),
         fatalErrors::add,
         Users.SINGLE_USER);
   }
 
-  /** Stops the clock, so that only {@code skewMillis} advances it. */
+  /** Stops both clocks, so that only their skews advance them. */
   void stopClock() {
     long now = clock.getAsLong();
     clock = () -> now;
+    wallClock = InstantSource.fixed(wallClock.instant());
   }
 
   void startClock() {
     clock = () -> System.nanoTime() / 1_000_000;
+    wallClock = InstantSource.system();
   }
 
   /**

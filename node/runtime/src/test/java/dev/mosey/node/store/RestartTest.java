@@ -12,7 +12,6 @@ import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.node.store.table.HistoryWindow;
 import dev.mosey.node.store.table.RowKeys;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -25,13 +24,12 @@ class RestartTest {
   private static final int FINISHED_JOBS = 100_000;
   private static final int PENDING_JOBS = 10_000;
   private static final int BATCH_SIZE = 1000;
-  private static final Duration OPEN_TIME_MAX = Duration.ofSeconds(10);
 
   @TempDir Path directory;
 
   @Test
   @Tag("long")
-  void opens100kFinishedAnd10kPendingJobsWithinTenSeconds() {
+  void opens100kFinishedAnd10kPendingJobs() {
     byte[] snapshot = new byte[PENDING_JOBS * 400];
     new Random(1).nextBytes(snapshot);
     byte[] key = RowKeys.numbered(RowKeys.prefix("home-alpha"), 1);
@@ -50,7 +48,6 @@ class RestartTest {
       store.output().sync();
       store.books().commit(new Commit().put(Family.SNAPSHOTS, key, snapshot)).join();
     }
-    long startNanos = System.nanoTime();
     try (NodeStore store = open(directory.resolve("data"))) {
       assertThat(store.books().get(Family.SNAPSHOTS, key)).contains(snapshot);
       assertThat(store.history().count()).isEqualTo(FINISHED_JOBS);
@@ -59,9 +56,6 @@ class RestartTest {
       assertThat(page.newestFirst().getFirst().job()).isEqualTo(FINISHED_JOBS);
       assertThat(store.output().processes()).hasSize(FINISHED_JOBS);
       assertThat(store.output().read(processId(FINISHED_JOBS / 2), 1, 0, 99).bytes()).hasSize(60);
-      Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-      System.out.printf("RestartTest: opened and read in %d ms%n", elapsed.toMillis());
-      assertThat(elapsed).isLessThan(OPEN_TIME_MAX);
     }
   }
 }

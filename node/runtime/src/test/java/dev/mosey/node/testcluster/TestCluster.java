@@ -28,6 +28,9 @@ import java.util.function.Consumer;
  * </pre>
  */
 public final class TestCluster implements AutoCloseable {
+  /** Under load, nodes take several times as long to suspect and remove a member. */
+  public static final Duration REMOVAL_TIMEOUT = Duration.ofMinutes(2);
+
   private static final List<TestCluster> OPEN_CLUSTERS = new CopyOnWriteArrayList<>();
 
   /**

@@ -8,7 +8,6 @@ import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestHttp;
 import dev.mosey.node.testcluster.TestNode;
-import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -51,7 +50,7 @@ final class AdoptIT {
 
     alpha.kill9();
     Await.until(
-        Duration.ofSeconds(40),
+        TestCluster.REMOVAL_TIMEOUT,
         "beta has removed alpha",
         () -> beta.members().equals(Set.of("beta", "gamma")),
         beta::tail);

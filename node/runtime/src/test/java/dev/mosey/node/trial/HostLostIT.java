@@ -7,7 +7,6 @@ import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.JobRequestBuilder;
-import dev.mosey.node.testcluster.StartLatencyProbe;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestJobs;
 import dev.mosey.node.testcluster.TestNode;
@@ -37,7 +36,6 @@ final class HostLostIT {
    */
   private static final int LEASE_SECONDS = 5;
 
-  private static final long RESTART_MILLIS_MAX = (LEASE_SECONDS + 3) * 1000L;
   private static final Set<String> ALL_NODES = Set.of("alpha", "beta", "gamma");
   private static TestCluster cluster;
   private static ExecutionLog executionLog;
@@ -67,7 +65,7 @@ final class HostLostIT {
   }
 
   @Test
-  void restartsTasksOfKilledHostWithinLeasePlusThreeSeconds() {
+  void restartsTasksOfKilledHost() {
     String javaJob = submit(executionLog.javaCountingJob(cluster.node("alpha"), 60, 0.2, "killed"));
     TestNode host = cluster.node(alpha.awaitRunning(javaJob));
     String restartableJob = submit(executionLog.countingJob(60, 0.1, "killed").move("restart"));
@@ -78,8 +76,6 @@ final class HostLostIT {
     awaitTwoCheckpoints(javaJob);
     int javaIncarnation = ensureRunningOn(javaJob, host.name());
 
-    StartLatencyProbe homeLatency = new StartLatencyProbe(cluster.node("alpha"), executionLog);
-    StartLatencyProbe survivorLatency = new StartLatencyProbe(survivor(host), executionLog);
     long killedAtMillis = System.currentTimeMillis();
     host.kill9();
     int storedCount = storedCheckpoints(checkpointingJob).getLast().count();
@@ -89,16 +85,11 @@ final class HostLostIT {
         executionLog.awaitStartAfter(restartableJob, restartableIncarnation);
     ExecutionLog.Event resumeEvent =
         executionLog.awaitStartAfter(checkpointingJob, checkpointingIncarnation);
-    long limitMillis =
-        RESTART_MILLIS_MAX
-            + Math.max(homeLatency.stopAndGetMaxMillis(), survivorLatency.stopAndGetMaxMillis());
     ExecutionLog.Event javaResumeEvent = executionLog.awaitStartAfter(javaJob, javaIncarnation);
-    for (ExecutionLog.Event event : List.of(restartEvent, resumeEvent)) {
-      assertThat(event.millis() - killedAtMillis).isBetween(0L, limitMillis);
+    for (ExecutionLog.Event event : List.of(restartEvent, resumeEvent, javaResumeEvent)) {
+      assertThat(event.millis()).isGreaterThanOrEqualTo(killedAtMillis);
       assertThat(event.host()).isIn("beta", "gamma").isNotEqualTo(host.name());
     }
-    // The Java job is not timed, because JVM startup dominates on a busy machine.
-    assertThat(javaResumeEvent.host()).isIn("beta", "gamma").isNotEqualTo(host.name());
     assertThat(restartEvent.count()).isZero();
     assertThat(resumeEvent.count()).isGreaterThanOrEqualTo(storedCount);
     assertThat(javaResumeEvent.count()).isGreaterThanOrEqualTo(javaStoredCount);
@@ -130,8 +121,6 @@ final class HostLostIT {
     assertThat(
             cluster.node("alpha").http().post("/jobs/" + checkpointingJob + "/hold", "").status())
         .isEqualTo(200);
-    StartLatencyProbe homeLatency = new StartLatencyProbe(cluster.node("alpha"), executionLog);
-    StartLatencyProbe survivorLatency = new StartLatencyProbe(survivor(host), executionLog);
     host.sigstop();
     long stoppedAtMillis = System.currentTimeMillis();
     alpha.await(checkpointingJob, "is held", job -> job.path("state").asText().equals("held"));
@@ -141,12 +130,7 @@ final class HostLostIT {
     ExecutionLog.Event resumeEvent = executionLog.awaitStartAfter(checkpointingJob, incarnation);
     ExecutionLog.Event secondStart = executionLog.awaitStartAfter(id, previousIncarnation);
     assertThat(firstStart.isAlive()).isFalse();
-    assertThat(secondStart.millis() - stoppedAtMillis)
-        .isBetween(
-            0L,
-            RESTART_MILLIS_MAX
-                + Math.max(
-                    homeLatency.stopAndGetMaxMillis(), survivorLatency.stopAndGetMaxMillis()));
+    assertThat(secondStart.millis()).isGreaterThanOrEqualTo(stoppedAtMillis);
     assertThat(secondStart.host()).isNotEqualTo(host.name());
     assertThat(resumeEvent.host()).isNotEqualTo(host.name());
     assertThat(resumeEvent.count())
@@ -210,11 +194,6 @@ final class HostLostIT {
     assertThat(alpha.awaitRunning(id)).isEqualTo(firstHost.name());
     alpha.cancel(id);
     cluster.node(secondStart.host()).start();
-  }
-
-  /** Returns the other of the two nodes that run this test's tasks. */
-  private static TestNode survivor(TestNode host) {
-    return cluster.runningNodesExcept("alpha", host.name()).getFirst();
   }
 
   /** Waits until the home stores two checkpoints of the task, which is the most it retains. */

@@ -8,7 +8,6 @@ import dev.mosey.machines.VirtualNetwork;
 import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.ExecutionLog;
-import dev.mosey.node.testcluster.StartLatencyProbe;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestJobs;
 import dev.mosey.node.testcluster.TestNode;
@@ -40,7 +39,6 @@ final class NetworkPartitionIT {
   /** Only the last quarter of the lease is available for checkpointing. */
   private static final int CHECKPOINT_LEASE_SECONDS = 12;
 
-  private static final long RESTART_MILLIS_MAX = (LEASE_SECONDS + 3) * 1000L;
   private static final int LONG_COUNT = 120;
   private static final int SHORT_COUNT = 30;
   private static final Set<String> ALL_NODES = Set.of("alpha", "beta", "gamma");
@@ -96,23 +94,17 @@ final class NetworkPartitionIT {
     // The lease expires before the cluster notices that the host is gone. While no other node has
     // capacity, the task must wait instead of being placed on that host again.
     String thirdNode = host.name().equals("beta") ? "gamma" : "beta";
-    // The probe runs on alpha, so it cannot allow for the slow first start of another daemon.
-    alpha.awaitFinished(alpha.submit(executionLog.countingJob(0, 0).on(thirdNode)));
     alpha.controlNode(thirdNode, "block");
-    StartLatencyProbe latencyProbe = new StartLatencyProbe(cluster.node("alpha"), executionLog);
     cluster.network().partition(host.name());
     long partitionedAtMillis = System.currentTimeMillis();
     int storedCount = ExecutionLog.storedCheckpoints(host, remoteJob).getLast().count();
     alpha.await(
         id, "is requeued after lease expiry", job -> job.path("state").asText().equals("waiting"));
-    long requeueMillis = System.currentTimeMillis() - partitionedAtMillis;
     alpha.controlNode(thirdNode, "noblock");
     ExecutionLog.Event secondStart = executionLog.awaitStartAfter(id, 1);
     assertThat(firstStart.isAlive()).isFalse();
     assertThat(secondStart.host()).isNotEqualTo(host.name());
-    assertThat(secondStart.millis() - partitionedAtMillis)
-        .as("restart delay (requeued at %d ms)", requeueMillis)
-        .isBetween(0L, RESTART_MILLIS_MAX + latencyProbe.stopAndGetMaxMillis());
+    assertThat(secondStart.millis()).isGreaterThanOrEqualTo(partitionedAtMillis);
     ExecutionLog.Event checkpoint = executionLog.awaitCheckpoint(remoteJob, partitionedAtMillis);
     executionLog.awaitExit(checkpoint);
     awaitRemovalOf(host);
@@ -147,7 +139,7 @@ final class NetworkPartitionIT {
   private void awaitRemovalOf(TestNode host) {
     for (TestNode peer : cluster.runningNodesExcept(host.name())) {
       Await.until(
-          Duration.ofSeconds(40),
+          TestCluster.REMOVAL_TIMEOUT,
           peer.name() + " has removed " + host.name(),
           () -> peer.members().size() == 2,
           peer::tail);
@@ -175,22 +167,16 @@ final class NetworkPartitionIT {
     List<String> remoteJobs = nodes.stream().map(NetworkPartitionIT::startRemoteJob).toList();
 
     try {
-      StartLatencyProbe latencyProbe = new StartLatencyProbe(nodes.getFirst(), executionLog);
-      StartLatencyProbe peerLatencyProbe = new StartLatencyProbe(nodes.getLast(), executionLog);
       cluster.network().partition("beta");
       long partitionedAtMillis = System.currentTimeMillis();
       List<ExecutionLog.Event> restarts =
           remoteJobs.stream().map(id -> executionLog.awaitStartAfter(id, 1)).toList();
-      long limitMillis =
-          RESTART_MILLIS_MAX
-              + Math.max(
-                  latencyProbe.stopAndGetMaxMillis(), peerLatencyProbe.stopAndGetMaxMillis());
       for (int i = 0; i < 2; i++) {
         TestNode home = nodes.get(i);
         ExecutionLog.Event secondStart = restarts.get(i);
         assertThat(executionLog.await(remoteJobs.get(i), "started", 1).isAlive()).isFalse();
         assertThat(secondStart.host()).isEqualTo(home.name());
-        assertThat(secondStart.millis() - partitionedAtMillis).isBetween(0L, limitMillis);
+        assertThat(secondStart.millis()).isGreaterThanOrEqualTo(partitionedAtMillis);
       }
       executionLog.release("cut");
       nodes.forEach(node -> runShortJob(node.jobs()));

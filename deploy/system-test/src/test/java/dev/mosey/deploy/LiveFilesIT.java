@@ -359,17 +359,17 @@ class LiveFilesIT {
   /** The released program is built from the repository's history. */
   @Test
   void restoresCheckpointFromPreviousRelease() throws IOException {
-    restoresCheckpointFromRelease("d06fa9c3");
+    restoresCheckpointFromRelease("aaef8472");
   }
 
   @ParameterizedTest
   @Tag("long")
-  @ValueSource(strings = {"9886756d", "2f1f9cf2"})
+  @ValueSource(strings = {"9886756d", "2f1f9cf2", "d06fa9c3"})
   void restoresCheckpointFromRelease(String release) throws IOException {
     try (Installation build = new Installation()) {
       String script =
           "git -C \"$0\" archive $1 node/keeper | tar x && make -s -C node/keeper"
-              + " OUT=$PWD $PWD/mosd-live $PWD/mosd-guard";
+              + " CFLAGS='-O2 -w' OUT=$PWD $PWD/mosd-live $PWD/mosd-guard";
       build.run("sh", "-c", script, build.root().toString(), release).ok();
       job.usePrograms(build.folder());
       job.start(

@@ -32,7 +32,7 @@ class ReleasedDataIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"2f1f9cf2", "d06fa9c3"})
+  @ValueSource(strings = {"2f1f9cf2", "d06fa9c3", "aaef8472"})
   void loadsJobsOutputAndSettingsAndRunsPendingJobs(String release) throws IOException {
     try (Installation mosey = new Installation()) {
       String archive = mosey.root().resolve(ARCHIVES).resolve(release + ".tar.gz").toString();

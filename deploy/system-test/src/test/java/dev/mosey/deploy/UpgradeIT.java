@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -136,15 +137,21 @@ class UpgradeIT {
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void upgradesFromLatestRelease() throws IOException {
     rollingUpgradeNeitherLosesNorRestartsJobs(
-        "d06fa9c3", LiveMigration.BOTH_WAYS, /* handsOverStreams= */ true);
+        "aaef8472", LiveMigration.BOTH_WAYS, /* handsOverStreams= */ true, /* hasCopies= */ true);
   }
 
   @ParameterizedTest
   @Tag("long")
-  @CsvSource({"7d0e033, NONE, false", "9886756d, TO_NEWER, true", "2f1f9cf2, BOTH_WAYS, true"})
+  @CsvSource({
+    "7d0e033, NONE, false, false",
+    "9886756d, TO_NEWER, true, false",
+    "2f1f9cf2, BOTH_WAYS, true, false",
+    "d06fa9c3, BOTH_WAYS, true, false"
+  })
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void rollingUpgradeNeitherLosesNorRestartsJobs(
-      String release, LiveMigration liveMigration, boolean handsOverStreams) throws IOException {
+      String release, LiveMigration liveMigration, boolean handsOverStreams, boolean hasCopies)
+      throws IOException {
     boolean hasLiveMigration = liveMigration != LiveMigration.NONE;
     startRelease(release);
     List<String> pinnedJobs = new ArrayList<>();
@@ -171,7 +178,7 @@ class UpgradeIT {
     for (String node : NODES) {
       upgrade(node);
       assertJobsRunBetweenAllNodes();
-      assertHandoverUsesOnlyUpgradedNodes();
+      assertHandoverUsesOnly(name -> hasCopies || isUpgraded(name));
       migrate(migratingId, nextNode(host(migratingId)));
       if (hasLiveMigration) {
         // The first job leaves an old node. The last job stays there through the upgrade.
@@ -311,18 +318,18 @@ class UpgradeIT {
     assertThat(after.path("restarts").asInt()).isZero();
   }
 
-  /** Alpha hands an array over to beta. Gamma shows it in any version, but may not run it. */
-  private void assertHandoverUsesOnlyUpgradedNodes() {
+  /** Alpha hands an array over to beta. Gamma shows it even if it is too old to run it. */
+  private void assertHandoverUsesOnly(Predicate<String> supportsHandover) {
     CommandResult result =
         mosey.run("sh", "-ec", HANDOVER_SCRIPT, tool("alpha", "mosq"), urls.get("alpha"));
-    if (!isUpgraded("beta")) {
+    if (!supportsHandover.test("beta")) {
       assertThat(result.err()).contains("beta cannot take the job", "runs an older Mosey");
       return;
     }
     List<String> lines = result.ok().out().lines().toList();
     assertThat(lines.subList(1, lines.size()))
         .hasSize(12)
-        .isSubsetOf(isUpgraded("gamma") ? List.of("beta", "gamma") : List.of("beta"));
+        .isSubsetOf(supportsHandover.test("gamma") ? List.of("beta", "gamma") : List.of("beta"));
     assertThat(
             mosey
                 .run(tool("gamma", "mosq"), "--node", urls.get("gamma"), "show", lines.getFirst())

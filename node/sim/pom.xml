@@ -19,6 +19,8 @@
 
   <dependencies>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-policy</artifactId></dependency>
+    <!-- For its Deadline, which ends the simulations when .ci/run has no time left. -->
+    <dependency><groupId>dev.mosey</groupId><artifactId>mosey-testkit</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -57,6 +59,7 @@
                   <includes>
                     <include>dev.mosey:mosey-protocol</include>
                     <include>dev.mosey:mosey-policy</include>
+                    <include>dev.mosey:mosey-testkit:*:jar:test</include>
                   </includes>
                 </bannedDependencies>
               </rules>

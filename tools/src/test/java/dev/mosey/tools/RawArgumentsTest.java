@@ -78,7 +78,7 @@ class RawArgumentsTest {
   @CsvSource({"mosq submit -- true, 2", "mosrun true, 125"})
   void rejectsWorkingDirectoryWithInvalidUtf8Name(String commandLine, int status) throws Exception {
     CliResult result =
-        runInShell("C.UTF-8", "mkdir \"$(printf 'b\\351')\"; cd b*; tool " + commandLine);
+        runInShell("C.UTF-8", "perl -e 'mkdir qq(b\\351)'; cd b*; tool " + commandLine);
     assertThat(result.err())
         .startsWith(commandLine.split(" ")[0] + ": cannot find the current directory by its path '")
         .contains("b\ufffd'\nhint: ");

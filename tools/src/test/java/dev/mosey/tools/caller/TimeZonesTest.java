@@ -64,22 +64,23 @@ class TimeZonesTest {
         "nowhere/at/all",
         "Mars"
       })
-  void offsetsMatchDateCommand(String name) throws Exception {
+  void offsetsMatchCLibrary(String name) throws Exception {
     List<String> actual = new ArrayList<>();
     List<String> expected = new ArrayList<>();
     for (long epochSecond : EPOCH_SECONDS) {
       ZoneOffset offset =
           TimeZones.of(Map.of("TZ", name)).getOffset(Instant.ofEpochSecond(epochSecond));
       actual.add(OFFSET_FORMAT.format(offset));
-      expected.add(offsetFromDateCommand(name, epochSecond));
+      expected.add(offsetFromCLibrary(name, epochSecond));
     }
     assertThat(actual).isEqualTo(expected);
   }
 
-  private static String offsetFromDateCommand(String zone, long epochSecond) throws Exception {
-    ProcessBuilder date = new ProcessBuilder("date", "-d", "@" + epochSecond, "+%z");
-    date.environment().put("TZ", zone);
-    Process process = date.start();
+  /** Asks bash, because the date of uutils has its own rules for time zones. */
+  private static String offsetFromCLibrary(String zone, long epochSecond) throws Exception {
+    ProcessBuilder bash = new ProcessBuilder("bash", "-c", "printf '%(%z)T' " + epochSecond);
+    bash.environment().put("TZ", zone);
+    Process process = bash.start();
     return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
   }
 

@@ -372,8 +372,9 @@ class FrontTest {
 
   private Process startAttached(String... command) throws IOException {
     // Reset signal dispositions: the front end would inherit the signals that a background build
-    // ignores.
-    ProcessBuilder builder = new ProcessBuilder("env", "--default-signal");
+    // ignores. The env of older uutils cannot do this.
+    String reset = "$SIG{$_} = 'DEFAULT' for keys %SIG; exec { $ARGV[0] } @ARGV";
+    ProcessBuilder builder = new ProcessBuilder("perl", "-e", reset);
     builder.command().addAll(List.of(command));
     builder.environment().remove("XDG_RUNTIME_DIR");
     builder.environment().put("XDG_CONFIG_HOME", config.toString());

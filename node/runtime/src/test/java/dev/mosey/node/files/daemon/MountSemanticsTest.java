@@ -91,13 +91,12 @@ class MountSemanticsTest {
   @Test
   void appendsLocksAndDirectoryRacesAreAtomicAcrossMachines() throws Exception {
     Files.writeString(mount.file("counter"), "0\n");
-    // dd appends the line with one write. The shell's printf would use two.
-    Files.writeString(mount.file("line"), "0".repeat(5000) + "\n");
+    // The shell's printf would use two writes, and the dd of uutils loses concurrent appends.
     String script =
         """
         set -e; for i in $(seq 40); do
           mkdir -p races/$i/deep; [ -d races/$i/deep ]
-          dd if=line bs=8k status=none >>log
+          perl -e 'syswrite STDOUT, "0" x 5000 . $/' >>log
           flock counter sh -c 'read n <counter; echo $((n + 1)) 1<>counter'
         done
         """;
@@ -131,7 +130,8 @@ class MountSemanticsTest {
       task.finish();
     }
     String open =
-        "python3 -uc \"import sqlite3; db = sqlite3.connect('%s.db', 0, isolation_level=None)\n";
+        "python3 -uc \"import sqlite3; db = sqlite3.connect('%s.db', timeout=0,"
+            + " isolation_level=None)\n";
     String count = "print(db.execute('select count(*) from t').fetchone()[0])\"";
     assertThat(mount.run("beta", open.formatted("plain") + count)).isEqualTo("50");
 
@@ -184,10 +184,10 @@ class MountSemanticsTest {
     Files.createLink(otherRoot.resolve("home/copy"), Files.writeString(key, "private"));
     Files.createDirectories(otherRoot.resolve("home/.config/secret"));
     try (TestMount separateMount = new TestMount(otherRoot, 1000)) {
+      String rename = "perl -e 'rename qw(.config), qw(moved) or print qq(moved: $!\\n)'";
       assertThat(
-              separateMount.run(
-                  "beta", "ls -AR; cat copy; mv .config moved; rm .ssh; readlink .ssh"))
-          .contains("copy: No such file", "'moved': Permission denied", "'.ssh': Permission denied")
+              separateMount.run("beta", "ls -AR; cat copy; " + rename + "; rm .ssh; readlink .ssh"))
+          .contains("copy: No such file", "moved: Permission denied", "'.ssh': Permission denied")
           .containsPattern("/tmp/mosey-mount-\\w+/0/.ssh")
           .doesNotContain("private", "secret", "key");
     }

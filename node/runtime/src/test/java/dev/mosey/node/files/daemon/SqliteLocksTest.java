@@ -20,7 +20,7 @@ class SqliteLocksTest {
   private static final String CLIENT =
       """
       exec python3 -uc 'import sqlite3, sys; from fcntl import *
-      db = sqlite3.connect("%s", 0, isolation_level=None)
+      db = sqlite3.connect("%s", timeout=0, isolation_level=None)
       def sql(text): return db.execute(text).fetchall()
       for line in sys.stdin:
           try: print(eval(line))

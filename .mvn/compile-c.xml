@@ -16,7 +16,9 @@
       <loadresource property="first.error" quiet="true">
         <propertyresource name="output"/>
         <filterchain>
-          <linecontainsregexp><regexp pattern="error: |undefined reference|ld: cannot find"/></linecontainsregexp>
+          <linecontainsregexp>
+            <regexp pattern="error: |undefined reference|\bld: (?!warning|.* in function)|^make.*\*\*\*"/>
+          </linecontainsregexp>
           <headfilter lines="1"/>
           <striplinebreaks/>
         </filterchain>

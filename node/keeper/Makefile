@@ -19,43 +19,42 @@ endif
 
 all: $(addprefix $(OUT)/,$(PROGRAMS))
 
-$(OUT)/mosd-keeper: $(SOURCES) $(wildcard src/*.h) Makefile
+# This file changes with the compiler or its flags, so that everything is then built again.
+SETTINGS = Makefile $(filter %.c,$(SANITIZE)) $(OUT)/compiler
+export COMPILER = $(CC) $(CFLAGS)
+$(OUT)/compiler: always
 	@mkdir -p $(OUT)
+	@[ "$$(cat $@ 2>/dev/null)" = "$$COMPILER" ] || printf '%s\n' "$$COMPILER" >$@
+
+$(OUT)/mosd-keeper: $(SOURCES) $(wildcard src/*.h) $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(SOURCES)
 
 # Always linked dynamically, because it loads the machine's PAM library.
 SESSION = session/mosd-session.c src/workload.c src/identity.c src/frames.c
-$(OUT)/mosd-session: $(SESSION) old-glibc.c $(wildcard src/*.h) Makefile
-	@mkdir -p $(OUT)
+$(OUT)/mosd-session: $(SESSION) old-glibc.c $(wildcard src/*.h) $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(SESSION) $(OLD_GLIBC) -ldl
 
-$(OUT)/mosd-view: $(wildcard view/*) Makefile
-	@mkdir -p $(OUT)
+$(OUT)/mosd-view: $(wildcard view/*) $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(wildcard view/*.c)
 
 STEP = $(filter-out step/mosd-pmix.c,$(wildcard step/*.c)) src/tree.c
-$(OUT)/mosd-step: $(STEP) step/step.h view/command.h src/keeper.h src/kill_stopped.h Makefile
-	@mkdir -p $(OUT)
+$(OUT)/mosd-step: $(STEP) step/step.h view/command.h src/keeper.h src/kill_stopped.h $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(STEP)
 
 # Always linked dynamically, because it loads the machine's PMIx library.
 PMIX = step/mosd-pmix.c step/message.c step/util.c
-$(OUT)/mosd-pmix: $(PMIX) old-glibc.c step/step.h Makefile
-	@mkdir -p $(OUT)
+$(OUT)/mosd-pmix: $(PMIX) old-glibc.c step/step.h $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(PMIX) $(OLD_GLIBC) -ldl -pthread
 
-$(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h view/command.h src/kill_stopped.h src/task_pid.h Makefile
-	@mkdir -p $(OUT)
+$(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h view/command.h src/kill_stopped.h src/task_pid.h $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(LIVE)
 
 # Built without a C library, because every checkpoint image contains a copy.
-$(OUT)/mosd-guard: live/guard.c src/task_pid.h Makefile
-	@mkdir -p $(OUT)
+$(OUT)/mosd-guard: live/guard.c src/task_pid.h $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) -static -nostdlib -nostartfiles -ffreestanding -fno-stack-protector -fno-asynchronous-unwind-tables -Wl,--build-id -s -o $@ live/guard.c
 
 # Never sanitized, because CRIU loads it.
-$(OUT)/mosd-receiver.so: live/receiver.c live/transfer.h Makefile
-	@mkdir -p $(OUT)
+$(OUT)/mosd-receiver.so: live/receiver.c live/transfer.h $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) -shared -fPIC -Wl,-z,relro,-z,now -o $@ live/receiver.c
 
 # The same programs for the tests, with AddressSanitizer and UndefinedBehaviorSanitizer. Any finding aborts the program.
@@ -64,6 +63,6 @@ STATIC_SANITIZERS = $(if $(findstring clang,$(shell $(CC) --version)),,-static-l
 sanitized:
 	$(MAKE) STATIC= OLD_GLIBC= SANITIZE="-O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all $(STATIC_SANITIZERS) sanitizer-options.c"
 
-.PHONY: all clean sanitized
+.PHONY: all always clean sanitized
 clean:
 	rm -f $(addprefix $(OUT)/,$(PROGRAMS))

@@ -87,10 +87,7 @@
               <skip>${skipTests}</skip>
               <target>
                 <taskdef file="${compile-c.task}"/>
-                <compile-c>
-                  <arg line="make -s -j2 -C ../keeper sanitized"/>
-                  <arg value="OUT=${project.build.directory}/sanitized"/>
-                </compile-c>
+                <compile-c><arg line="make -s -j2 -C ../keeper OUT=../runtime/target/sanitized sanitized"/></compile-c>
               </target>
             </configuration>
           </execution>

@@ -10,6 +10,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the demo in a copy of the source that does not compile. */
 class BuildFailureIT {
@@ -25,7 +27,7 @@ class BuildFailureIT {
       sed -i -E '/<module>/{/protocol|tools/!d}' pom.xml
       """;
 
-  private static String failureOf(String file, String text) throws IOException {
+  private static String failureOf(String file, String text, String variable) throws IOException {
     try (Installation mosey = new Installation()) {
       mosey.run("sh", "-ec", COPY_SOURCE, mosey.root().toString()).ok();
       Path source = mosey.folder().resolve(file);
@@ -36,6 +38,7 @@ class BuildFailureIT {
               Duration.ofMinutes(4),
               "env",
               "HOME=" + System.getProperty("user.home"),
+              variable,
               "deploy/demo");
       assertThat(result.status()).as(result.err()).isEqualTo(1);
       return result.err().replaceFirst("(?s).*demo: the build failed:\n", "");
@@ -46,17 +49,31 @@ class BuildFailureIT {
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void showsFirstErrorOfCCompiler() throws IOException {
     String program = "#warning harmless\nint a = first;\nint b = second;\n";
-    assertThat(failureOf("tools/src/main/c/front.c", program).lines())
+    assertThat(failureOf("tools/src/main/c/front.c", program, "CFLAGS=-O2").lines())
         .satisfiesExactly(
             error -> assertThat(error).matches("  src/main/c/front.c:2:\\d+: error: .*first.*"),
             hint -> assertThat(hint).contains("target/demo-build.log"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "CFLAGS=-Wl,--no-such-flag | --no-such-flag",
+        "CFLAGS=-O2 | undefined reference to `missing'",
+        "CC=gcc-99 | CC='gcc-99'"
+      })
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  void namesCauseOfOtherFailures(String variable, String cause) throws IOException {
+    String program = "int missing(void);\nint main(void) { return missing(); }\n";
+    assertThat(failureOf("tools/src/main/c/front.c", program, variable)).contains(cause);
   }
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void showsFirstErrorOfJavac() throws IOException {
     String program = "class Broken {\n  First a;\n  Second b;\n}\n";
-    assertThat(failureOf("protocol/src/main/java/Broken.java", program).lines())
+    assertThat(failureOf("protocol/src/main/java/Broken.java", program, "CFLAGS=-O2").lines())
         .satisfiesExactly(
             error -> assertThat(error).contains("Broken.java:[2,", "cannot find symbol"),
             hint -> assertThat(hint).contains("target/demo-build.log"));

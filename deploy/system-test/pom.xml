@@ -42,6 +42,17 @@
               <commandlineArgs>-XX:TieredStopAtLevel=1 .ci/SkippedTests.java ${maven.build.timestamp}</commandlineArgs>
             </configuration>
           </execution>
+          <execution>
+            <!-- Repeats the advice of the distribution's build, which is far above by now. -->
+            <id>migration-hint</id>
+            <phase>post-integration-test</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>sh</executable>
+              <workingDirectory>${mosey.root}</workingDirectory>
+              <commandlineArgs>deploy/target/mosey/libexec/migration-hint</commandlineArgs>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>

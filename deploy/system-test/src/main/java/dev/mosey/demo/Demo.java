@@ -75,6 +75,11 @@ public final class Demo {
       try {
         String summary = demo.run();
         demo.clearProgress();
+        // Names the commands that enable the parts that the demo had to skip, if any.
+        new ProcessBuilder(distribution.resolve("libexec/migration-hint").toString())
+            .inheritIO()
+            .start()
+            .waitFor();
         System.out.println(summary);
         status = 0;
       } catch (TestbedException | IOException e) {
@@ -128,6 +133,10 @@ public final class Demo {
     Map<Path, String> expected =
         DemoWork.hashLocally(files, doneCount -> showProgress(doneCount + " of " + files.size()));
     return verifyResults(loops, queensJob, pipelineJob, compressJob, files, expected);
+  }
+
+  private static String count(long number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
   }
 
   private boolean supportsLiveMigration() {
@@ -188,10 +197,10 @@ public final class Demo {
       log(
           String.format(
               Locale.ROOT,
-              "  %-6s  %-5s  %d tasks  %-6s  load %.1f",
+              "  %-6s  %-5s  %-7s  %-6s  load %.1f",
               label,
               node.path("name").asText(),
-              tasks,
+              count(tasks, "task"),
               "#".repeat(tasks),
               node.path("load").asDouble()));
     }
@@ -394,11 +403,10 @@ public final class Demo {
     table.printMigrations();
     System.out.printf(
         Locale.ROOT,
-        "%n%d migrations with a total downtime of %.2f s; %d tasks recovered automatically from a"
-            + " lost node.%n",
-        table.migrationCount(),
+        "%n%s with a total downtime of %.2f s; %s recovered automatically from a lost node.%n",
+        count(table.migrationCount(), "migration"),
         table.pauseSeconds(),
-        table.restarts());
+        count(table.restarts(), "task"));
     int resultCount = files.size() + (pipelineJob == null ? QUEENS_TASKS : loops.size() + 1);
     if (mismatches > 0) {
       throw new TestbedException(mismatches + " of " + resultCount + " results are wrong");

@@ -175,9 +175,14 @@ def main() -> int:
     areas = Areas((ROOT / ".ci" / "areas.txt").read_text())
     options = parse_arguments(areas)
     files = selection.list_files(ROOT)
-    if problems := areas.find_problems(files):
+    # A stray file is an error only once it is added to git.
+    tracked = set(selection.git(ROOT, "ls-files", "-z").split("\0"))
+    if problems := areas.find_problems(file for file in files if file in tracked or areas.of(file)):
         lines = [f".ci/run: {problem}" for problem in problems]
         sys.exit("\n".join([*lines, "hint: edit .ci/areas.txt"]))
+    for file in files:
+        if file not in tracked and not areas.of(file):
+            print(f".ci/run: warning: the untracked file {file} is in no area", file=sys.stderr)
     classes = selection.find_test_classes(ROOT, files)
     if options.area:
         chosen = [test for test in classes if areas.of(test.path) & set(options.area)]
@@ -208,7 +213,7 @@ def main() -> int:
 if __name__ == "__main__":
     try:
         sys.exit(main())
-    except (ValueError, subprocess.CalledProcessError) as error:
+    except ValueError as error:
         sys.exit(f".ci/run: {error}")
     except (KeyboardInterrupt, BrokenPipeError):
         sys.exit(1)

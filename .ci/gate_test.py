@@ -66,9 +66,16 @@ class OrderTest(unittest.TestCase):
         self.assertEqual(order[:2], ["PageIT", "MonIT"])
         self.assertCountEqual(order[2:4], ["LiveAIT", "LiveBIT"])
 
-    def test_area_of_many_commits_precedes_that_of_one(self):
-        order = self.order([{"page/a.js"}, {"keeper/live/a.c"}, {"keeper/live/b.c"}])
-        self.assertCountEqual(order[:2], ["LiveAIT", "LiveBIT"])
+    def test_newest_change_precedes_many_older_ones(self):
+        older = {integration_test("LiveAIT").path, "keeper/live/a.c"}
+        order = self.order([{"page/a.js"}, *[older] * 19])
+        self.assertCountEqual(order[:2], ["PageIT", "MonIT"])
+        self.assertEqual(order[2:4], ["LiveAIT", "LiveBIT"])
+
+    def test_area_with_more_changed_files_comes_first(self):
+        for seed in "1234":
+            order = self.order([{"page/a.js", "keeper/live/a.c"}, {"keeper/live/b.c"}], seed)
+            self.assertCountEqual(order[:2], ["LiveAIT", "LiveBIT"])
 
     def test_each_unrelated_class_comes_first_for_some_commit(self):
         firsts = {self.order([{"page/a.js"}], seed=str(seed))[2] for seed in range(60)}

@@ -3,15 +3,14 @@
 import hashlib
 import re
 import subprocess
-from collections import defaultdict
+import sys
+from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
 from areas import Areas
 
 RECENT_COMMITS = 20
-# The weight of a commit, relative to the next newer one.
-DECAY = 0.9
 TEST_PATH = re.compile(r"(?P<module>.+)/src/test/java/(?P<name>.+(Test|IT))\.java")
 
 
@@ -33,7 +32,10 @@ class TestClass:
 
 
 def git(root: Path, *arguments: str) -> str:
-    return subprocess.check_output(["git", *arguments], cwd=root, text=True)
+    result = subprocess.run(["git", *arguments], cwd=root, text=True, capture_output=True)
+    if result.returncode != 0:
+        raise ValueError(f"cannot read the git repository: {result.stderr.strip()}")
+    return result.stdout
 
 
 def list_files(root: Path) -> list[str]:
@@ -78,19 +80,24 @@ def read_recent_changes(root: Path) -> list[set[str]]:
 def order_by_relevance(
     classes: list[TestClass], changes: list[set[str]], areas: Areas, seed: str
 ) -> list[TestClass]:
-    """Each change shares its weight among the classes of its areas, and again among the classes
-    that it edited. The seed breaks ties, so that successive commits leave out different classes.
+    """The classes of the newest change's areas come first, then those of older changes. Among
+    equals, recently edited classes lead, then those whose areas had the most changed files. The
+    seed breaks ties, so that successive commits leave out different classes.
     """
-    scores: dict[TestClass, float] = defaultdict(float)
-    areas_by_class = {test: areas.of(test.path) for test in classes}
-    for age, paths in enumerate(changes):
-        changed_areas = {area for path in paths for area in areas.of(path)}
-        edited = [test for test in classes if test.path in paths]
-        related = [test for test in classes if areas_by_class[test] & changed_areas]
-        for group in (edited, related):
-            for test in group:
-                scores[test] += DECAY**age / len(group)
-    return sorted(
-        classes,
-        key=lambda test: (-scores[test], hashlib.sha256((seed + test.name).encode()).digest()),
-    )
+    changed_areas = [[areas.of(path) for path in paths] for paths in changes]
+
+    def rank(test: TestClass) -> tuple[int, int, int, bytes]:
+        own_areas = areas.of(test.path)
+        file_counts = [sum(bool(own_areas & other) for other in files) for files in changed_areas]
+        return (
+            index_of_first(count > 0 for count in file_counts),
+            index_of_first(test.path in paths for paths in changes),
+            -sum(file_counts),
+            hashlib.sha256((seed + test.name).encode()).digest(),
+        )
+
+    return sorted(classes, key=rank)
+
+
+def index_of_first(conditions: Iterable[bool]) -> int:
+    return next((index for index, holds in enumerate(conditions) if holds), sys.maxsize)

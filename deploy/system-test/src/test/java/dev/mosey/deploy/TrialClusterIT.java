@@ -67,7 +67,8 @@ class TrialClusterIT {
     assertThat(nodes)
         .extracting(node -> node.at("/resources/memory_mb").asDouble())
         .containsOnly(Math.floor(machineMb / 3));
-    assertThat(shell(mosey.binDirectory().resolveSibling("share/slurm/bin/sinfo") + " -ho %m"))
+    String sinfo = mosey.binDirectory().resolveSibling("share/slurm/bin/sinfo").toString();
+    assertThat(mosey.run(sinfo, "-ho", "%m").ok().line())
         .isEqualTo(Long.toString((long) (machineMb / 3)));
     assertThat(shell("mosq submit --follow --need gpu=2 -m 50M printenv MOSEY_HOST"))
         .isEqualTo("alpha");

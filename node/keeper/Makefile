@@ -3,6 +3,7 @@
 CC ?= cc
 CFLAGS ?= -O2
 OUT ?= target
+$(if $(word 2,$(OUT)),$(error cannot build into '$(OUT)'; choose a directory without spaces in its path))
 # Each compiler warns of different things, so only .ci/c-warnings turns warnings into errors.
 WARNINGS = -std=gnu11 -Wall -Wextra
 STATIC := $(shell echo 'int main(void) { return 0; }' | $(CC) -static -x c - -o /dev/null 2>/dev/null && echo -static)

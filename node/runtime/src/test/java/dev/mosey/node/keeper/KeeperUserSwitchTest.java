@@ -6,6 +6,7 @@ import dev.mosey.linux.SystemCalls;
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import dev.mosey.node.user.Account;
 import dev.mosey.testkit.Prerequisites;
+import dev.mosey.testkit.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -199,9 +200,7 @@ class KeeperUserSwitchTest {
   }
 
   private Path writeScript(String name, String script) throws IOException {
-    Path file = Files.writeString(directory.resolve(name), "#!/bin/sh\n" + script + "\n");
-    Files.setAttribute(file, "unix:mode", 0755);
-    return file;
+    return Programs.writeScript(directory.resolve(name), script);
   }
 
   /** A workload can make its warden the terminal's foreground process group. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
+import dev.mosey.testkit.Programs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -94,8 +95,7 @@ class KeeperWorkloadTest extends KeeperFixture {
 
   @Test
   void resolvesProgramInWorkloadPath() throws IOException {
-    Path program = Files.writeString(directory.resolve("mine"), "#!/bin/sh\necho found $1\n");
-    Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Programs.writeScript(directory.resolve("mine"), "echo found $1");
     String path = "/nowhere:" + directory + ":/usr/bin:/bin";
     WorkloadSpec spec = WorkloadSpec.of("mine", "it").environment(Map.of("PATH", path)).build();
     Recorder recorder = run(spec);

@@ -9,6 +9,7 @@ import dev.mosey.node.keeper.KeeperTestSupport.Recorder;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import dev.mosey.testkit.Prerequisites;
+import dev.mosey.testkit.Programs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -178,7 +179,6 @@ class PamSessionTest {
   }
 
   private Path writeProgram(String name, String content) throws IOException {
-    Path file = Files.writeString(directory.resolve(name), content, StandardCharsets.ISO_8859_1);
-    return Files.setAttribute(file, "unix:mode", 0755);
+    return Programs.write(directory.resolve(name), content.getBytes(StandardCharsets.ISO_8859_1));
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.policy.host.GpuReading;
 import dev.mosey.policy.host.HostInput;
+import dev.mosey.testkit.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -139,8 +140,7 @@ class GpuProbeTest {
   }
 
   private void addTool(String name, String command) throws IOException {
-    write("usr/bin/" + name, "#!/bin/sh", "cd " + root + " && " + command);
-    Files.setAttribute(root.resolve("usr/bin/" + name), "unix:mode", 0755);
+    Programs.writeScript(root.resolve("usr/bin/" + name), "cd " + root + " && " + command);
   }
 
   @Test
@@ -168,8 +168,7 @@ class GpuProbeTest {
   }
 
   private Path writeTool(String script) throws IOException {
-    write("usr/lib/wsl/lib/nvidia-smi", "#!/bin/sh", script);
-    return Files.setAttribute(root.resolve("usr/lib/wsl/lib/nvidia-smi"), "unix:mode", 0755);
+    return Programs.writeScript(root.resolve("usr/lib/wsl/lib/nvidia-smi"), script);
   }
 
   private GpuMonitor monitor(String... devices) {

@@ -3,12 +3,12 @@ package dev.mosey.node.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.testcluster.Await;
+import dev.mosey.testkit.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileTime;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicLong;
@@ -117,9 +117,8 @@ class UserActivityProbeTest {
   void ignoresLoginScreensAndRemembersActivityWhenLoginctlFails() throws IOException {
     write("run/systemd/sessions/c1", "ACTIVE=1\nTYPE=x11\nCLASS=greeter\n");
     write("run/systemd/sessions/c2", "ACTIVE=1\nTYPE=wayland\nCLASS=lock-screen\n");
-    write("loginctl", "#!/bin/sh\necho IdleHint=no IdleSinceHint=0\n");
-    Path loginctl = root.resolve("loginctl");
-    Files.setPosixFilePermissions(loginctl, PosixFilePermissions.fromString("rwx------"));
+    Path loginctl =
+        Programs.writeScript(root.resolve("loginctl"), "echo IdleHint=no IdleSinceHint=0");
     probe = newProbe(loginctl.toString());
     assertThat(probe.idleMillis()).isEqualTo(Long.MAX_VALUE);
 
@@ -138,10 +137,8 @@ class UserActivityProbeTest {
     for (String idleHint : new String[] {"yes", "no"}) {
       String output =
           "IdleHint=%s\nIdleSinceHint=%d\n".formatted(idleHint, (NOW - 40 * MINUTE) * 1_000);
-      Files.writeString(
-          loginctl, "#!/bin/sh\n[ \"$*\" = \"$(cat $0.asked)\" ] && printf '" + output + "'\n");
+      Programs.writeScript(loginctl, "[ \"$*\" = \"$(cat $0.asked)\" ] && printf '" + output + "'");
       write("loginctl.asked", "show-session --property=IdleHint --property=IdleSinceHint 2");
-      Files.setPosixFilePermissions(loginctl, PosixFilePermissions.fromString("rwx------"));
       long expectedIdleMillis = idleHint.equals("no") ? 0 : 40 * MINUTE;
       // Retry, because the one-second timeout for loginctl may expire on a busy machine.
       Await.until(
@@ -155,8 +152,7 @@ class UserActivityProbeTest {
   void timesOutWhenLoginctlHangs() throws IOException {
     setAccessTime("pts/1", 7);
     write("run/systemd/sessions/2", "ACTIVE=1\nTYPE=x11\n");
-    Path loginctl = Files.writeString(root.resolve("loginctl"), "#!/bin/sh\nexec sleep 100\n");
-    Files.setPosixFilePermissions(loginctl, PosixFilePermissions.fromString("rwx------"));
+    Path loginctl = Programs.writeScript(root.resolve("loginctl"), "exec sleep 100");
     long startNanos = System.nanoTime();
     assertThat(newProbe(loginctl.toString()).idleMillis()).isEqualTo(7 * MINUTE);
     assertThat(System.nanoTime() - startNanos).isLessThan(20_000_000_000L);

@@ -13,10 +13,12 @@ import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.node.store.table.Commit;
 import dev.mosey.node.store.table.Commit.Family;
 import dev.mosey.node.store.table.RowKeys;
+import dev.mosey.node.testcluster.Await;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,18 +47,24 @@ class FullDiskTest {
   }
 
   @AfterEach
-  void unmount() throws Exception {
+  void unmount() {
     if (isMounted) {
-      assertThat(run("umount", mountPoint.toString())).isTrue();
+      // Another test's child process may keep the disk busy briefly. A leaked file fails this wait.
+      Await.until(
+          Duration.ofSeconds(30),
+          "the disk to unmount",
+          () -> run("umount", mountPoint.toString()));
     }
   }
 
-  private static boolean run(String... command) throws InterruptedException {
+  private static boolean run(String... command) {
     try {
       return new ProcessBuilder(command)
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start()
-              .waitFor()
+              .onExit()
+              .join()
+              .exitValue()
           == 0;
     } catch (IOException e) {
       return false;
@@ -76,16 +84,22 @@ class FullDiskTest {
 
   /** Fills the disk until at most {@code freeBytes} bytes remain. */
   private void fillDiskLeaving(long freeBytes) throws IOException {
-    Path filler = mountPoint.resolve("filler");
-    Files.deleteIfExists(filler);
     byte[] chunk = new byte[4096];
-    try (OutputStream out = Files.newOutputStream(filler)) {
+    try (OutputStream out = Files.newOutputStream(mountPoint.resolve("filler"))) {
       while (mountPoint.toFile().getUsableSpace() > freeBytes) {
         out.write(chunk);
       }
     } catch (IOException e) {
       assertThat(freeBytes).isZero();
     }
+  }
+
+  /**
+   * Truncates the filler. Deleting it would free nothing while a child process of another test
+   * still has this JVM's descriptors, as it does until it executes its program.
+   */
+  private void freeDisk() throws IOException {
+    Files.write(mountPoint.resolve("filler"), new byte[0]);
   }
 
   private void commit(NodeStore store) {
@@ -144,7 +158,7 @@ class FullDiskTest {
           .hasMessageContaining("disk full: suspended writes to");
       assertThat(store.books().fatalError()).isNotDone();
 
-      Files.delete(mountPoint.resolve("filler"));
+      freeDisk();
       for (int i = 0; i < 100; i++) {
         commit(store);
       }
@@ -175,7 +189,7 @@ class FullDiskTest {
       assertThat(store.books().fatalError().join().hint()).contains("free some space");
       assertThatThrownBy(() -> commit(store))
           .hasMessageContaining("stopped accepting writes after an error: disk full");
-      Files.delete(mountPoint.resolve("filler"));
+      freeDisk();
       assertThatThrownBy(() -> commit(store))
           .hasMessageContaining("stopped accepting writes after an error: disk full");
     }

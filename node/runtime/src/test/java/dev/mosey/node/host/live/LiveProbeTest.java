@@ -3,8 +3,8 @@ package dev.mosey.node.host.live;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.host.workload.LiveTools;
+import dev.mosey.testkit.Programs;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -36,9 +36,7 @@ class LiveProbeTest {
   @Test
   void repeatsTestWithMoreTimeAfterTimeout(@TempDir Path directory) throws IOException {
     Path launcher = directory.resolve("mosd-live");
-    Files.writeString(
-        launcher, "#!/bin/sh\ncase $* in *'-w 40000') echo able;; *) echo timeout;; esac\n");
-    Files.setAttribute(launcher, "unix:mode", 0755);
+    Programs.writeScript(launcher, "case $* in *'-w 40000') echo able;; *) echo timeout;; esac");
     LiveTools tools = new LiveTools(launcher, launcher, "criu", false);
     assertThat(LiveProbe.of(tools).failure()).isNull();
     assertThat(LiveProbe.runUntilAnswered(tools, Duration.ofSeconds(9)).failure())

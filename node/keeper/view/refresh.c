@@ -83,6 +83,10 @@ static bool use_path(const struct request *request) {
 static _Noreturn void serve(int channel, const struct request *request, const struct statx *mount) {
   signal(SIGCHLD, SIG_DFL);
   int64_t reply[2] = {request->id, *request->path ? use_path(request) : shrink(request, mount)};
+  if (send(channel, reply, sizeof reply, MSG_NOSIGNAL) < 0 || *request->path) _exit(0);
+  /* A second reply, with the negated ID, says that the fetching call has also truncated the cached pages. */
+  while (wait(NULL) > 0) continue;
+  reply[0] = -request->id;
   _exit(send(channel, reply, sizeof reply, MSG_NOSIGNAL) < 0);
 }
 

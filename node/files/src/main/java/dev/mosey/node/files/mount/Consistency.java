@@ -13,6 +13,7 @@ import static dev.mosey.node.files.mount.Consistency.Step.EXPIRE_STABLE;
 import static dev.mosey.node.files.mount.Consistency.Step.FETCH_CHANGES;
 import static dev.mosey.node.files.mount.Consistency.Step.GROW;
 import static dev.mosey.node.files.mount.Consistency.Step.SHRINK;
+import static dev.mosey.node.files.mount.Consistency.Step.SHRINK_FILE;
 
 import dev.mosey.node.files.wire.Op;
 import java.util.List;
@@ -51,7 +52,12 @@ final class Consistency {
     /** Waits for the kernel to drop files and names. The request must hold no directory lock. */
     AWAIT_NAMES,
     /** Lowers the kernel's sizes of the task's open files. */
-    SHRINK
+    SHRINK,
+    /**
+     * Lowers the kernel's size of the file if it is being read. A reply could do that too, but the
+     * mount would not know when the kernel has finished zeroing the rest of the last page.
+     */
+    SHRINK_FILE
   }
 
   /**
@@ -67,7 +73,7 @@ final class Consistency {
     STEP_END(List.of(), List.of(EXPIRE_STABLE)),
     CHECKPOINT(List.of(DROP_WRITABLE, EXPIRE, AWAIT_LISTINGS, AWAIT_NAMES), List.of()),
     LOOKUP(List.of(), List.of(FETCH_CHANGES, AWAIT_LISTINGS)),
-    STAT(List.of(), List.of(GROW)),
+    STAT(List.of(), List.of(SHRINK_FILE, GROW)),
     OPEN(List.of(), List.of(GROW, AWAIT_LISTINGS, AWAIT_NAMES)),
     OPEN_DIRECTORY(List.of(), List.of(FETCH_CHANGES, AWAIT_LISTINGS, AWAIT_NAMES)),
     /** The kernel itself writes the dirty pages before a close or sync. */
@@ -174,6 +180,7 @@ final class Consistency {
       case SHRINK ->
           kernel.publishTruncations(
               barrier.request(), List.copyOf(barrier.attempt().openFiles), next);
+      case SHRINK_FILE -> kernel.publishTruncations(barrier.request(), anyReader(file), next);
     }
   }
 
@@ -216,6 +223,13 @@ final class Consistency {
         .map(handle -> handle.inode)
         .distinct()
         .toList();
+  }
+
+  /** An empty file has no last page. */
+  private static List<Handle> anyReader(Inode file) {
+    return file.attributes.size() == 0 || file.largestSize <= file.attributes.size()
+        ? List.of()
+        : file.openHandles().stream().filter(Handle::isReadable).limit(1).toList();
   }
 
   private static boolean mayBeShared(Inode file) {

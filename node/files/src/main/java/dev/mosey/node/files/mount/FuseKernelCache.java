@@ -3,6 +3,7 @@ package dev.mosey.node.files.mount;
 import dev.mosey.linux.Errno;
 import dev.mosey.linux.Poller;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Changes the kernel's cache from separate threads. Invalidation takes kernel locks that a pending
@@ -148,13 +149,30 @@ final class FuseKernelCache implements KernelCache {
     file.sizesInTransit++;
     openFiles.submit(
         () -> {
-          long remainingSize = Math.min(size, file.attributes.size()); // It may have shrunk.
+          long remainingSize = awaitTruncations(file, size);
           if (remainingSize > 0) {
             openFiles.sendSize(file.number, remainingSize);
             openFiles.sendInode(file.number);
           }
         });
     openFiles.then(() -> file.sizesInTransit--);
+  }
+
+  /**
+   * Returns how far the size may be raised now. The kernel sets a smaller size first, and zeroes
+   * the rest of the last page later, even if that page has been read again meanwhile.
+   */
+  @SuppressWarnings("ReferenceEquality") // Each truncation replaces the future.
+  private long awaitTruncations(Inode file, long size) {
+    while (true) {
+      CompletableFuture<Void> truncation = file.truncation;
+      truncation.join();
+      long remainingSize = Math.min(size, file.attributes.size());
+      openFiles.sendInode(file.number);
+      if (truncation == file.truncation) {
+        return remainingSize;
+      }
+    }
   }
 
   @Override

@@ -8,10 +8,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** The mount's cached state of one file on the home. */
 final class Inode {
   private static final int DEPTH_MAX = 2048;
+  private static final CompletableFuture<Void> NO_TRUNCATION =
+      CompletableFuture.completedFuture(null);
 
   /** A directory entry that leads to the file. */
   record Link(Inode parent, String name) {}
@@ -44,6 +47,9 @@ final class Inode {
 
   /** The kernel's size of the file is at most this. */
   long largestSize;
+
+  /** Is replaced for each step of {@link Truncations}, and completes when all have ended. */
+  volatile CompletableFuture<Void> truncation = NO_TRUNCATION;
 
   /** The steps that {@link DirectoryRenames} has queued for this directory. */
   int renamesInTransit;

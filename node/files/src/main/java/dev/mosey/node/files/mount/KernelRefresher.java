@@ -19,6 +19,14 @@ final class KernelRefresher {
   private static final int REPLY_BYTES = 16;
   private static final int TIMEOUT_SECONDS = 5;
 
+  /**
+   * The two stages of a size fetch.
+   *
+   * @param hasShrunk completes when the kernel has the size
+   * @param end completes when the kernel has also truncated its cached pages
+   */
+  record Fetch(CompletableFuture<Boolean> hasShrunk, CompletableFuture<Boolean> end) {}
+
   private final int socket;
   private final NativeBuffer message = new NativeBuffer(HEADER_BYTES + PATH_BYTES);
   private final Map<Long, CompletableFuture<Boolean>> pending = new ConcurrentHashMap<>();
@@ -45,8 +53,9 @@ final class KernelRefresher {
   }
 
   /** Fetches the size of a file that one of two threads has open, until it is at most this. */
-  CompletableFuture<Boolean> shrink(long inode, long size, int thread, int otherThread) {
-    return send(inode, size, thread, otherThread, "");
+  synchronized Fetch shrink(long inode, long size, int thread, int otherThread) {
+    CompletableFuture<Boolean> end = expect(-(lastId + 1));
+    return new Fetch(send(inode, size, thread, otherThread, ""), end);
   }
 
   private synchronized CompletableFuture<Boolean> send(
@@ -55,16 +64,22 @@ final class KernelRefresher {
     if (id == 1) {
       Thread.ofPlatform().daemon().name("refresher").start(this::receiveReplies);
     }
-    CompletableFuture<Boolean> result = new CompletableFuture<>();
-    pending.put(id, result);
+    CompletableFuture<Boolean> result = expect(id);
     ByteBuffer bytes = message.bytes().clear().putLong(id).putLong(inode).putLong(size);
     bytes.putInt(thread).putInt(otherThread).put(path.getBytes(StandardCharsets.ISO_8859_1));
     if (Libc.WRITE.tryCall(socket, message.address(), bytes.position()) < 0) {
       result.complete(false);
     }
-    return result
+    return result;
+  }
+
+  private CompletableFuture<Boolean> expect(long id) {
+    CompletableFuture<Boolean> result = new CompletableFuture<>();
+    pending.put(id, result);
+    result
         .completeOnTimeout(false, TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .whenComplete((isDone, failure) -> pending.remove(id));
+    return result;
   }
 
   private void receiveReplies() {

@@ -6,6 +6,7 @@ import dev.mosey.node.files.wire.Attributes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Lowers the kernel's size of files that another machine has truncated. Until then, the kernel
@@ -50,15 +51,15 @@ final class Truncations {
     Refreshes refreshes = byFile.computeIfAbsent(file, unused -> new Refreshes());
     refreshes.count++;
     refreshes.size = version.size();
-    refresher
-        .shrink(version.id().inode(), version.size(), request.pid, handle.openerThread)
+    KernelRefresher.Fetch fetch =
+        refresher.shrink(version.id().inode(), version.size(), request.pid, handle.openerThread);
+    file.truncation = CompletableFuture.allOf(file.truncation, fetch.end());
+    fetch
+        .hasShrunk()
         .thenAccept(
             hasShrunk ->
                 mainThread.post(
                     () -> {
-                      if (--refreshes.count == 0) {
-                        byFile.remove(file);
-                      }
                       if (hasShrunk
                           && file.lastWrite == null
                           && file.attributes.isSameVersion(version)) {
@@ -66,6 +67,15 @@ final class Truncations {
                       }
                       callback.run();
                     }));
+    fetch
+        .end()
+        .thenRunAsync(
+            () -> {
+              if (--refreshes.count == 0) {
+                byFile.remove(file);
+              }
+            },
+            mainThread::post);
   }
 
   /**

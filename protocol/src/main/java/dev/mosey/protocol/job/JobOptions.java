@@ -39,6 +39,24 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** The option that lists the paths to leave out of that copy, separated by colons. */
   public static final String NO_COPY = "no_copy";
 
+  /** The option that says what a task does if the submitter's machine cannot send a file. */
+  public static final String MISSING = "missing";
+
+  /** In the view of a job with a copy, the path that a task is waiting for. */
+  public static final String WAITING_FOR = "waiting_for";
+
+  /** In the view of a job with a copy, how many paths its tasks have asked for. */
+  public static final String FETCHES = "fetches";
+
+  /** In the view of a job with a copy, why that path could not be fetched. */
+  public static final String FETCH_PROBLEM = "fetch_problem";
+
+  /** The key that is set if a job's copy fetches missing files. */
+  public static final String COPY_FETCHES = "copy_fetches";
+
+  /** The key of the node that has handed a job over. */
+  public static final String COPIED_FROM = "copied_from";
+
   /** The option that names the job whose copy a job shares. */
   public static final String COPY_OF = "copy_of";
 

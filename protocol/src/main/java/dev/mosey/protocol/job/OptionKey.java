@@ -49,7 +49,9 @@ public final class OptionKey<T> {
     /** Version 0.3. */
     V0_3,
     /** Version 0.4. */
-    V0_4;
+    V0_4,
+    /** Version 0.5. */
+    V0_5;
 
     /** True if a node that publishes these resources is new enough. */
     public boolean isMetBy(Resources published) {
@@ -57,6 +59,7 @@ public final class OptionKey<T> {
         case ANY -> true;
         case V0_3 -> published.get(Resources.VERSION_0_3) > 0;
         case V0_4 -> published.get(Resources.VERSION_0_4) > 0;
+        case V0_5 -> published.get(Resources.VERSION_0_5) > 0;
       };
     }
   }
@@ -65,6 +68,12 @@ public final class OptionKey<T> {
   public enum Machine {
     HOME,
     HOST
+  }
+
+  /** The values of {@link #MISSING}. */
+  public enum Missing {
+    WAIT,
+    SKIP
   }
 
   /** The values of {@link #RESULTS}. */
@@ -141,13 +150,61 @@ public final class OptionKey<T> {
           Audience.OWNER,
           Version.V0_4);
 
+  /** What a task does if the submitter's machine cannot send a file. The default is to wait. */
+  public static final OptionKey<Missing> MISSING =
+      declare(
+          JobOptions.MISSING,
+          OptionType.choice(Missing.class),
+          Setter.SUBMITTER,
+          Audience.OWNER,
+          Version.ANY);
+
+  /** Set if the job's copy gets missing files from the submitter's machine. */
+  public static final OptionKey<Boolean> COPY_FETCHES =
+      declare(
+          JobOptions.COPY_FETCHES,
+          OptionType.flag("true"),
+          Setter.ADMISSION,
+          Audience.OWNER,
+          Version.V0_5);
+
+  /**
+   * The numbers of the jobs on the same home that a job with a copy depends on, even indirectly.
+   */
+  public static final OptionKey<List<Long>> UPSTREAM =
+      declare(
+          "upstream",
+          OptionType.LONG.separatedBy(","),
+          Setter.ADMISSION,
+          Audience.OWNER,
+          Version.ANY);
+
+  /** The path that a task is waiting for. */
+  public static final OptionKey<String> WAITING_FOR =
+      declare(JobOptions.WAITING_FOR, OptionType.TEXT, Setter.VIEW, Audience.OWNER, Version.ANY);
+
+  /** Why that path could not be fetched. */
+  public static final OptionKey<String> FETCH_PROBLEM =
+      declare(JobOptions.FETCH_PROBLEM, OptionType.TEXT, Setter.VIEW, Audience.OWNER, Version.ANY);
+
+  /** The directory of Mosey on the submitter's machine, if tasks mount it. */
+  public static final OptionKey<String> INSTALLATION =
+      declare("installation", OptionType.TEXT, Setter.ADMISSION, Audience.OWNER, Version.ANY);
+
+  /**
+   * How many paths the job's tasks have asked the submitter's machine for since the home started.
+   */
+  public static final OptionKey<Long> FETCHES =
+      declare(JobOptions.FETCHES, OptionType.LONG, Setter.VIEW, Audience.OWNER, Version.ANY);
+
   /** The job from inside which this one is submitted, if that works on a copy. */
   public static final OptionKey<String> COPY_OF =
       declare(JobOptions.COPY_OF, OptionType.TEXT, Setter.SUBMITTER, Audience.OWNER, Version.V0_4);
 
   /** The node whose files were copied. It runs none of the job's tasks. */
   public static final OptionKey<NodeName> COPIED_FROM =
-      declare("copied_from", OptionType.NODE, Setter.ADMISSION, Audience.OWNER, Version.V0_4);
+      declare(
+          JobOptions.COPIED_FROM, OptionType.NODE, Setter.ADMISSION, Audience.OWNER, Version.V0_4);
 
   /** The home's file that describes the job's copy, and locates it. */
   public static final OptionKey<String> COPY_VIEW =

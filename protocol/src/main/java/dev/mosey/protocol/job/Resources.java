@@ -59,6 +59,9 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
   /** Marks nodes of version 0.4 or later. Works like a label, but is not displayed. */
   public static final String VERSION_0_4 = "node:copies";
 
+  /** Marks nodes of version 0.5 or later. Works like a label, but is not displayed. */
+  public static final String VERSION_0_5 = "node:fetches";
+
   /** Marks nodes that suspend guests for their owner. Works like a label, but is not displayed. */
   public static final String HAS_OWNER = "node:owner";
 

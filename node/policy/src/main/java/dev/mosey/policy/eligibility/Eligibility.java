@@ -91,7 +91,7 @@ public final class Eligibility {
                 DirectoryRules.exclusion(spec.origin(), node.name()), NodeReasons::noDirectory));
     spec.options()
         .get(OptionKey.COPIED_FROM)
-        .ifPresent(origin -> rules.put(Check.COPY, node -> findCopyObstacle(origin, node)));
+        .ifPresent(origin -> rules.put(Check.COPY, node -> findCopyObstacle(spec, origin, node)));
     rules.put(
         Check.NAMED_NODES,
         node ->
@@ -110,11 +110,14 @@ public final class Eligibility {
     return new Eligibility(rules);
   }
 
-  private static @Nullable Reason findCopyObstacle(NodeName origin, NodeProfile node) {
+  private static @Nullable Reason findCopyObstacle(
+      JobSpec spec, NodeName origin, NodeProfile node) {
     if (node.name().equals(origin)) {
       return NodeReasons.HANDED_OVER;
     }
-    return node.totalAmount(Resources.VERSION_0_4) == 0 ? NodeReasons.NO_COPIES : null;
+    String version =
+        spec.options().has(OptionKey.COPY_FETCHES) ? Resources.VERSION_0_5 : Resources.VERSION_0_4;
+    return node.totalAmount(version) == 0 ? NodeReasons.NO_COPIES : null;
   }
 
   private static @Nullable Reason findMissingSystem(JobOptions options, NodeProfile node) {

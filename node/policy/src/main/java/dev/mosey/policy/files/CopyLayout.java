@@ -1,9 +1,12 @@
 package dev.mosey.policy.files;
 
+import dev.mosey.protocol.job.Exports;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.OptionKey;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +22,9 @@ public final class CopyLayout {
   /** In a copy's directory, holds a file for each set of copied paths. */
   public static final String VIEWS = "views";
 
+  /** In the home directory of a copy, leads to the installation of Mosey on the task's host. */
+  private static final String INSTALLATION_LINK = "/.mosey-installation";
+
   private static final Pattern INSIDE_COPY =
       Pattern.compile("(.*?/" + DIRECTORY + "/([0-9a-f]{32}))/.*", Pattern.DOTALL);
 
@@ -27,6 +33,20 @@ public final class CopyLayout {
   /** Returns the job's file in {@link #VIEWS}, or null if the job does not work on a copy. */
   public static @Nullable String viewOf(JobSpec spec) {
     return spec.options().get(OptionKey.COPY_VIEW).orElse(null);
+  }
+
+  /**
+   * Returns the paths in a job's copy that lead to each host's installation of Mosey. The first is
+   * the one for {@code PATH}, which must stay valid after a migration.
+   */
+  public static List<String> installationLinks(JobSpec spec) {
+    Exports exports = spec.exports();
+    return !spec.options().has(OptionKey.COPY_FETCHES) || exports == null || exports.home() == null
+        ? List.of()
+        : Stream.concat(
+                Stream.of(exports.home() + INSTALLATION_LINK),
+                spec.options().get(OptionKey.INSTALLATION).stream())
+            .toList();
   }
 
   /** Returns the ID of the copy that contains this file of the home, or null. */

@@ -14,5 +14,6 @@
 
   <dependencies>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-policy</artifactId></dependency>
+    <dependency><groupId>dev.mosey</groupId><artifactId>mosey-testkit</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

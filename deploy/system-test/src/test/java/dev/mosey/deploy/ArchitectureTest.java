@@ -71,6 +71,7 @@ class ArchitectureTest {
           "load",
           "power",
           "schedule",
+          "handover",
           "gateway",
           "boot");
 

@@ -64,6 +64,8 @@ final class NodeCapacity {
                 Resources.VERSION_0_3,
                 Resources.PLENTY,
                 Resources.VERSION_0_4,
+                Resources.PLENTY,
+                Resources.VERSION_0_5,
                 Resources.PLENTY));
   }
 

@@ -13,6 +13,7 @@ public record FilesSettings(
     int watchesMax,
     long rollbackBytes,
     long copyQuotaBytes,
+    long trashBytes,
     boolean checkGlibc) {
 
   static FilesSettings read(ConfigSection section) {
@@ -24,6 +25,7 @@ public record FilesSettings(
         section.integer("watches-max"),
         section.bytes("rollback-bytes"),
         section.bytes("copy-quota"),
+        section.bytes("trash-size"),
         section.flag("check-glibc"));
   }
 

@@ -11,6 +11,9 @@ import java.util.Map;
 
 /** The versions on which the origin and the copy last agreed, with both machines' stamps. */
 final class Base {
+  /** The copy's stamp of a file that returned while a task had it open. It matches no file. */
+  static final long STILL_OPEN = Entry.UNSETTLED;
+
   private record Agreed(Entry atOrigin, long copyStamp) {}
 
   private final Path file;
@@ -28,6 +31,10 @@ final class Base {
 
   List<String> paths() {
     return List.copyOf(byPath.keySet());
+  }
+
+  boolean has(String path) {
+    return byPath.containsKey(path);
   }
 
   Entry atOrigin(String path) {

@@ -1,5 +1,9 @@
 package dev.mosey.node.files.copy;
 
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -18,6 +22,14 @@ public record CopyEvent(Kind kind, List<String> fields) {
     PROBLEM,
     /** The file of the {@link CopyView}, whether the home was idle, and the copy's summary. */
     STORED,
+    /** A sentence about files that tasks are still writing, then views as for a note. */
+    HELD,
+    /** The {@linkplain #raw encoded} paths of hidden files that the origin is about to send. */
+    ACCEPTED,
+    /** The encoded needs that the origin has met. */
+    SUPPLIED,
+    /** A path, its size, and its batch in the trash or its number of files. */
+    ITEM,
     /** The number of files that have been written or deleted. */
     CHANGED,
     /** The transfer is durable on both sides. */
@@ -30,6 +42,22 @@ public record CopyEvent(Kind kind, List<String> fields) {
     return new CopyEvent(
         kind,
         Stream.of(fields).map(field -> field.toString().replaceAll("\\p{Cntrl}", "?")).toList());
+  }
+
+  /** Returns an event whose fields have one character for each byte. */
+  static CopyEvent ofRaw(Kind kind, Collection<String> fields) {
+    return new CopyEvent(
+        kind,
+        fields.stream()
+            .map(field -> URLEncoder.encode(field, StandardCharsets.ISO_8859_1))
+            .toList());
+  }
+
+  /** Returns the fields of an event that has one character for each byte. */
+  public List<String> raw() {
+    return fields.stream()
+        .map(field -> URLDecoder.decode(field, StandardCharsets.ISO_8859_1))
+        .toList();
   }
 
   /** Returns empty for a message of the JVM. */

@@ -3,7 +3,7 @@ package dev.mosey.node.files.copy;
 import dev.mosey.linux.Errno;
 import dev.mosey.linux.Libc;
 import dev.mosey.node.files.copy.CopyEvent.Kind;
-import dev.mosey.node.files.wire.RawPaths;
+import dev.mosey.node.files.wire.FileNames;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.FileDescriptor;
@@ -16,9 +16,9 @@ import java.io.PrintStream;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -26,6 +26,9 @@ import java.util.function.Consumer;
  * output to the other side, and reads {@link CopyEvent}s from standard error.
  */
 public final class CopyHelper {
+  /** Names the batches of the trash that hold what a restore has replaced. */
+  private static final String RESTORE = "restore";
+
   private CopyHelper() {}
 
   public static void main(String[] arguments) {
@@ -51,6 +54,7 @@ public final class CopyHelper {
       CopyRequest request = CopyRequest.read(in);
       isHome =
           request.task() instanceof CopyRequest.Store
+              || request.task() instanceof CopyRequest.Extend
               || request.task() instanceof CopyRequest.Offer;
       try {
         execute(request, in, out, events);
@@ -72,6 +76,14 @@ public final class CopyHelper {
     }
   }
 
+  private static void report(List<Trash.Item> items, Consumer<CopyEvent> events) {
+    for (Trash.Item item : items) {
+      Entry entry = item.entry();
+      events.accept(
+          CopyEvent.of(Kind.ITEM, FileNames.displayName(entry.path()), entry.size(), item.batch()));
+    }
+  }
+
   private static void sendFailure(DataOutputStream out, CopyException failure) {
     try {
       Wire.writeFailure(out, failure);
@@ -83,20 +95,25 @@ public final class CopyHelper {
   private static void execute(
       CopyRequest request, DataInputStream in, DataOutputStream out, Consumer<CopyEvent> events)
       throws IOException {
-    Path directory = Files.createDirectories(RawPaths.toPath(request.directory()));
-    Tree.setMode(directory, 0700);
+    Path directory = Tree.providePrivateDirectory(request.directory());
     try (FileChannel lock =
         FileChannel.open(
             directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       lock.lock(); // The helper of a killed daemon may still be finishing.
-      OriginSide origin = new OriginSide(request.home(), directory, in, out, events);
-      HomeSide home = new HomeSide(request.home(), directory, in, out, events);
+      Session session = new Session(request.home(), directory, in, out, events);
       switch (request.task()) {
-        case CopyRequest.Upload upload -> origin.upload(upload.selection());
-        case CopyRequest.Collect collect -> origin.collect(collect.selection());
-        case CopyRequest.Fetch fetch -> origin.fetch(fetch);
-        case CopyRequest.Store store -> home.store(store);
-        case CopyRequest.Offer offer -> home.offer(offer.sinceMillis());
+        case CopyRequest.Upload upload -> new Uploader(session).upload(upload);
+        case CopyRequest.Preview preview ->
+            new Uploader(session).preview(preview.upload(), preview.workingDirectory());
+        case CopyRequest.Supply supply -> new Uploader(session).supply(supply.limits());
+        case CopyRequest.Collect collect -> new Collector(session).collect(collect);
+        case CopyRequest.Fetch fetch -> new Collector(session).fetch(fetch);
+        case CopyRequest.ListTrash _ -> report(new Trash(directory, RESTORE).list(), events);
+        case CopyRequest.Restore restore ->
+            report(new Trash(directory, RESTORE).restore(restore.path(), restore.batch()), events);
+        case CopyRequest.Store store -> new HomeSide(session).store(store);
+        case CopyRequest.Extend extend -> new HomeSide(session).extend(extend);
+        case CopyRequest.Offer offer -> new HomeSide(session).offer(offer);
       }
       out.flush();
     }

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -33,10 +34,16 @@ final class Merge {
   private static final int SET_GROUP = 02000;
   private static final int NAME_BYTES_MAX = 255;
   private static final int NAMED_CONFLICTS_MAX = 3;
-  private static final String KEPT_FOR_USER =
-      "the job deleted %s, which was kept because you changed it";
+  static final String KEPT_FOR_USER = "the job deleted %s, which was kept because you changed it";
   private static final String KEPT_FOR_JOB =
       "you deleted %s, which was kept because a job may have written it";
+
+  /** Saves a file or link before the merge deletes or overwrites it. */
+  interface Backup {
+    Backup NONE = _ -> {};
+
+    void keep(Entry entry) throws IOException;
+  }
 
   /** The machine whose files are changed. */
   enum Receiver {
@@ -47,7 +54,8 @@ final class Merge {
   private final Tree tree;
   private final Staging staging;
   private final Receiver receiver;
-  private final String suffix;
+  private final String home;
+  private final Backup backup;
   private final UnaryOperator<String> destination;
 
   /** Maps each checked directory to the real directory that takes its entries. */
@@ -60,6 +68,7 @@ final class Merge {
   private final Map<String, String> failures = new TreeMap<>();
   private final List<Remark> conflicts = new ArrayList<>();
   private final Set<String> changedPaths = new HashSet<>();
+  private final Set<String> writtenPaths = new LinkedHashSet<>();
   private int changedFiles;
   private @Nullable String lastUnlocked;
 
@@ -69,11 +78,13 @@ final class Merge {
       Staging staging,
       Receiver receiver,
       String home,
-      UnaryOperator<String> destination) {
+      UnaryOperator<String> destination,
+      Backup backup) {
     this.tree = tree;
+    this.backup = backup;
     this.staging = staging;
     this.receiver = receiver;
-    this.suffix = suffixOf(home);
+    this.home = home;
     this.destination = destination;
   }
 
@@ -112,19 +123,17 @@ final class Merge {
     return changedFiles;
   }
 
+  /** Returns once the changes are durable. */
   void apply(List<Change> changes) throws IOException {
     List<Change> sorted =
         changes.stream().sorted(Comparator.comparing(Change::incoming, Entry.BY_PATH)).toList();
     sorted.forEach(change -> changedPaths.add(destination.apply(change.path())));
-    sorted.reversed().stream().filter(Merge::isDeletion).forEach(this::tryToApply);
-    sorted.stream().filter(change -> !isDeletion(change)).forEach(this::tryToApply);
+    sorted.reversed().stream().filter(Change::isDeletion).forEach(this::tryToApply);
+    sorted.stream().filter(change -> !change.isDeletion()).forEach(this::tryToApply);
     for (Map.Entry<String, Integer> mode : finalModes.descendingMap().entrySet()) {
       Tree.setMode(tree.fileOf(mode.getKey()), mode.getValue());
     }
-  }
-
-  private static boolean isDeletion(Change change) {
-    return change.incoming().is(Entry.Type.ABSENT);
+    tree.flush(writtenPaths);
   }
 
   private void tryToApply(Change change) {
@@ -140,21 +149,22 @@ final class Merge {
     String wanted = destination.apply(change.path());
     String parent = Tree.parentOf(wanted);
     boolean addsNothing =
-        isDeletion(change) || change.incoming().version().equals(change.base().version());
+        change.isDeletion() || change.incoming().version().equals(change.base().version());
     if (addsNothing && !isDirectory(parent)) {
       return;
     }
     String directory = addsNothing ? parent : provideDirectory(parent);
     String path = directory + wanted.substring(parent.length());
-    if (isDeletion(change)) {
+    if (change.isDeletion()) {
       unlock(directory);
     }
+    writtenPaths.add(path);
     Entry current = identify(path, change);
     // A directory that took the place of a link or file has no agreed content.
     String base = directory.equals(parent) ? change.base().version() : "";
     MergeAction action = MergeAction.of(base, current.version(), change.incoming().version());
     if (action == MergeAction.REPLACE && isResultInCopy(current, change)) {
-      action = isDeletion(change) ? MergeAction.KEEP_DESPITE_DELETION : MergeAction.KEEP_BOTH;
+      action = change.isDeletion() ? MergeAction.KEEP_DESPITE_DELETION : MergeAction.KEEP_BOTH;
     }
     switch (action) {
       case ALREADY_EQUAL -> updateMetadata(current, change);
@@ -225,6 +235,11 @@ final class Merge {
     Entry incoming = change.incoming();
     Path file = tree.fileOf(current.path());
     int mode = modeOf(current, change);
+    if (receiver == Receiver.ORIGIN
+        && change.base().is(Entry.Type.ABSENT)
+        && current.is(Entry.Type.DIRECTORY)) {
+      return; // The job has not seen the user's directory, which keeps its mode.
+    }
     if (incoming.is(Entry.Type.DIRECTORY) && mode != current.mode()) {
       finalModes.put(current.path(), mode | specialBits(file));
     } else if (incoming.is(Entry.Type.FILE)) {
@@ -270,16 +285,21 @@ final class Merge {
     int mode = modeOf(current, change);
     Path source = staged == null ? null : prepare(staged, incoming, Tree.parentOf(path), mode);
     if (hasChanged(current)) {
-      return isDeletion(change);
+      return change.isDeletion();
+    }
+    writtenPaths.add(path);
+    if ((current.is(Entry.Type.FILE) || current.is(Entry.Type.LINK))
+        && !change.has(Change.Flag.CONTINUES)) {
+      backup.keep(current);
     }
     if (!current.is(Entry.Type.ABSENT) && (source == null || current.is(Entry.Type.DIRECTORY))) {
       try {
         Files.delete(tree.fileOf(path));
       } catch (DirectoryNotEmptyException inUse) {
-        if (receiver == Receiver.COPY && change.displacesResults()) {
+        if (receiver == Receiver.COPY && change.has(Change.Flag.DISPLACES_RESULTS)) {
           moveResultsAside(path);
         }
-        return isDeletion(change);
+        return change.isDeletion();
       }
       forget(path);
     }
@@ -393,7 +413,12 @@ final class Merge {
   }
 
   private String otherName(String path, int number) {
-    String ending = number == 1 ? suffix : suffix + "-" + number;
+    return otherName(path, home, number);
+  }
+
+  /** Returns a name for the job's version in a conflict. The numbers start at 1. */
+  static String otherName(String path, String home, int number) {
+    String ending = suffixOf(home) + (number == 1 ? "" : "-" + number);
     int lengthMax = path.lastIndexOf('/') + 1 + NAME_BYTES_MAX - ending.length();
     return path.substring(0, Math.min(path.length(), lengthMax)) + ending;
   }
@@ -403,11 +428,14 @@ final class Merge {
   }
 
   private void reportConflict(String path, String other) {
-    conflicts.add(
-        new Remark(
-            path,
-            "your %s differs from the job's, which was saved as %s"
-                .formatted(display(path), nameOf(other))));
+    conflicts.add(conflict(path, display(path), other));
+  }
+
+  static Remark conflict(String path, String displayName, String other) {
+    return new Remark(
+        path,
+        "your %s differs from the job's, which was saved as %s"
+            .formatted(displayName, nameOf(other)));
   }
 
   private String display(String path) {
@@ -447,6 +475,7 @@ final class Merge {
     if (found.is(Entry.Type.ABSENT)) {
       unlock(parent);
       Files.createDirectory(tree.fileOf(found.path()));
+      writtenPaths.add(found.path());
     }
     if (!found.path().equals(path)) {
       reportConflict(path, found.path());

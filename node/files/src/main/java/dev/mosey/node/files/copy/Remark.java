@@ -49,15 +49,20 @@ record Remark(String path, String text) {
   static List<CopyEvent> toEvents(
       CopyEvent.Kind kind,
       List<Remark> remarks,
-      Collection<CopyView> views,
+      Map<String, Coverage> views,
       UnaryOperator<List<String>> shorten) {
     Map<String, List<String>> viewsByText = new LinkedHashMap<>();
-    for (CopyView view : views) {
-      for (String text : summarize(remarks, remark -> remark.concerns(view), shorten)) {
-        viewsByText.computeIfAbsent(text, _ -> new ArrayList<>()).add(view.name());
+    for (Map.Entry<String, Coverage> view : views.entrySet()) {
+      for (String text :
+          summarize(remarks, remark -> remark.concerns(view.getValue(), views.values()), shorten)) {
+        viewsByText.computeIfAbsent(text, _ -> new ArrayList<>()).add(view.getKey());
       }
     }
-    summarize(remarks, remark -> views.stream().noneMatch(remark::concerns), shorten)
+    summarize(
+            remarks,
+            remark ->
+                views.values().stream().noneMatch(view -> remark.concerns(view, views.values())),
+            shorten)
         .forEach(text -> viewsByText.put(text, List.of()));
     return viewsByText.entrySet().stream()
         .map(entry -> Stream.concat(Stream.of(entry.getKey()), entry.getValue().stream()))
@@ -65,8 +70,17 @@ record Remark(String path, String text) {
         .toList();
   }
 
-  private boolean concerns(CopyView view) {
-    return ExportRules.isWithinAny(path, view.roots());
+  /** A path that the origin lacks belongs to the jobs that have it in a root, if there are any. */
+  private boolean concerns(Coverage view, Collection<Coverage> all) {
+    if (isInRootOf(view) || view.view().cache() == null) {
+      return isInRootOf(view);
+    }
+    Coverage.State state = view.stateOf(path);
+    return state == Coverage.State.NEW ? all.stream().noneMatch(this::isInRootOf) : state.isKnown();
+  }
+
+  private boolean isInRootOf(Coverage view) {
+    return ExportRules.isWithinAny(path, view.view().roots());
   }
 
   private static List<String> summarize(

@@ -2,18 +2,18 @@ package dev.mosey.node.files.copy;
 
 import dev.mosey.node.files.copy.CopyEvent.Kind;
 import dev.mosey.node.files.wire.FileNames;
-import dev.mosey.node.files.wire.FileSystemSync;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.id.Sha256;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -30,6 +30,18 @@ final class ResultOffer {
   private final DataInputStream in;
   private final DataOutputStream out;
   private final Consumer<CopyEvent> events;
+  private final Map<String, Coverage> views;
+  private final CopyRequest.Offer task;
+
+  /** The offered files that a task has open for writing. */
+  private final Set<String> openFiles = new HashSet<>();
+
+  /** The changes that wait until a task has closed a file. */
+  private final List<Change> held = new ArrayList<>();
+
+  /** The withheld deletions of jobs that have gone without a path. */
+  private final List<Change> doubtful = new ArrayList<>();
+
   private final List<Change> offered = new ArrayList<>();
 
   /** The changes to uploaded paths that the origin does not accept. */
@@ -42,37 +54,32 @@ final class ResultOffer {
   private final List<String> strays = new ArrayList<>();
 
   ResultOffer(
-      String home,
-      Tree tree,
-      Base base,
-      DataInputStream in,
-      DataOutputStream out,
-      Consumer<CopyEvent> events) {
-    this.home = home;
+      Session session, Tree tree, Base base, Map<String, Coverage> views, CopyRequest.Offer task) {
+    this.home = session.home();
     this.tree = tree;
     this.base = base;
-    this.in = in;
-    this.out = out;
-    this.events = events;
+    this.in = session.in();
+    this.out = session.out();
+    this.events = session.events();
+    this.views = views;
+    this.task = task;
   }
 
-  /** Reports no stray file that is older than the given time. */
-  void run(Collection<CopyView> views, long sinceMillis) throws IOException {
-    List<String> roots = Wire.readTexts(in);
+  void run() throws IOException {
+    ResultScope scope = ResultScope.read(in);
     List<String> hidden = Wire.readTexts(in);
     try (ResultScan scan = new ResultScan(tree, base)) {
       List<Entry> remaining = new ArrayList<>();
       for (Change change : scan.changes()) {
         boolean isHidden = ExportRules.isWithinAny(change.path(), hidden);
-        // A fetch names no roots, and takes everything.
-        if (!isHidden && (roots.isEmpty() || isReturnable(change, roots))) {
+        if (!isHidden && (scope.isUnlimited() || isReturnable(change, scope))) {
           offered.add(change);
           scan.makeReadable(change.incoming());
           continue;
         }
         boolean isRecent =
             change.incoming().is(Entry.Type.FILE)
-                && scan.changedMillis(change.path()) >= sinceMillis;
+                && scan.changedMillis(change.path()) >= task.sinceMillis();
         if (isRecent) {
           remaining.add(change.incoming());
         }
@@ -82,24 +89,95 @@ final class ResultOffer {
           strays.add(FileNames.displayName(change.path()));
         }
       }
-      if (!roots.isEmpty()) {
+      if (!scope.isUnlimited()) {
         withholdMoves(remaining, scan);
+        withholdDoubtfulDeletions();
+        holdOpenFiles();
       }
       // Programs create hidden files all the time, but one may be the archive of a lost version.
       if (offered.stream().noneMatch(ResultOffer::replacesContent)) {
         strays.removeIf(path -> path.contains("/."));
       }
       Wire.writeSuccess(out);
-      Wire.writeList(out, offered, Change::write);
+      List<Change> context = scope.mergesUnits() ? unchangedMembers(scope, hidden) : List.of();
+      Wire.writeList(
+          out, Stream.concat(offered.stream(), context.stream()).toList(), Change::write);
       out.flush();
       ContentSender sender = new ContentSender(tree, out);
       sender.serve(in, _ -> _ -> {});
       Acknowledgement acknowledgement = Acknowledgement.read(in);
-      reportNotes(acknowledgement, roots, views);
-      reportProblems(acknowledgement, sender.failures(), views);
+      reportNotes(acknowledgement, scope.roots());
+      reportProblems(acknowledgement, sender.failures());
       settle(acknowledgement, sender.checksums());
     }
     Wire.writeSuccess(out);
+  }
+
+  /**
+   * A job that has gone without a path may have taken good files for broken ones. The files that
+   * git or SQLite delete from a {@link Unit} are part of its update, so those deletions return.
+   */
+  private void withholdDoubtfulDeletions() throws IOException {
+    List<Coverage> doubtfulViews =
+        task.doubtfulViews().stream().map(views::get).filter(Objects::nonNull).toList();
+    for (Change change : doubtfulViews.isEmpty() ? List.<Change>of() : offered) {
+      if (change.isDeletion()
+          && doubtfulViews.stream().anyMatch(view -> view.stateOf(change.path()).isKnown())
+          && !exists(Unit.of(change).path())) {
+        doubtful.add(change);
+      }
+    }
+    offered.removeAll(Set.copyOf(doubtful));
+    withheld.addAll(doubtful);
+  }
+
+  private boolean exists(String path) throws IOException {
+    try {
+      return !tree.describe(path).is(Entry.Type.ABSENT);
+    } catch (NotDirectoryException parentReplaced) {
+      return false;
+    }
+  }
+
+  /** An unfinished file returns only if it replaces nothing, and belongs to no {@link Unit}. */
+  private void holdOpenFiles() throws IOException {
+    if (!task.hasJobs()) {
+      return;
+    }
+    offered.stream()
+        .filter(change -> change.incoming().is(Entry.Type.FILE))
+        .map(Change::path)
+        .filter(tree::isOpenForWriting)
+        .forEach(openFiles::add);
+    Map<Unit, List<Change>> byUnit = offered.stream().collect(Collectors.groupingBy(Unit::of));
+    for (Map.Entry<Unit, List<Change>> unit : byUnit.entrySet()) {
+      List<Change> changes = unit.getValue();
+      Change first = changes.getFirst();
+      boolean isNewFile =
+          changes.size() == 1
+              && first.path().equals(unit.getKey().path())
+              && (first.base().is(Entry.Type.ABSENT) || first.has(Change.Flag.CONTINUES));
+      if (!isNewFile && changes.stream().map(Change::path).anyMatch(openFiles::contains)) {
+        held.addAll(changes);
+      }
+    }
+    offered.removeAll(Set.copyOf(held));
+  }
+
+  /** Returns what the origin needs to know about the units that have changes. */
+  private List<Change> unchangedMembers(ResultScope scope, List<String> hidden) {
+    Set<Unit> units = Unit.group(offered).keySet();
+    Set<String> changed =
+        Stream.concat(offered.stream(), withheld.stream())
+            .map(Change::path)
+            .collect(Collectors.toSet());
+    return (units.isEmpty() ? Stream.<String>empty() : base.paths().stream())
+        .map(base::atOrigin)
+        .filter(entry -> !changed.contains(entry.path()) && units.contains(Unit.of(entry)))
+        .filter(entry -> scope.rootOf(entry.path()) != null)
+        .filter(entry -> !ExportRules.isWithinAny(entry.path(), hidden))
+        .map(entry -> new Change(entry, entry, Set.of(Change.Flag.CONTEXT)))
+        .toList();
   }
 
   /** Deleting a file whose new name does not return would leave its only version on the home. */
@@ -136,22 +214,21 @@ final class ResultOffer {
   }
 
   /** The loss of a whole root is never passed on, because it may be damage to the copy. */
-  private boolean isReturnable(Change change, List<String> roots) throws IOException {
+  private boolean isReturnable(Change change, ResultScope scope) throws IOException {
     String path = change.path();
-    String root = OriginSide.outermostRoot(path, roots);
+    String root = scope.rootOf(path);
     if (root == null || root.equals(path)) {
-      return root != null && OriginSide.mayChangeRoot(change);
+      return root != null && Collector.mayChangeRoot(change);
     }
     return !change.incoming().is(Entry.Type.ABSENT) || tree.describe(root).is(Entry.Type.DIRECTORY);
   }
 
   /** True if a job has deleted an uploaded path, or given it another type or target. */
   private static boolean isReplacement(Change change) {
-    return !change.base().is(Entry.Type.ABSENT) && !OriginSide.mayChangeRoot(change);
+    return !change.base().is(Entry.Type.ABSENT) && !Collector.mayChangeRoot(change);
   }
 
-  private void reportNotes(
-      Acknowledgement acknowledgement, List<String> roots, Collection<CopyView> views) {
+  private void reportNotes(Acknowledgement acknowledgement, List<String> roots) {
     Remark.toEvents(
             Kind.NOTE, acknowledgement.conflicts(), views, texts -> Merge.summarize(texts, home))
         .forEach(events);
@@ -160,6 +237,10 @@ final class ResultOffer {
     Remark.toEvents(Kind.NOTE, lostRoots, views, ResultOffer::describeLoss).forEach(events);
     Remark.toEvents(Kind.NOTE, namesOf(movedOut.stream()), views, ResultOffer::describeMove)
         .forEach(events);
+    Remark.toEvents(Kind.NOTE, namesOf(doubtful.stream()), views, ResultOffer::describeDoubt)
+        .forEach(events);
+    List<Remark> open = namesOf(held.stream().filter(change -> openFiles.contains(change.path())));
+    Remark.toEvents(Kind.HELD, open, views, ResultOffer::describeHeld).forEach(events);
     if (!strays.isEmpty()) {
       events.accept(
           CopyEvent.of(
@@ -183,6 +264,18 @@ final class ResultOffer {
             .formatted(enumerate(names)));
   }
 
+  private static List<String> describeDoubt(List<String> names) {
+    return List.of(
+        "a job went without a path, so the deletion of %s did not return"
+            .formatted(enumerate(names)));
+  }
+
+  private static List<String> describeHeld(List<String> names) {
+    return List.of(
+        "a running task is writing %s, which will return when it is closed"
+            .formatted(enumerate(names)));
+  }
+
   private static List<String> describeLoss(List<String> names) {
     return List.of(
         "the job deleted or replaced %s; yours was kept, because only changes inside it return"
@@ -194,8 +287,7 @@ final class ResultOffer {
         + (names.size() > NAMES_MAX ? " and " + (names.size() - NAMES_MAX) + " more" : "");
   }
 
-  private void reportProblems(
-      Acknowledgement acknowledgement, List<Remark> unread, Collection<CopyView> views) {
+  private void reportProblems(Acknowledgement acknowledgement, List<Remark> unread) {
     List<Remark> problems =
         Stream.concat(acknowledgement.problems().stream(), unread.stream()).toList();
     Remark.toEvents(Kind.PROBLEM, problems, views, ResultOffer::firstProblem).forEach(events);
@@ -213,14 +305,20 @@ final class ResultOffer {
       Entry sent = change.incoming();
       if (originStamp != null) {
         String content = checksums.getOrDefault(sent.path(), sent.content());
-        base.put(sent.withContent(sent.size(), content), originStamp, sent.stamp());
+        boolean isOpen =
+            openFiles.contains(sent.path())
+                && (change.base().is(Entry.Type.ABSENT) || change.has(Change.Flag.CONTINUES));
+        base.put(
+            sent.withContent(sent.size(), content),
+            originStamp,
+            isOpen ? Base.STILL_OPEN : sent.stamp());
       }
     }
     // The two sides no longer agree on these paths, so the next upload must send them again.
     withheld.forEach(change -> base.remove(change.path()));
     if (!acknowledgement.stamps().isEmpty() || !withheld.isEmpty()) {
       // A result that a power cut took from the copy would later look deleted.
-      FileSystemSync.run(tree.root());
+      tree.flush(acknowledgement.stamps().keySet().stream().filter(base::has).toList());
       base.save();
     }
   }

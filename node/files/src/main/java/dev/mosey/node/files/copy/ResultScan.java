@@ -52,7 +52,10 @@ final class ResultScan implements Closeable {
     found.add(entry.path());
     Entry agreed = base.inCopy(entry.path());
     if (!entry.hasStamp(agreed.stamp())) {
-      changes.add(new Change(base.atOrigin(entry.path()), entry, entry.isRewriteOf(agreed)));
+      changes.add(
+          new Change(base.atOrigin(entry.path()), entry)
+              .with(Change.Flag.REWRITTEN, entry.isRewriteOf(agreed))
+              .with(Change.Flag.CONTINUES, agreed.stamp() == Base.STILL_OPEN));
     }
     if (entry.is(Entry.Type.DIRECTORY)) {
       grant(entry, 0500);

@@ -13,7 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongConsumer;
@@ -26,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 final class Staging {
   private final Path directory;
   private final Set<String> leftovers;
+
+  /** Maps the paths whose content has been received to their names in the directory. */
+  private final Map<String, String> staged = new HashMap<>();
+
   private final byte[] buffer = new byte[Wire.BUFFER_BYTES];
 
   /** After a failed write, the rest is read and dropped, so that the sender hears the reason. */
@@ -59,15 +65,33 @@ final class Staging {
         .sum();
   }
 
-  /** Returns the changes with their checksums. Files that the sender cannot read are left out. */
+  /** Replaces the changes once their checksums are known. */
+  interface Review {
+    List<Change> apply(List<Change> received) throws IOException;
+  }
+
+  /**
+   * Returns the changes with their checksums. Files that the sender cannot read are left out. If
+   * the review adds a new file that is not staged, that is received too.
+   */
   List<Change> receive(
-      List<Change> changes, DataInputStream in, DataOutputStream out, LongConsumer onBytes)
+      List<Change> changes,
+      DataInputStream in,
+      DataOutputStream out,
+      LongConsumer onBytes,
+      Review review)
       throws IOException {
     List<Change> received = new ArrayList<>();
     List<Change> pending = new ArrayList<>();
     changes.forEach(
         change -> (change.incoming().is(Entry.Type.FILE) ? pending : received).add(change));
-    while (true) {
+    for (boolean isReviewed = false; ; ) {
+      if (pending.isEmpty() && !isReviewed && failure == null) {
+        isReviewed = true;
+        List<Change> reviewed = review.apply(List.copyOf(received));
+        received.clear();
+        reviewed.forEach(change -> (lacksContent(change) ? pending : received).add(change));
+      }
       List<Change> round = List.copyOf(failure == null ? pending : List.<Change>of());
       List<ContentSender.Request> requests = round.stream().map(this::requestFor).toList();
       Wire.writeList(out, requests, ContentSender.Request::write);
@@ -89,6 +113,19 @@ final class Staging {
           received.add(change.withIncoming(entry));
         }
       }
+    }
+  }
+
+  private boolean lacksContent(Change change) {
+    return change.base().is(Entry.Type.ABSENT)
+        && change.incoming().is(Entry.Type.FILE)
+        && !staged.containsKey(change.path());
+  }
+
+  /** Makes the received files durable. */
+  void flush() throws IOException {
+    if (!staged.isEmpty()) {
+      new Tree(directory).flush(staged.values());
     }
   }
 
@@ -138,6 +175,7 @@ final class Staging {
     if (length == ContentSender.UNCHANGED) {
       return entry.withContent(entry.size(), request.knownContent());
     }
+    staged.put(entry.path(), "/" + file.getFileName());
     return entry.withContent(size, Wire.readText(in));
   }
 

@@ -1,15 +1,24 @@
 package dev.mosey.node.files.copy;
 
 import dev.mosey.linux.Flags;
+import dev.mosey.node.files.wire.FileSystemSync;
 import dev.mosey.node.files.wire.RawPaths;
+import dev.mosey.protocol.id.Sha256;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -44,6 +53,15 @@ final class Tree {
 
   static String parentOf(String path) {
     return path.substring(0, path.lastIndexOf('/'));
+  }
+
+  static boolean isWithinAny(String path, Set<String> directories) {
+    for (String at = path; !at.isEmpty(); at = parentOf(at)) {
+      if (directories.contains(at)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Follows no link in the last component. The content of a file stays unknown. */
@@ -90,12 +108,26 @@ final class Tree {
     return stamp & ~Entry.UNSETTLED;
   }
 
+  /** Returns the entry with its checksum, or with "other" if it cannot be read. */
+  Entry withChecksum(Entry entry) throws IOException {
+    Path file = fileOf(entry.path());
+    return entry.is(Entry.Type.FILE)
+        ? entry.withContent(entry.size(), Files.isReadable(file) ? Sha256.ofFile(file) : "other")
+        : entry;
+  }
+
   /** Returns the sorted paths of a directory's entries. */
   List<String> list(String directory) throws IOException {
     List<String> paths = files.list(onDisk(directory));
     paths.sort(null);
     paths.replaceAll(directory.concat("/")::concat);
     return paths;
+  }
+
+  static Path providePrivateDirectory(String path) throws IOException {
+    Path directory = Files.createDirectories(RawPaths.toPath(path));
+    setMode(directory, 0700);
+    return directory;
   }
 
   static void setMode(Path file, int mode) throws IOException {
@@ -112,6 +144,46 @@ final class Tree {
 
   void createLink(String path, String target) throws IOException {
     files.createLink(onDisk(path), target);
+  }
+
+  /** Makes the paths and their directory entries durable, or their absence. */
+  void flush(Collection<String> paths) throws IOException {
+    Map<String, Boolean> isFlushedByDirectory = new HashMap<>();
+    Map<Object, Boolean> isFlushedByDevice = new HashMap<>();
+    for (String path : paths) {
+      String parent = parentOf(path);
+      if (!isFlushedByDirectory.containsKey(parent)) {
+        isFlushedByDirectory.put(parent, flushDirectory(fileOf(parent), isFlushedByDevice));
+      }
+      if (Boolean.FALSE.equals(isFlushedByDirectory.get(parent))
+          && Files.isRegularFile(fileOf(path), LinkOption.NOFOLLOW_LINKS)) {
+        syncIfReadable(fileOf(path));
+      }
+    }
+  }
+
+  /** Returns false if the directory's files must be flushed one by one. */
+  private static boolean flushDirectory(Path directory, Map<Object, Boolean> isFlushedByDevice)
+      throws IOException {
+    if (!Files.isDirectory(directory) || !Files.isReadable(directory)) {
+      return false;
+    }
+    boolean isFlushed =
+        isFlushedByDevice.computeIfAbsent(
+            Files.getAttribute(directory, "unix:dev"), _ -> FileSystemSync.tryRun(directory));
+    if (!isFlushed) {
+      FileSystemSync.syncDirectory(directory);
+    }
+    return isFlushed;
+  }
+
+  /** A file gets a mode that denies reading only after its content has been flushed. */
+  private static void syncIfReadable(Path file) throws IOException {
+    try {
+      sync(file);
+    } catch (AccessDeniedException | NoSuchFileException unreadable) {
+      // Its directory has been flushed.
+    }
   }
 
   static void sync(Path file) throws IOException {

@@ -6,7 +6,9 @@ import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Outcome;
+import dev.mosey.policy.files.Need;
 import dev.mosey.policy.files.ReadWaits;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -35,6 +37,12 @@ final class Attempt {
 
   /** The paths that {@link OmittedPaths} has reported. */
   final Set<String> omittedPaths = new LinkedHashSet<>();
+
+  /** The needs that {@link MissingFiles} has cleared for this attempt only. */
+  final Set<Need> clearedNeeds = new HashSet<>();
+
+  /** The paths that the attempt goes without, with everything below them. */
+  final Set<String> skippedPaths = new HashSet<>();
 
   boolean isAttached;
 

@@ -63,11 +63,13 @@ final class FuseKernelCache implements KernelCache {
       return;
     }
     long number = inode.number;
-    Directory self = isDirectory ? Directory.toAwait(inode) : null;
+    // A task may hold the lock for as long as the submitter's machine is off.
+    boolean awaitsLock = isDirectory && (!inode.mayHoldRequests || inode.wasListedWithCache);
+    Directory self = awaitsLock ? Directory.toAwait(inode) : null;
     Directory parent = inode.links.isEmpty() ? null : new Directory(inode.links.getLast().parent());
     Runnable invalidation =
         () -> {
-          if (isDirectory) {
+          if (awaitsLock) {
             // A running readdir would otherwise cache its old entries afterwards.
             sendEntry(self, NO_NAME);
           }

@@ -24,6 +24,7 @@ final class HiddenNames {
 
   private final UnaryOperator<String> hostPath;
   private final Map<String, Inode> links = new HashMap<>();
+  private final Map<String, Inode> redirections = new HashMap<>();
   private Path scratchDirectory;
 
   /** The operator maps a path to where tasks find the host's own file of that name. */
@@ -38,7 +39,7 @@ final class HiddenNames {
   Inode find(FuseRequest request, Inode directory, String name) {
     String path = hiddenPath(directory, name);
     if (path == null) {
-      return null;
+      return redirections.isEmpty() ? null : redirections.get(directory.path() + "/" + name);
     }
     // Mosey's own commands are meant to find the host's key and daemon.
     if (request.attempt != null
@@ -51,6 +52,12 @@ final class HiddenNames {
       addLink(path, hostPath.apply(path));
     }
     return links.get(path);
+  }
+
+  /** Shows a path that the home does not list as a link to another path of this host. */
+  void redirect(String path, String target) {
+    addLink(path, hostPath.apply(target));
+    redirections.put(path, links.get(path));
   }
 
   /** Creates a hidden path on this host. Returns false if the name is not hidden. */

@@ -112,6 +112,7 @@ final class HomeLink {
   private ReliableStream stream = new ReliableStream();
   private FrameSocket socket;
   private boolean isWelcomed;
+  private boolean fetchesFiles;
   private long nonce;
   private String bootId;
   private long bootNanos;
@@ -166,6 +167,11 @@ final class HomeLink {
   List<Call> unansweredCalls(Attempt attempt) {
     listener.beforeRequest();
     return unanswered.values().stream().filter(call -> call.attempt == attempt).toList();
+  }
+
+  /** True if the mount shows a copy that gets missing files on demand. */
+  boolean fetchesFiles() {
+    return fetchesFiles;
   }
 
   OmittedPaths omitted() {
@@ -278,7 +284,9 @@ final class HomeLink {
     socket =
         FrameSocket.connect(Frame.of(Control.MOUNT_DATA).put(mountId).put(attempt.key.toString()));
     if (socket != null) {
-      socket.send(new Frame().put(Op.PROTOCOL_VERSION).put(nonce).put(stream.receivedCount()));
+      // The flag announces support for NEED.
+      socket.send(
+          new Frame().put(Op.PROTOCOL_VERSION).put(nonce).put(stream.receivedCount()).put(true));
     }
   }
 
@@ -319,8 +327,10 @@ final class HomeLink {
     bootNanos = welcome.readLong();
     List<String> paths = welcome.readStrings();
     hiddenPaths = paths.stream().filter(path -> !path.startsWith(Op.OMITTED_MARK)).toList();
+    fetchesFiles = paths.contains(Op.FETCHES_MARK);
     omitted.set(
         paths.stream()
+            .filter(path -> !fetchesFiles)
             .filter(path -> path.startsWith(Op.OMITTED_MARK))
             .map(path -> path.substring(Op.OMITTED_MARK.length()))
             .toList());

@@ -51,6 +51,12 @@ final class Inode {
   /** Is replaced for each step of {@link Truncations}, and completes when all have ended. */
   volatile CompletableFuture<Void> truncation = NO_TRUNCATION;
 
+  /** True if {@link MissingFiles} may hold a request that has locked this directory. */
+  boolean mayHoldRequests;
+
+  /** True once the kernel may have cached this directory's listing. */
+  boolean wasListedWithCache;
+
   /** The steps that {@link DirectoryRenames} has queued for this directory. */
   int renamesInTransit;
 

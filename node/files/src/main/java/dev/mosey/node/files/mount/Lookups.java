@@ -35,6 +35,7 @@ final class Lookups {
   private final Consistency consistency;
   private final StableCache stable;
   private final CreationProbe creations;
+  private final MissingFiles missing;
   private final Map<Long, Usage> usageByDevice = new HashMap<>();
 
   Lookups(
@@ -49,7 +50,9 @@ final class Lookups {
       Locks locks,
       Consistency consistency,
       StableCache stable,
-      CreationProbe creations) {
+      CreationProbe creations,
+      MissingFiles missing) {
+    this.missing = missing;
     this.creations = creations;
     this.stable = stable;
     this.consistency = consistency;
@@ -220,7 +223,9 @@ final class Lookups {
   }
 
   private void replyFound(FuseRequest request, Inode directory, String name, Inode inode) {
-    boolean mayCache = !home.omitted().onLookup(request, directory, name, /* exists= */ true);
+    boolean mayCache =
+        !home.omitted().onLookup(request, directory, name, /* exists= */ true)
+            && missing.mayCache(directory, name);
     if (inode.lastWrite == null) {
       // A name that only the KernelRefresher has used is checked again at a task's first use.
       device.replyEntry(

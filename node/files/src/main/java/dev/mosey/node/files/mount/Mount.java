@@ -80,8 +80,13 @@ public final class Mount {
         new MountLayout(paths.readStrings(), paths.readStrings(), privateDirectory);
     FuseDevice device = new FuseDevice(numbers[0], numbers[2], numbers[3]);
     new File(privateDirectory).deleteOnExit();
-    new Mount(arguments[0], Long.parseLong(arguments[1]), device, layout, arguments[6], numbers[1])
-        .run(numbers[1]);
+    Mount mount =
+        new Mount(
+            arguments[0], Long.parseLong(arguments[1]), device, layout, arguments[6], numbers[1]);
+    if (paths.hasMore()) {
+      mount.dispatcher.showHostPath(paths.readStrings(), paths.readString());
+    }
+    mount.run(numbers[1]);
   }
 
   /** Monotonic milliseconds, always greater than 0. */

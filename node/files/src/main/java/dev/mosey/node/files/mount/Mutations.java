@@ -28,6 +28,7 @@ final class Mutations {
   private final FuseDevice device;
   private final InodeTable inodes;
   private final Consistency consistency;
+  private final MissingFiles missing;
 
   private final HomeLink home;
   private final Handles handles;
@@ -42,7 +43,9 @@ final class Mutations {
       Handles handles,
       ChunkCache chunks,
       PathRetries retries,
-      Consistency consistency) {
+      Consistency consistency,
+      MissingFiles missing) {
+    this.missing = missing;
     this.consistency = consistency;
     this.retries = retries;
     this.device = device;
@@ -81,7 +84,7 @@ final class Mutations {
         (file, reply) -> {
           Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
           Handle handle = handles.add(number, inode, flags, request.attempt);
-          Runnable sendReply = () -> replyCreated(request, handle, directory);
+          Runnable sendReply = () -> replyCreated(request, handle, mayCache(directory, name));
           if ((flags & Flags.O_EXCL) == 0) {
             sendReply.run();
           } else {
@@ -106,7 +109,8 @@ final class Mutations {
             return;
           }
           Inode inode = inodes.add(Attributes.read(reply));
-          replyCreated(request, handles.add(number, inode, flags, request.attempt), directory);
+          replyCreated(
+              request, handles.add(number, inode, flags, request.attempt), directory.isWatched());
         });
   }
 
@@ -128,12 +132,15 @@ final class Mutations {
         });
   }
 
-  private void replyCreated(FuseRequest request, Handle handle, Inode directory) {
+  private boolean mayCache(Inode directory, String name) {
+    return directory.isWatched() && missing.mayCache(directory, name);
+  }
+
+  private void replyCreated(FuseRequest request, Handle handle, boolean mayCache) {
     if (request.isAnswered) {
       handles.release(handle);
     } else {
-      handles.replyWithHandle(
-          request, handle, device.beginEntry(handle.inode, directory.isWatched()));
+      handles.replyWithHandle(request, handle, device.beginEntry(handle.inode, mayCache));
     }
   }
 
@@ -158,7 +165,7 @@ final class Mutations {
         directory,
         inode,
         reply,
-        () -> device.replyEntry(request, inode, directory.isWatched()));
+        () -> device.replyEntry(request, inode, mayCache(directory, name)));
   }
 
   /**

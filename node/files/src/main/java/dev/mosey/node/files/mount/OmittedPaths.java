@@ -11,8 +11,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices when a task that works on a copy uses a path that its submitter has, but did not copy.
- * The kernel must not cache such a name or listing, or only the first task would be noticed.
+ * For a copy of version 0.4.0, which fetches nothing, notices when a task uses a path that its
+ * submitter has, but did not copy. The kernel must not cache such a name or listing, or only the
+ * first task would be noticed.
  */
 @NullMarked
 final class OmittedPaths {
@@ -34,7 +35,7 @@ final class OmittedPaths {
     String path = parent + "/" + name;
     boolean isOmitted = paths.contains(path) || (!exists && paths.contains(parent + "/*"));
     if (isOmitted) {
-      report(request.attempt, path);
+      report(request.attempt, path, Control.OMITTED);
     }
     return isOmitted;
   }
@@ -45,16 +46,20 @@ final class OmittedPaths {
 
   /** Records that a task reads a directory for which {@link #isIncomplete} is true. */
   void onListing(@Nullable Attempt attempt, Inode directory) {
-    report(attempt, directory.path() + "/");
+    report(attempt, directory.path() + "/", Control.OMITTED);
   }
 
-  private void report(@Nullable Attempt attempt, String path) {
+  private void report(@Nullable Attempt attempt, String path, Control kind) {
     if (attempt != null
         && attempt.omittedPaths.size() < PER_ATTEMPT_MAX
         && attempt.omittedPaths.add(path)) {
-      reports.add(
-          Frame.of(Control.OMITTED).put(attempt.key.toString()).put(FileNames.displayName(path)));
+      reports.add(Frame.of(kind).put(attempt.key.toString()).put(FileNames.displayName(path)));
     }
+  }
+
+  /** Reports a path that a task goes without, in a copy that fetches files. */
+  void onSkipped(Attempt attempt, String path) {
+    report(attempt, path, Control.SKIPPED);
   }
 
   /** Returns the messages for the daemon that have arisen since the last call. */

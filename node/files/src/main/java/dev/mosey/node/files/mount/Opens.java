@@ -31,6 +31,7 @@ final class Opens {
   private final Listings listings;
   private final StableCache stable;
   private final Prefetcher prefetcher;
+  private final MissingFiles missing;
 
   Opens(
       FuseDevice device,
@@ -43,7 +44,9 @@ final class Opens {
       Consistency consistency,
       Listings listings,
       StableCache stable,
-      Prefetcher prefetcher) {
+      Prefetcher prefetcher,
+      MissingFiles missing) {
+    this.missing = missing;
     this.prefetcher = prefetcher;
     this.stable = stable;
     this.listings = listings;
@@ -205,7 +208,11 @@ final class Opens {
     if (directory.listing != null && !directory.isWatched()) {
       directory.listing.isPageCurrent = false;
     }
-    boolean mayCache = directory.isWatched() && !home.omitted().isIncomplete(directory);
+    boolean mayCache =
+        directory.isWatched()
+            && !home.omitted().isIncomplete(directory)
+            && missing.mayCacheListing(directory);
+    directory.wasListedWithCache |= mayCache;
     int flags = mayCache ? FOPEN_CACHE_DIR | Handles.FOPEN_KEEP_CACHE : 0;
     device.begin().putLong(directoryLocks.onOpen(request, directory)).putInt(flags).putInt(0);
     device.send(request);

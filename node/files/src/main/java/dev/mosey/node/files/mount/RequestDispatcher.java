@@ -41,6 +41,7 @@ final class RequestDispatcher {
   private final Reads reads;
   private final Writes writes;
   private final HiddenNames hidden;
+  private final MissingFiles missing;
   private final Lookups lookups;
   private final Mutations mutations;
   private final ExtendedAttributes xattrs;
@@ -73,6 +74,7 @@ final class RequestDispatcher {
     ChunkCache chunks = new ChunkCache();
     hiddenWrites = new HiddenWrites(inodes);
     listings = new Listings(inodes, home, kernel, hiddenWrites);
+    missing = new MissingFiles(home, listings, attempts, device);
     handles = new Handles(device, home, chunks, inodes);
     StableCache stable = new StableCache(inodes, home);
     prefetcher = new Prefetcher(inodes, home, handles);
@@ -93,7 +95,8 @@ final class RequestDispatcher {
             consistency,
             listings,
             stable,
-            prefetcher);
+            prefetcher,
+            missing);
     reads = new Reads(device, inodes, kernel, home, chunks, attempts, originals);
     hidden =
         new HiddenNames(inodes, home, path -> FileNames.of(layout.hostPath(FileNames.text(path))));
@@ -111,8 +114,9 @@ final class RequestDispatcher {
             locks,
             consistency,
             stable,
-            new CreationProbe(mainThread));
-    mutations = new Mutations(device, inodes, home, handles, chunks, retries, consistency);
+            new CreationProbe(mainThread),
+            missing);
+    mutations = new Mutations(device, inodes, home, handles, chunks, retries, consistency, missing);
     xattrs = new ExtendedAttributes(device, inodes, home, attempts, retries);
     lifecycle =
         new AttemptLifecycle(
@@ -124,6 +128,11 @@ final class RequestDispatcher {
 
   private boolean protectsItself(Inode file) {
     return locks.protectsItself(file);
+  }
+
+  /** Makes each of the paths a link to one of this host's own, unless the home has that name. */
+  void showHostPath(List<String> paths, String target) {
+    paths.forEach(path -> hidden.redirect(FileNames.of(path), FileNames.of(target)));
   }
 
   AttemptLifecycle lifecycle() {
@@ -221,7 +230,7 @@ final class RequestDispatcher {
                 handle(request, in);
               }
             });
-      } else {
+      } else if (!missing.holds(request, inode, inodes, () -> handle(request, in))) {
         route(request, inode, in);
       }
     } catch (Errno e) {

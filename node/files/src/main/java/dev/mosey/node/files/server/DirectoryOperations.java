@@ -311,6 +311,9 @@ final class DirectoryOperations {
       Libc.RENAMEAT2.call(
           source.number(), tree.name(name), destination.number(), tree.otherName(newName), flags);
       String newPath = to.path() + "/" + newName;
+      if (hasType(tree.find(destination.number(), newName), Flags.S_IFDIR)) {
+        dirtyFiles.onDirectoryMoved(from.path() + "/" + name, newPath);
+      }
       reportChanged(attempt, tree.describe(source), from.path(), reply);
       reportChanged(attempt, tree.describe(destination), to.path(), reply);
       reportChanged(attempt, tree.find(source.number(), name), from.path() + "/" + name, reply);

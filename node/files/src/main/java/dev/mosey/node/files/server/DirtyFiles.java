@@ -7,8 +7,10 @@ import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileId;
+import dev.mosey.node.files.wire.FileSystemSync;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.Target;
+import dev.mosey.policy.files.ExportScope;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,7 +21,8 @@ import java.util.Set;
 
 /**
  * The files and directories that each attempt of a session has changed since its last commit. They
- * are synced one by one if possible, because {@code syncfs} also waits for other programs' data.
+ * are synced one by one if they are few, because {@code syncfs} also waits for other programs'
+ * data, and always where {@code syncfs} does not reach the disk.
  */
 final class DirtyFiles {
   private static final int FILES_MAX = 32;
@@ -27,6 +30,7 @@ final class DirtyFiles {
   private final ExportTree tree;
   private final Map<Long, Map<FileId, String>> pathsByAttempt = new HashMap<>();
   private final Set<Long> untrackedAttempts = new HashSet<>();
+  private final Map<String, Boolean> supportsSyncfsByPath = new HashMap<>();
 
   DirtyFiles(ExportTree tree) {
     this.tree = tree;
@@ -41,10 +45,32 @@ final class DirtyFiles {
         pathsByAttempt.computeIfAbsent(attempt, unused -> new LinkedHashMap<>());
     if (file.links() == 0) {
       paths.remove(file.id());
-    } else if (paths.size() >= FILES_MAX) {
+    } else if (paths.size() >= FILES_MAX && supportsSyncfs()) {
       addUnknown(attempt);
     } else if (file.isDirectory() || file.type() == Flags.S_IFREG) {
       paths.put(file.id(), path);
+    }
+  }
+
+  /** Follows a rename of a directory, so that the files inside can still be synced one by one. */
+  void onDirectoryMoved(String from, String to) {
+    for (Map<FileId, String> paths : pathsByAttempt.values()) {
+      paths.replaceAll(
+          (id, path) ->
+              ExportScope.isWithin(path, from) ? to + path.substring(from.length()) : path);
+    }
+  }
+
+  private boolean supportsSyncfs() {
+    return tree.fileSystemPaths().stream()
+        .allMatch(path -> supportsSyncfsByPath.computeIfAbsent(path, this::supportsSyncfs));
+  }
+
+  private boolean supportsSyncfs(String path) {
+    try (Descriptor directory = tree.open(new Target(0, path, FileId.ANY), Flags.O_PATH)) {
+      return FileSystemSync.isSupported(directory.number());
+    } catch (Errno moved) {
+      return false;
     }
   }
 
@@ -64,14 +90,15 @@ final class DirtyFiles {
    */
   List<Runnable> prepareCommit(long attempt, Frame reply) {
     List<Runnable> steps = new ArrayList<>();
-    try {
-      if (!untrackedAttempts.contains(attempt)) {
-        pathsByAttempt
-            .getOrDefault(attempt, Map.of())
-            .forEach((id, path) -> prepare(Libc.FSYNC, new Target(0, path, id), steps, reply));
+    if (!untrackedAttempts.contains(attempt) || !supportsSyncfs()) {
+      for (Map.Entry<FileId, String> file :
+          pathsByAttempt.getOrDefault(attempt, Map.of()).entrySet()) {
+        try {
+          prepare(Libc.FSYNC, new Target(0, file.getValue(), file.getKey()), steps, reply);
+        } catch (Errno movedOrUnreadable) {
+          addUnknown(attempt);
+        }
       }
-    } catch (Errno movedOrUnreadable) {
-      addUnknown(attempt);
     }
     try {
       if (untrackedAttempts.contains(attempt)) {
@@ -99,7 +126,8 @@ final class DirtyFiles {
         };
     steps.add(step);
     // NFS renames an open file instead of deleting it, which would fail the task's next rmdir.
-    if (function == Libc.FSYNC && ChangeFeed.isRemote(tree, file)) {
+    // Too many open files would use up the server's descriptors.
+    if (function == Libc.FSYNC && (steps.size() > FILES_MAX || ChangeFeed.isRemote(tree, file))) {
       steps.removeLast().run();
     }
   }

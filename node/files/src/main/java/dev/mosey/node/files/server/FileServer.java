@@ -13,6 +13,7 @@ import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.FrameSocket;
 import dev.mosey.policy.files.CopyLayout;
+import dev.mosey.policy.files.Need;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /** The main thread of a file server. Executes the daemon's commands and forwards inotify events. */
@@ -41,6 +43,7 @@ public final class FileServer {
   /** Collects the events of a burst into one notice. */
   private static final int EVENT_PAUSE_MILLIS = 20;
 
+  private static final long MISS_MILLIS = 5_000;
   private static final long IDLE_MILLIS = 30_000;
   private static final long DAEMON_START_MILLIS = 60_000;
 
@@ -60,6 +63,8 @@ public final class FileServer {
   private final AtomicInteger rollbacks = new AtomicInteger();
   private final Map<String, MountSession> sessions = new ConcurrentHashMap<>();
   private final Map<List<Object>, CopyQuota> quotas = new HashMap<>();
+  private final Map<Long, CompletableFuture<Boolean>> misses = new ConcurrentHashMap<>();
+  private final AtomicLong lastMiss = new AtomicLong();
   private final Poller poller = new Poller(2);
   private final HelperHeap heap = new HelperHeap();
   private FrameSocket control;
@@ -161,6 +166,12 @@ public final class FileServer {
       }
       case RESUME -> resume(frame);
       case CONNECT -> connect(frame);
+      case MISS_ANSWER -> {
+        CompletableFuture<Boolean> miss = misses.remove(frame.readLong());
+        if (miss != null) {
+          miss.complete(frame.readBoolean());
+        }
+      }
       default -> {
         if (frame.readBoolean()) {
           System.exit(0);
@@ -172,12 +183,34 @@ public final class FileServer {
   }
 
   private void requestUndoDirectory(String task) {
+    sendIfConnected(Frame.of(Control.UNDO_NEEDED).put(task));
+  }
+
+  /** Thread-safe. */
+  private void sendIfConnected(Frame frame) {
     poller.post(
         () -> {
           if (FrameSocket.isOpen(control)) {
-            control.send(Frame.of(Control.UNDO_NEEDED).put(task));
+            control.send(frame);
           }
         });
+  }
+
+  private CompletableFuture<Boolean> reportMiss(
+      String task, Need need, String lacking, boolean isExcluded) {
+    long ticket = lastMiss.incrementAndGet();
+    CompletableFuture<Boolean> isSkipped = new CompletableFuture<>();
+    misses.put(ticket, isSkipped);
+    sendIfConnected(
+        Frame.of(Control.MISS)
+            .put(ticket)
+            .put(task)
+            .put(need.encode())
+            .put(lacking)
+            .put(isExcluded));
+    return isSkipped
+        .completeOnTimeout(false, MISS_MILLIS, TimeUnit.MILLISECONDS)
+        .whenComplete((_, _) -> misses.remove(ticket));
   }
 
   private void onExit() {
@@ -221,6 +254,7 @@ public final class FileServer {
     List<String> directories = frame.readStrings();
     List<String> hiddenPaths = frame.readStrings();
     ExportRoot root = ExportRoot.MACHINE;
+    CopyNeeds needs = null;
     if (frame.hasMore()) {
       String viewFile = frame.readString();
       try {
@@ -230,6 +264,9 @@ public final class FileServer {
                 .map(FileNames::text)
                 .toList();
         root = rootOfCopy(CopyLayout.rootOf(viewFile), view, frame.readLong(), frame.readLong());
+        if (view.cache() != null) {
+          needs = new CopyNeeds(Path.of(viewFile), this::reportMiss, background);
+        }
       } catch (IOException e) {
         System.err.println("mosey: cannot serve the copy of a job's files: " + e);
         return;
@@ -253,7 +290,8 @@ public final class FileServer {
               initialVersions,
               root,
               directories,
-              hiddenPaths);
+              hiddenPaths,
+              needs);
       sessions.put(key, session);
       session.adopt(socket);
     }

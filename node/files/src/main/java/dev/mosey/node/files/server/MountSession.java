@@ -33,6 +33,10 @@ final class MountSession {
 
   private final SavedSessions savedSessions;
   private final InitialVersions initialVersions;
+
+  /** Is null unless the session serves a copy that fetches files. */
+  private final CopyNeeds needs;
+
   private final long nonce = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
   private final Poller poller = new Poller(1);
   private final ReliableStream stream = new ReliableStream();
@@ -52,7 +56,9 @@ final class MountSession {
 
   private boolean hasUnsavedRequests;
 
-  private MountSession(SavedSessions savedSessions, InitialVersions initialVersions) {
+  private MountSession(
+      SavedSessions savedSessions, InitialVersions initialVersions, CopyNeeds needs) {
+    this.needs = needs;
     this.initialVersions = initialVersions;
     this.savedSessions = savedSessions;
   }
@@ -67,8 +73,9 @@ final class MountSession {
       InitialVersions initialVersions,
       ExportRoot root,
       List<String> directories,
-      List<String> hiddenPaths) {
-    MountSession session = new MountSession(savedSessions, initialVersions);
+      List<String> hiddenPaths,
+      CopyNeeds needs) {
+    MountSession session = new MountSession(savedSessions, initialVersions, needs);
     Thread.ofPlatform()
         .daemon()
         .name("session-" + client.host())
@@ -159,6 +166,7 @@ final class MountSession {
             stream::send,
             poller::post,
             new ConcurrentHashMap<>());
+    handler.answerNeedsWith(needs);
     router = new RequestRouter(handler, mounts, feed, stream::send, poller::post);
     while (hasAttempts() || FileServer.now() - connectedMillis < DISCONNECTED_MILLIS) {
       FrameSocket.register(socket, poller, 0);
@@ -218,7 +226,12 @@ final class MountSession {
       return;
     }
     long knownNonce = hello.readLong();
-    long received = knownNonce == nonce ? hello.readLong() : 0;
+    long count = hello.readLong();
+    long received = knownNonce == nonce ? count : 0;
+    if (needs != null && !hello.hasMore()) {
+      socket.close(); // A mount of version 0.4.0 would take a missing path for an absent one.
+      return;
+    }
     Frame welcome = new Frame().put(nonce).put(stream.receivedCount()).put(bootId());
     welcome.put(bootNanos()).put(hiddenAndOmittedPaths());
     if (knownNonce != 0 && knownNonce != nonce) {
@@ -235,7 +248,9 @@ final class MountSession {
     ExportRoot root = tree.root();
     return Stream.concat(
             tree.scope().hidden().stream().filter(path -> !root.concealed().contains(path)),
-            root.omitted().stream().map(path -> Op.OMITTED_MARK + path))
+            needs == null
+                ? root.omitted().stream().map(path -> Op.OMITTED_MARK + path)
+                : Stream.of(Op.FETCHES_MARK))
         .toList();
   }
 

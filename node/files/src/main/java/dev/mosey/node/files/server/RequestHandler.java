@@ -13,15 +13,18 @@ import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.LockKind;
+import dev.mosey.node.files.wire.NeedAnswer;
 import dev.mosey.node.files.wire.Notice;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.files.wire.Target;
 import dev.mosey.policy.files.ExportScope;
 import dev.mosey.policy.files.FileVersions;
+import dev.mosey.policy.files.Need;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
@@ -50,6 +53,7 @@ final class RequestHandler {
   private final DirectoryOperations directoryOperations;
   private final Map<Long, AttemptKey> attempts;
   private final InitialVersions initialVersions;
+  private CopyNeeds needs;
   private boolean mayStall;
 
   RequestHandler(
@@ -103,6 +107,11 @@ final class RequestHandler {
             attempts);
     handler.mayStall = true;
     return handler;
+  }
+
+  /** The argument is null unless the session serves a copy that fetches files. */
+  void answerNeedsWith(CopyNeeds copyNeeds) {
+    needs = copyNeeds;
   }
 
   boolean isAttached(long attempt) {
@@ -171,6 +180,10 @@ final class RequestHandler {
           feed.flush(); // A late notice would make the kernel discard the size that it fetches
           // next.
           syncInBackground(call, fileOperations.openForSync(request));
+          return;
+        }
+        if (op == Op.NEED) {
+          answerInBackground(request, reply);
           return;
         }
         if (op == Op.COMMIT) {
@@ -313,7 +326,8 @@ final class RequestHandler {
           directoryOperations.change(op, attempt, request, reply);
       case TMPFILE -> directoryOperations.createUnnamed(attempt, request, reply);
       case RENAME -> directoryOperations.rename(attempt, request, reply);
-      case UNWATCH, RELEASE, FSYNC, COMMIT, MARK -> throw new IllegalArgumentException(op.name());
+      case UNWATCH, RELEASE, FSYNC, COMMIT, MARK, NEED ->
+          throw new IllegalArgumentException(op.name());
     }
   }
 
@@ -404,6 +418,27 @@ final class RequestHandler {
           steps.forEach(Runnable::run);
           sessionThread.execute(() -> mount.accept(reply));
         });
+  }
+
+  private void answerInBackground(Frame request, Frame reply) {
+    String task = keyOf(request.readLong()).task();
+    Need need;
+    try {
+      need = Need.parse(request.readString());
+    } catch (IllegalArgumentException malformed) {
+      throw new Errno(Errno.EINVAL);
+    }
+    CompletableFuture<CopyNeeds.Answer> answer =
+        needs == null || !tree.scope().allows(need.path())
+            ? CompletableFuture.completedFuture(
+                new CopyNeeds.Answer(NeedAnswer.READY, /* isComplete= */ true, ""))
+            : needs.answer(task, need);
+    answer.thenAcceptAsync(
+        result -> {
+          feed.flush(); // The mount must hear of the fetched files first.
+          mount.accept(reply.put(result.kind()).put(result.isComplete()).put(result.skipped()));
+        },
+        sessionThread);
   }
 
   private void syncInBackground(long call, Descriptor file) {

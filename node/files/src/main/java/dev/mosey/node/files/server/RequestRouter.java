@@ -54,7 +54,7 @@ final class RequestRouter {
     fields.readLong();
     long attempt = fields.readLong();
     switch (op) {
-      case ATTACH, LOCATE, VERIFY, UNWATCH, UNPARK_LOCKS -> local.handle(request);
+      case ATTACH, LOCATE, VERIFY, UNWATCH, UNPARK_LOCKS, NEED -> local.handle(request);
       case COMMIT, DETACH, BARRIER, MARK -> afterRemoteDisks(op, attempt, request);
       case READ, WRITE, MERGE, RELEASE, LOCK, TEST_LOCK, PARK_LOCK, ADOPT_LOCK, RECLAIM_LOCK -> {
         if (op == Op.RECLAIM_LOCK) {

@@ -57,7 +57,16 @@ public enum Control {
   /** From a server: a task whose undo log needs its directory, which only the daemon can create. */
   UNDO_NEEDED,
   /** From a mount: attempt key, and a path that it has used although that was not copied. */
-  OMITTED;
+  OMITTED,
+  /**
+   * From a server: ticket, task, an encoded {@code Need}, the outermost path that the copy lacks,
+   * whether that is excluded.
+   */
+  MISS,
+  /** To a server: the ticket of a {@link #MISS}, and whether the task goes without the path. */
+  MISS_ANSWER,
+  /** From a mount: attempt key, and a path that it goes without. */
+  SKIPPED;
 
   /** Helpers run in the directory of this socket, on which their daemon listens. */
   public static final String SOCKET = "files.socket";

@@ -129,13 +129,24 @@ public enum Op {
    * Nothing → the number of tracked files, whether any file may be untracked, the ids of those that
    * are not tracked any more. Reports the changes of all files that the mount has read.
    */
-  VERIFY(false);
+  VERIFY(false),
+  /**
+   * Attempt number, an encoded {@code Need} → a {@link NeedAnswer}, whether nothing below the path
+   * is missing, the path that the task goes without. Only for a copy whose welcome has {@link
+   * #FETCHES_MARK}. Later requests do not wait for it.
+   */
+  NEED(false);
 
   /** Nodes whose versions differ do not mount each other's files. */
   public static final int PROTOCOL_VERSION = 2;
 
   /** Among the hidden paths of a copy's welcome, marks those that were merely not copied. */
   public static final String OMITTED_MARK = "?";
+
+  /**
+   * Among the hidden paths of a copy's welcome, announces that the mount must use {@link #NEED}.
+   */
+  public static final String FETCHES_MARK = "?fetches";
 
   /** In place of the offset of a write. */
   public static final long APPEND = -1;

@@ -273,6 +273,7 @@ class CopyTransferTest {
 
   @Test
   void idleCopyLeavesStrayFilesWhereTheyAre() throws IOException {
+    copy.canFetch = false;
     copy.roots.set(0, copy.user("sub").toString());
     copy.upload();
     write(copy.job("stray"), "1");
@@ -288,7 +289,7 @@ class CopyTransferTest {
     copy.upload();
     write(copy.job("sub/deep/result"), "1");
     write(copy.job("input"), "changed");
-    write(copy.inCopy(copy.home.resolve("stray")), "");
+    write(copy.inCopy(copy.home.resolve(".stray")), "");
     write(copy.user("script"), "just written");
     copy.hasJobs = true;
     assertThat(copy.upload().texts(Kind.NOTE)).as("before a task has finished").isEmpty();
@@ -303,7 +304,7 @@ class CopyTransferTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"processed", ".archive", ".ssh"})
+  @ValueSource(strings = {".archive", ".ssh"})
   void fileThatAJobMovesOutOfTheRootsIsNotDeleted(String target) throws IOException {
     copy.upload();
     Path outside = Files.createDirectory(copy.inCopy(copy.home.resolve(target)));
@@ -515,7 +516,7 @@ class CopyTransferTest {
 
     CopyView view = CopyView.load(Path.of(copy.upload().texts(Kind.STORED).getFirst()));
     assertThat(view.concealed()).containsExactly(profile.toString(), data.toString());
-    assertThat(view.omitted()).isEmpty();
+    assertThat(view.omitted()).containsExactly(copy.home + "/");
     assertThat(copy.inCopy(profile)).as("the version of the earlier job").hasContent("old");
   }
 
@@ -539,11 +540,17 @@ class CopyTransferTest {
     assertThat(view.omitted())
         .map(path -> path.substring(copy.home.toString().length()))
         .containsExactlyInAnyOrder(
-            "/", "/data", "/project/key", "/project/sub/deep/", "/project/sub/deep/file");
+            "/",
+            "/data",
+            "/project/key",
+            "/project/sub/",
+            "/project/sub/deep/",
+            "/project/sub/deep/file");
   }
 
   @Test
-  void filesOutsideTheRootsAreReportedAndCanBeFetched() throws IOException {
+  void releasedOriginIsToldOfFilesOutsideItsRoots() throws IOException {
+    copy.canFetch = false;
     copy.upload();
     write(copy.inCopy(copy.home.resolve("stray")), "1");
     write(copy.inCopy(copy.home.resolve(".cache/tool")), "");
@@ -564,7 +571,8 @@ class CopyTransferTest {
   }
 
   @Test
-  void otherProjectStaysOnlyWhileTheCopyIsInUse() throws IOException {
+  void releasedOriginKeepsAnotherProjectOnlyWhileTheCopyIsInUse() throws IOException {
+    copy.canFetch = false;
     Path firstView = Path.of(copy.upload().texts(Kind.STORED).getFirst());
     Path other = write(copy.home.resolve("other/file"), "").getParent();
     copy.roots.set(0, other.toString());
@@ -653,7 +661,8 @@ class CopyTransferTest {
             staging,
             Merge.Receiver.COPY,
             "server",
-            UnaryOperator.identity())
+            UnaryOperator.identity(),
+            Merge.Backup.NONE)
         .apply(changes.subList(0, mergedCount));
     write(copy.user("input"), "newer");
 

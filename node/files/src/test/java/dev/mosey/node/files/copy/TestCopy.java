@@ -1,9 +1,13 @@
 package dev.mosey.node.files.copy;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.mosey.node.files.copy.CopyEvent.Kind;
 import dev.mosey.node.files.wire.RawPaths;
+import dev.mosey.policy.files.Need;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -13,12 +17,14 @@ import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.channels.Pipe;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -47,6 +53,17 @@ final class TestCopy {
   final Path store;
   final List<String> roots = new ArrayList<>();
   final List<String> excluded = new ArrayList<>();
+  final List<String> patterns = new ArrayList<>();
+  final List<String> doubtfulViews = new ArrayList<>();
+  final Path trash;
+
+  /** False if the origin has version 0.4.0. */
+  boolean canFetch = true;
+
+  /** The name of the last upload's view. */
+  String view = "";
+
+  long trashBytes = 1 << 30;
   long quotaBytes = 1 << 30;
   boolean isIdle;
   boolean hasJobs;
@@ -59,12 +76,15 @@ final class TestCopy {
   long bytesMax = Long.MAX_VALUE;
 
   private final Path staging;
+  private final List<Need> needs = new ArrayList<>();
+  private final List<String> accepted = new ArrayList<>();
 
   TestCopy(Path directory) throws IOException {
     home = Files.createDirectories(directory.resolve("user")).toRealPath();
     project = Files.createDirectories(home.resolve("project"));
     store = directory.resolve("store");
     staging = directory.resolve("staging");
+    trash = directory.resolve("trash");
     roots.add(project.toString());
   }
 
@@ -90,24 +110,82 @@ final class TestCopy {
     return List.of(home + "/.ssh");
   }
 
-  Outcome upload() {
-    Selection selection =
-        new Selection(roots, List.of(), List.of(home.toString()), excluded, hidden(), List.of());
-    return run(
-        new CopyRequest.Upload(selection),
-        new CopyRequest.Store(quotaBytes, 0, isIdle, hasJobs, hasNewResults));
+  private List<String> exported() {
+    return List.of(home.toString());
   }
 
-  Outcome collect() {
+  private ResultScope scope() throws IOException {
+    if (canFetch) {
+      return ResultScope.of(roots, exported(), accepted);
+    }
+    ByteArrayOutputStream released = new ByteArrayOutputStream();
+    Wire.writeTexts(new DataOutputStream(released), roots);
+    return ResultScope.read(new DataInputStream(new ByteArrayInputStream(released.toByteArray())));
+  }
+
+  Outcome upload() throws IOException {
+    Selection selection =
+        new Selection(roots, exported(), exported(), excluded, patterns, hidden(), List.of());
+    Outcome outcome =
+        run(
+            new CopyRequest.Upload(
+                selection,
+                canFetch ? CopyRequest.Extent.PREFETCH : CopyRequest.Extent.RELEASED,
+                needs,
+                scope()),
+            new CopyRequest.Store(
+                new CopyRequest.Space(quotaBytes, 0),
+                canFetch,
+                isIdle,
+                hasJobs ? Set.of(1L) : Set.of(),
+                hasNewResults));
+    outcome.texts(Kind.STORED).forEach(file -> view = Path.of(file).getFileName().toString());
+    return outcome;
+  }
+
+  Coverage coverage(String name) throws IOException {
+    return new Coverage(CopyView.load(store.resolve("views").resolve(name)));
+  }
+
+  Coverage.State stateOf(Path path) throws IOException {
+    return coverage(view).stateOf(path.toString());
+  }
+
+  Outcome supply(String name, Need need) {
     return run(
-        new CopyRequest.Collect(Selection.ofResults(roots, hidden())),
-        new CopyRequest.Offer(returnedMillis));
+        new CopyRequest.Supply(Selection.ofLimits(exported(), hidden(), List.of())),
+        new CopyRequest.Extend(
+            new CopyRequest.Space(quotaBytes, 0), name, List.of(need), /* prefetches= */ true));
+  }
+
+  /** Fetches what a mount would for a request on the path. Returns the number of transfers. */
+  int access(String name, Need.Kind kind, Path path) throws IOException {
+    int transfers = path.equals(home) ? 0 : access(name, Need.Kind.NAME, path.getParent());
+    for (Need need :
+        List.of(new Need(Need.Kind.NAME, path.toString()), new Need(kind, path.toString()))) {
+      for (; coverage(name).lacks(need); transfers++) {
+        boolean mayBreak = bytesMax != Long.MAX_VALUE;
+        Outcome outcome = supply(name, need);
+        assertThat(mayBreak || !coverage(name).lacks(need)).as("%s: %s", need, outcome).isTrue();
+      }
+    }
+    return transfers;
+  }
+
+  int lookUp(Path path) throws IOException {
+    return access(view, Need.Kind.NAME, path);
+  }
+
+  Outcome collect() throws IOException {
+    return run(
+        new CopyRequest.Collect(scope(), hidden(), trash.toString(), trashBytes),
+        new CopyRequest.Offer(returnedMillis, hasJobs, doubtfulViews));
   }
 
   Outcome fetch(Path destination) {
     return run(
         new CopyRequest.Fetch(project.toString(), destination.toString()),
-        new CopyRequest.Offer(0));
+        new CopyRequest.Offer(0, /* hasJobs= */ false, List.of()));
   }
 
   /** Collects from a home that sends these bytes, whatever it is asked. */
@@ -116,7 +194,7 @@ final class TestCopy {
     CopyHelper.run(
         withRequest(
             staging,
-            new CopyRequest.Collect(Selection.ofResults(roots, hidden())),
+            new CopyRequest.Collect(scope(), hidden(), trash.toString(), trashBytes),
             new ByteArrayInputStream(homeMessages)),
         OutputStream.nullOutputStream(),
         events::add);
@@ -143,6 +221,13 @@ final class TestCopy {
               task -> Thread.ofPlatform().start(task));
       runSide(staging, originTask, down, up, bytes, atOrigin);
       homeSide.join();
+      for (CopyEvent event : atOrigin) {
+        if (event.kind() == Kind.ACCEPTED) {
+          accepted.addAll(event.raw());
+        } else if (event.kind() == Kind.SUPPLIED) {
+          event.raw().forEach(need -> needs.add(Need.parse(need)));
+        }
+      }
       bytesMax = Long.MAX_VALUE;
       return new Outcome(atOrigin, atHome, bytes.get());
     } catch (IOException e) {
@@ -185,7 +270,9 @@ final class TestCopy {
         String text =
             Files.isSymbolicLink(path)
                 ? Files.readSymbolicLink(path).toString()
-                : Files.isRegularFile(path) ? Files.readString(path) : "";
+                : Files.isRegularFile(path)
+                    ? Files.readString(path, StandardCharsets.ISO_8859_1)
+                    : "";
         content.put(RawPaths.of(directory.relativize(path)), "%o %s".formatted(mode, text));
       }
     }

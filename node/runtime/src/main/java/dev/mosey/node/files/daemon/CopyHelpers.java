@@ -1,5 +1,6 @@
 package dev.mosey.node.files.daemon;
 
+import dev.mosey.node.config.FilesSettings;
 import dev.mosey.node.files.copy.CopyEvent;
 import dev.mosey.node.files.copy.CopyHelper;
 import dev.mosey.node.files.copy.CopyRequest;
@@ -31,20 +32,22 @@ public final class CopyHelpers {
   private final Users users;
   private final long quotaBytes;
   private final long reserveBytes;
+  private final long trashBytes;
 
-  CopyHelpers(Path directory, Users users, long quotaBytes, long reserveBytes) {
+  CopyHelpers(Path directory, Users users, FilesSettings settings, long reserveBytes) {
     this.directory = directory.toAbsolutePath();
     this.users = users;
-    this.quotaBytes = quotaBytes;
+    this.quotaBytes = settings.copyQuotaBytes();
+    this.trashBytes = settings.trashBytes();
     this.reserveBytes = reserveBytes;
   }
 
-  public long quotaBytes() {
-    return quotaBytes;
+  public CopyRequest.Space space() {
+    return new CopyRequest.Space(quotaBytes, reserveBytes);
   }
 
-  public long reserveBytes() {
-    return reserveBytes;
+  public long trashBytes() {
+    return trashBytes;
   }
 
   /** Returns the path of one of the helpers' directories. */
@@ -73,12 +76,7 @@ public final class CopyHelpers {
       Consumer<CopyEvent> onEvent,
       Runnable onExit)
       throws IOException {
-    List<String> command = new ArrayList<>(HelperPrograms.javaCommand(CopyHelper.class));
-    command.addAll(command.size() - 1, JVM_OPTIONS);
-    Process helper =
-        HelperPrograms.prepare(users.account(user), Path.of("/"), command)
-            .redirectError(ProcessBuilder.Redirect.PIPE)
-            .start();
+    Process helper = start(user);
     // Pipes would pin virtual threads.
     Thread.Builder threads = Thread.ofPlatform().daemon().name("copy-relay");
     try {
@@ -96,6 +94,30 @@ public final class CopyHelpers {
     } finally {
       helper.destroy();
     }
+  }
+
+  /** Runs a helper that has no peer, and returns its events; blocks. */
+  public List<CopyEvent> runAlone(String user, CopyRequest request) throws IOException {
+    Process helper = start(user);
+    List<CopyEvent> events = new ArrayList<>();
+    try {
+      request.write(new DataOutputStream(helper.getOutputStream()));
+      Thread.ofPlatform().daemon().start(() -> readEvents(helper, events::add)).join();
+      return events;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    } finally {
+      helper.destroy();
+    }
+  }
+
+  private Process start(String user) throws IOException {
+    List<String> command = new ArrayList<>(HelperPrograms.javaCommand(CopyHelper.class));
+    command.addAll(command.size() - 1, JVM_OPTIONS);
+    return HelperPrograms.prepare(users.account(user), Path.of("/"), command)
+        .redirectError(ProcessBuilder.Redirect.PIPE)
+        .start();
   }
 
   private static void readEvents(Process helper, Consumer<CopyEvent> onEvent) {

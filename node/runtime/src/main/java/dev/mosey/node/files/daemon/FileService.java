@@ -44,7 +44,7 @@ public final class FileService implements AutoCloseable {
     probe = new MountProbe(settings.mount(), isShared);
     planner = new ExportPlanner(users, settings, daemonDirectories, probe);
     this.streams = streams;
-    copyHelpers = new CopyHelpers(directory, users, settings.copyQuotaBytes(), reserveBytes);
+    copyHelpers = new CopyHelpers(directory, users, settings, reserveBytes);
     exports =
         new HomeExports(
             socket,

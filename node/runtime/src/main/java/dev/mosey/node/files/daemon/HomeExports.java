@@ -11,6 +11,7 @@ import dev.mosey.node.user.Account;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.files.Need;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exports;
 import dev.mosey.protocol.job.Image;
@@ -78,6 +79,7 @@ public final class HomeExports implements Home.PlacementListener {
   private final Map<String, CompletableFuture<HelperConnection>> servers = new HashMap<>();
   private final Map<String, Ticket> tickets = new ConcurrentHashMap<>();
   private final CompletableFuture<Void> recordsOpen = new CompletableFuture<>();
+  private volatile Miss.Handler misses = (_, _) -> new CompletableFuture<>();
   private JobSpec lastSpec;
   private String lastMountKey;
 
@@ -292,7 +294,10 @@ public final class HomeExports implements Home.PlacementListener {
     connect.put(ExportRules.toMount(exports, fields[4].equals("named")));
     connect.put(planner.hiddenPaths(spec.user(), exports));
     if (CopyLayout.viewOf(spec) != null) {
-      connect.put(CopyLayout.viewOf(spec)).put(copies.quotaBytes()).put(copies.reserveBytes());
+      connect
+          .put(CopyLayout.viewOf(spec))
+          .put(copies.space().quotaBytes())
+          .put(copies.space().reserveBytes());
     }
     tickets.put(id, ticket);
     CompletableFuture<HelperConnection> server =
@@ -392,7 +397,12 @@ public final class HomeExports implements Home.PlacementListener {
     try {
       while (true) {
         Frame frame = connection.read();
-        if (frame.readEnum(Control.ALL) == Control.UNDO_NEEDED) {
+        Control kind = frame.readEnum(Control.ALL);
+        if (kind == Control.MISS) {
+          answerMiss(frame, serverName, connection);
+          continue;
+        }
+        if (kind == Control.UNDO_NEEDED) {
           prepareUndoLog(frame.readString(), serverName);
           continue;
         }
@@ -412,6 +422,29 @@ public final class HomeExports implements Home.PlacementListener {
         notifyAll();
       }
       failRequestsOf(serverName);
+    }
+  }
+
+  /** Sets who decides about the paths that tasks miss in a copy. */
+  public void onMiss(Miss.Handler handler) {
+    misses = handler;
+  }
+
+  /** A server speaks only for the tasks of its own user. The server repeats an unanswered miss. */
+  private void answerMiss(Frame frame, String serverName, HelperConnection server) {
+    Frame answer = Frame.of(Control.MISS_ANSWER).put(frame.readLong());
+    String task = frame.readString();
+    Placement placement = placementOf(task);
+    if (placement != null && ExportKeys.serverName(placement.spec()).equals(serverName)) {
+      Miss miss =
+          new Miss(
+              ProcessId.parse(task),
+              Need.parse(frame.readString()),
+              frame.readString(),
+              frame.readBoolean());
+      misses
+          .onMiss(placement.spec(), miss)
+          .thenAccept(isSkipped -> server.send(answer.put(isSkipped)));
     }
   }
 

@@ -214,6 +214,11 @@ public final class HostMount {
           if (task != null) {
             onOmittedPath.accept(ProcessId.parse(task.key().task()), frame.readString());
           }
+        } else if (kind == Control.SKIPPED) {
+          TaskMount task = task(frame.readString());
+          if (task != null) {
+            task.onSkipped(frame.readString());
+          }
         } else if (kind == Control.STATUS) {
           readStatus(frame, waits, totals);
           totals.clear();

@@ -8,6 +8,7 @@ import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.stream.BlobConnectionPool;
 import dev.mosey.node.stream.BlobServer;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -17,6 +18,7 @@ import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.WritableByteChannel;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -150,7 +152,14 @@ public final class HostMounts {
       List<String> createCommand = HelperPrograms.viewCommand("create", arguments);
       Process view = HelperPrograms.start(users.account(spec.user()), socket.open(), createCommand);
       try (WritableByteChannel input = Channels.newChannel(view.getOutputStream())) {
-        input.write(new Frame().put(directories).put(coveredPaths).writtenBytes());
+        Frame paths = new Frame().put(directories).put(coveredPaths);
+        String installation = System.getProperty("mosey.home");
+        if (installation != null) {
+          paths
+              .put(CopyLayout.installationLinks(spec))
+              .put(Path.of(installation).normalize().toString());
+        }
+        input.write(paths.writtenBytes());
       }
       failure = HelperPrograms.awaitFailureReason(view, START_TIMEOUT);
     } catch (IOException e) {

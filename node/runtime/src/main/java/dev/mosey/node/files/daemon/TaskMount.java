@@ -7,6 +7,7 @@ import dev.mosey.policy.files.WaitShare;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /** One attempt's use of a mount, from its start until it is released. Thread-safe. */
 public final class TaskMount {
@@ -47,6 +48,7 @@ public final class TaskMount {
   private final AtomicReference<CompletableFuture<Result>> pendingFinish = new AtomicReference<>();
   private final WaitShare waits = new WaitShare();
   private volatile boolean isMostlyWaiting;
+  private volatile Consumer<String> skipListener = _ -> {};
   private volatile Result loss;
   private volatile Usage usage = new Usage(0, 0, 0, /* longWait= */ null, /* waits= */ null);
 
@@ -93,6 +95,15 @@ public final class TaskMount {
     mount.release(this);
     isLossReported.set(true);
     markLost("the task was killed before its writes reached the home node");
+  }
+
+  /** Sets the receiver of the paths that the task goes without, because its copy lacks them. */
+  public void listenForSkips(Consumer<String> listener) {
+    skipListener = listener;
+  }
+
+  void onSkipped(String path) {
+    skipListener.accept(path);
   }
 
   void sendFinishIfPending() {

@@ -1,26 +1,32 @@
 package dev.mosey.node.gateway.copy;
 
-import dev.mosey.node.files.copy.CopyException;
 import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.gateway.jobs.JobsApi;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.handover.CopyMisses;
+import dev.mosey.node.handover.Handovers;
+import dev.mosey.node.handover.Resubmissions;
+import dev.mosey.node.handover.StoredCopies;
+import dev.mosey.node.handover.UserTrash;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.api.JobView;
-import dev.mosey.protocol.json.Json;
 import java.nio.file.Path;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.concurrent.Executor;
 
 /** Wires the parts of a node that deal with copies. */
 public final class Copies {
+  private static final Duration TRASH_CHECK_INTERVAL = Duration.ofHours(1);
+
   private final StoredCopies stored;
+  private final UserTrash trash;
+  private final OriginNotices notices;
+  private final Resubmissions resubmissions;
+  private final RetryUploads retries;
   private final Handovers handovers;
   private final SnapshotHandover snapshots;
   private final Transfers transfers;
@@ -28,6 +34,7 @@ public final class Copies {
   private final Users users;
   private final ClusterQueries cluster;
   private final Executor blockingExecutor;
+  private Instant trashCheckDue = Instant.MIN;
 
   public Copies(
       Path dataDirectory,
@@ -40,23 +47,29 @@ public final class Copies {
     this.users = users;
     this.cluster = cluster;
     this.blockingExecutor = blockingExecutor;
-    stored =
-        new StoredCopies(
-            dataDirectory.resolve("copy-states"),
-            files.copyHelpers(),
-            users,
-            queries,
-            cluster,
-            blockingExecutor);
+    trash = new UserTrash(cluster.self(), files.copyHelpers(), users);
     handovers =
         new Handovers(
             cluster.self(),
             dataDirectory.resolve("handovers"),
             files.copyHelpers(),
+            trash,
             files.streams());
+    resubmissions = new Resubmissions(dataDirectory.resolve("handover-submissions"), handovers);
+    retries = new RetryUploads(cluster, resubmissions, blockingExecutor);
+    notices = new OriginNotices(queries, cluster, handovers, blockingExecutor);
+    stored =
+        new StoredCopies(
+            dataDirectory.resolve("copy-states"),
+            files.copyHelpers(),
+            users,
+            notices,
+            blockingExecutor);
+    CopyMisses misses = new CopyMisses(stored, notices, blockingExecutor);
+    files.exports().onMiss(misses);
     snapshots = new SnapshotHandover(software, cluster);
     transfers = new Transfers(blockingExecutor);
-    omissions = new OmissionReports(stored, queries, cluster, blockingExecutor);
+    omissions = new OmissionReports(misses, queries, cluster, blockingExecutor);
     files.mounts().onOmittedPath(omissions::report);
   }
 
@@ -66,23 +79,10 @@ public final class Copies {
     omissions.register(api);
     new ResultsApi(jobs, cluster, users, stored, handovers, transfers, blockingExecutor)
         .register(api);
-    api.add(
-        Route.localPost(
-            StoredCopies.RESULTS_READY,
-            (request, _) ->
-                CompletableFuture.supplyAsync(
-                    () ->
-                        onResultsReady(Json.parse(request.body(), StoredCopies.ResultsReady.class)),
-                    blockingExecutor)));
-  }
-
-  private ApiResponse onResultsReady(StoredCopies.ResultsReady notice) {
-    try {
-      handovers.onResultsReady(notice.home(), notice.copy());
-      return ApiResponse.ok(Map.of());
-    } catch (CopyException e) {
-      throw ApiException.refused(e.reason() + "; " + e.hint());
-    }
+    notices.register(api);
+    retries.register(api);
+    new ReturningApi(cluster, stored, handovers, blockingExecutor).register(api);
+    new TrashApi(trash, blockingExecutor).register(api);
   }
 
   public StoredCopies stored() {
@@ -91,6 +91,14 @@ public final class Copies {
 
   public Handovers handovers() {
     return handovers;
+  }
+
+  public Resubmissions resubmissions() {
+    return resubmissions;
+  }
+
+  public RetryUploads retries() {
+    return retries;
   }
 
   public SnapshotHandover snapshots() {
@@ -103,13 +111,18 @@ public final class Copies {
 
   /** Adds the state of its copy to a job of this home. */
   public JobView withState(JobView job) {
-    StoredCopy copy = stored.find(CopyNotes.copyOf(job));
-    return copy == null ? job : CopyNotes.apply(job, copy.state());
+    return stored.withState(job);
   }
 
   /** Runs every few seconds. */
   public void upkeep() {
     stored.upkeep();
     transfers.upkeep();
+    Instant now = Instant.now();
+    if (now.isAfter(trashCheckDue)) {
+      trashCheckDue = now.plus(TRASH_CHECK_INTERVAL);
+      blockingExecutor.execute(() -> handovers.expireTrash(now));
+      blockingExecutor.execute(() -> resubmissions.expire(now));
+    }
   }
 }

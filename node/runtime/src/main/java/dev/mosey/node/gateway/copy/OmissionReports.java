@@ -6,7 +6,7 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
-import dev.mosey.policy.files.CopyLayout;
+import dev.mosey.node.handover.CopyMisses;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.json.Json;
@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** Tells a job's home which paths its tasks have used although they were not copied. */
+/** Tells a job's home which paths its tasks have missed in a copy of version 0.4.0. */
 final class OmissionReports {
   private static final String ROUTE = "local/copies/omissions";
   private static final int REMEMBERED_MAX = 10_000;
@@ -30,18 +30,17 @@ final class OmissionReports {
 
   private record Report(JobId job, String path) {}
 
-  private final StoredCopies stored;
+  private record Omission(long job, String path) {}
+
+  private final CopyMisses misses;
   private final ActorQueries queries;
   private final ClusterQueries cluster;
   private final Executor blockingExecutor;
   private final Set<Report> reported = ConcurrentHashMap.newKeySet();
 
   OmissionReports(
-      StoredCopies stored,
-      ActorQueries queries,
-      ClusterQueries cluster,
-      Executor blockingExecutor) {
-    this.stored = stored;
+      CopyMisses misses, ActorQueries queries, ClusterQueries cluster, Executor blockingExecutor) {
+    this.misses = misses;
     this.queries = queries;
     this.cluster = cluster;
     this.blockingExecutor = blockingExecutor;
@@ -49,8 +48,7 @@ final class OmissionReports {
 
   void register(Api api) {
     api.add(
-        Route.localPost(
-            ROUTE, (request, _) -> record(Json.parse(request.body(), CopyState.Omission.class))));
+        Route.localPost(ROUTE, (request, _) -> record(Json.parse(request.body(), Omission.class))));
   }
 
   /** Waits briefly for the home, so that it has the note before a short task ends. */
@@ -65,7 +63,7 @@ final class OmissionReports {
   }
 
   private CompletableFuture<Boolean> send(Report report, int attempts) {
-    CopyState.Omission omission = new CopyState.Omission(report.job().number(), report.path());
+    Omission omission = new Omission(report.job().number(), report.path());
     return CompletableFuture.completedFuture(
             ApiRequest.post("/" + ROUTE).withBody(Json.bytes(omission)))
         .thenCompose(
@@ -84,13 +82,12 @@ final class OmissionReports {
         .copy();
   }
 
-  private CompletableFuture<ApiResponse> record(CopyState.Omission omission) {
+  private CompletableFuture<ApiResponse> record(Omission omission) {
     return queries
         .queryHome(view -> view.spec(omission.job()))
         .thenApplyAsync(
             spec -> {
-              spec.map(job -> stored.find(CopyLayout.idOf(CopyLayout.viewOf(job))))
-                  .ifPresent(copy -> copy.update(state -> state.withOmission(omission)));
+              spec.ifPresent(job -> misses.onOmitted(job, omission.job(), omission.path()));
               return ApiResponse.ok(Map.of());
             },
             blockingExecutor);

@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.copy;
 
+import dev.mosey.node.files.copy.CopyException;
 import dev.mosey.node.files.copy.CopyRequest;
 import dev.mosey.node.gateway.jobs.JobsApi;
 import dev.mosey.node.gateway.query.ClusterQueries;
@@ -10,6 +11,10 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.handover.CopyNotes;
+import dev.mosey.node.handover.Handovers;
+import dev.mosey.node.handover.StoredCopies;
+import dev.mosey.node.handover.Transfer;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.right.Permission;
@@ -156,6 +161,8 @@ final class ResultsApi {
             job -> {
               try {
                 stored.discard(requireCopy(job));
+              } catch (CopyException e) {
+                throw ApiException.refused(e.reason(), e.hint());
               } catch (IOException e) {
                 throw new UncheckedIOException(e);
               }

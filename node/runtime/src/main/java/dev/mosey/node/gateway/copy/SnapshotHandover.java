@@ -6,6 +6,7 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.handover.Transfer;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.software.store.Snapshot;
 import dev.mosey.policy.software.CopyStatus;

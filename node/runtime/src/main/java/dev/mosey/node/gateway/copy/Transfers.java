@@ -7,6 +7,7 @@ import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.handover.Transfer;
 import dev.mosey.node.software.CopyQueue;
 import dev.mosey.policy.right.Permission;
 import dev.mosey.protocol.id.NodeName;

@@ -15,6 +15,7 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.json.Json;
 import java.time.Duration;
 import java.util.Iterator;
@@ -100,7 +101,11 @@ public final class FileAccessExplainer {
 
   /** Returns no remark if the task uses no mount, or if its host does not answer. */
   CompletableFuture<Optional<String>> remark(JobView job) {
-    if (job.exports() == null || job.host() == null || job.ended() != null) {
+    // The job's note names the cause of a wait for another machine's file.
+    if (job.exports() == null
+        || job.host() == null
+        || job.ended() != null
+        || job.options().get(OptionKey.WAITING_FOR).isPresent()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     if (clusterQueries.isSelf(NodeName.of(job.host()))) {

@@ -26,8 +26,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Finds what a job's shell code sources and activates, for {@link UserSoftware}. The code is not
- * run, so a word may stand for several values: an environment too many only costs time, whereas a
- * failed activation leaves the job on the system's Python. Runs as the job's user; blocks.
+ * run, so a word may stand for several values: a wrong guess costs only time, because tasks fetch
+ * what they miss. Runs as the job's user; blocks.
  */
 @NullMarked
 final class Activations {
@@ -54,7 +54,7 @@ final class Activations {
    * @param names the names that it may stand for
    * @param paths the existing paths that it may stand for
    */
-  record Target(String word, Set<String> names, List<Path> paths) {}
+  record Target(Set<String> names, List<Path> paths) {}
 
   private final Predicate<Path> isIgnored;
   private final Map<String, String> variables;
@@ -103,11 +103,6 @@ final class Activations {
     return targets;
   }
 
-  /** False if the search has reached a limit. */
-  boolean isComplete() {
-    return bytesLeft >= 0 && lookupsLeft >= 0;
-  }
-
   private void addCommand(ShellCommand command) {
     List<String> line = command.words().stream().map(this::expand).toList();
     words.addAll(line);
@@ -139,29 +134,26 @@ final class Activations {
       String earlierValue = "\\$" + name + "\\b|\\$\\{" + name + "\\b[^{}]*+}";
       Stream.of(expand(assignment.group(2).replaceAll(earlierValue, "")).split(":"))
           .filter(entry -> entry.contains("/"))
-          .forEach(entry -> addSearchEntry(word, entry, LIBRARY_VARIABLES.contains(name)));
+          .forEach(entry -> addSearchEntry(entry, LIBRARY_VARIABLES.contains(name)));
     }
     variables.put(name, value);
     words.add(value);
   }
 
-  private void addSearchEntry(String assignment, String entry, boolean isLibrary) {
-    addPath(assignment, entry);
+  private void addSearchEntry(String entry, boolean isLibrary) {
+    addPath(entry);
     // Other paths are guesses, and may name a large directory that the job does not use.
     if (isLibrary && entry.startsWith("/")) {
       libraries.addAll(lookUp(entry));
     }
   }
 
-  /** A literal path that is missing here too is probably one that the job creates. */
-  private void addPath(String word, String value) {
+  private void addPath(String value) {
     List<Path> paths = lookUp(value);
     paths.forEach(path -> words.add(path.toString()));
     Matcher named = NAMED_ENVIRONMENT.matcher(value);
-    if (!paths.isEmpty() || !ShellCommand.isLiteral(value)) {
-      Set<String> names = paths.isEmpty() && named.find() ? namesFor(named.group(1)) : Set.of();
-      targets.add(new Target(word, names, paths));
-    }
+    targets.add(
+        new Target(paths.isEmpty() && named.find() ? namesFor(named.group(1)) : Set.of(), paths));
   }
 
   private void addSource(List<String> written, List<String> line) {
@@ -173,7 +165,7 @@ final class Activations {
       lookUp(path).forEach(file -> words.add(file.toString()));
       addCondaTarget(written.get(2), line.get(2));
     } else if (path.contains("/")) {
-      addPath(written.get(1), path);
+      addPath(path);
     }
   }
 
@@ -201,7 +193,7 @@ final class Activations {
   }
 
   private void addCondaTarget(String word, String value) {
-    targets.add(new Target(word, namesFor(word.contains("$") ? word : value), lookUp(value)));
+    targets.add(new Target(namesFor(word.contains("$") ? word : value), lookUp(value)));
   }
 
   /** A variable may come from a branch, a loop or an argument, so any word may be its value. */

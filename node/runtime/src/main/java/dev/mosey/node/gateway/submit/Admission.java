@@ -264,7 +264,10 @@ public final class Admission {
           NodeRequirements.requireCapableHome(spec, cluster.node(draft.home()));
           yield null;
         }
-        case COPY -> copies.reserve(draft);
+        case COPY -> {
+          copies.reserve(draft);
+          yield null;
+        }
         case DEPENDENCY_FILES -> copies.dependencyWarning(draft);
         case NODE_NAMES -> NodeRequirements.unknownNodeWarning(spec, cluster.nodeNames());
         case ACCOUNT -> accounts.warning(spec);

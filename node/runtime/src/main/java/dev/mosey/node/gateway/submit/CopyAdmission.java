@@ -23,16 +23,21 @@ import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.OptionKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** The step and the checks of {@link Admission} for jobs that work on a copy; blocks. */
 @NullMarked
 public final class CopyAdmission {
+  private static final int UPSTREAM_MAX = 200;
+
   private final Copies copies;
   private final HandoverPlanner handovers;
   private final ExportPlanner planner;
@@ -61,11 +66,12 @@ public final class CopyAdmission {
   /** True if the job has an option that {@link #complete} must look at. */
   static boolean concerns(Draft draft) {
     JobOptions options = draft.spec().options();
-    return draft.is(Draft.Occasion.FORWARDED)
+    return draft.is(Draft.Occasion.FORWARDED, Draft.Occasion.RETRY)
         ? options.has(OptionKey.COPY_VIEW)
         : draft.isNew()
             && (options.has(OptionKey.SUBMIT_HOME)
                 || options.has(OptionKey.NO_COPY)
+                || options.has(OptionKey.MISSING)
                 || parentIdOf(draft) != null);
   }
 
@@ -81,8 +87,11 @@ public final class CopyAdmission {
 
   JobSpec complete(Draft draft, JobInputs inputs, Partners partners) {
     JobSpec spec = draft.spec();
+    if (draft.isRetry()) {
+      return withCurrentFiles(draft, spec);
+    }
     if (!draft.isNew()) {
-      return adopt(spec);
+      return withUpstream(adopt(spec));
     }
     NodeName home = spec.options().get(OptionKey.SUBMIT_HOME).orElse(self);
     String parentId = parentIdOf(draft);
@@ -99,7 +108,57 @@ public final class CopyAdmission {
     JobOptions options =
         spec.options().with(OptionKey.SUBMIT_HOME, null).with(OptionKey.NO_COPY, null);
     JobSpec local = spec.toBuilder().options(options).build();
-    return parentId == null ? local : inherit(draft, local, parentId);
+    if (parentId != null) {
+      return withUpstream(inherit(draft, local, parentId));
+    }
+    if (options.has(OptionKey.MISSING)) {
+      draft.warn("--missing is ignored, because the job stays on " + self);
+    }
+    return local.toBuilder().options(options.with(OptionKey.MISSING, null)).build();
+  }
+
+  /** The running tasks of an unfinished job keep their view, which has the changed files too. */
+  private JobSpec withCurrentFiles(Draft draft, JobSpec spec) {
+    NodeName origin = spec.options().get(OptionKey.COPIED_FROM).orElseThrow();
+    String view =
+        copies
+            .retries()
+            .refresh(origin, Objects.requireNonNull(CopyLayout.viewOf(spec)))
+            .orElse(null);
+    if (view == null) {
+      draft.warn(
+          "the job uses the files on %s, without the changes on %s since its last submission"
+              .formatted(self, origin));
+    }
+    boolean isFinished =
+        find(Objects.requireNonNull(draft.job())).filter(job -> job.ended() != null).isPresent();
+    return view == null || !isFinished
+        ? spec
+        : spec.toBuilder().options(spec.options().with(OptionKey.COPY_VIEW, view)).build();
+  }
+
+  /** Records the jobs whose warnings about missing paths this one passes on. */
+  private JobSpec withUpstream(JobSpec spec) {
+    NavigableSet<Long> numbers = new TreeSet<>();
+    for (JobId job : spec.after().stream().map(After::job).distinct().toList()) {
+      if (job.home().equals(self)) {
+        numbers.add(job.number());
+        find(job)
+            .flatMap(other -> other.options().get(OptionKey.UPSTREAM))
+            .ifPresent(numbers::addAll);
+      }
+    }
+    String view = Objects.requireNonNull(CopyLayout.viewOf(spec));
+    List<Long> upstream =
+        numbers.reversed().stream()
+            .sorted(Comparator.comparing(job -> !copies.stored().hasOmission(view, job)))
+            .limit(UPSTREAM_MAX)
+            .toList();
+    return spec.toBuilder().options(spec.options().with(OptionKey.UPSTREAM, upstream)).build();
+  }
+
+  private Optional<JobView> find(JobId job) {
+    return jobs.find(job.process(ProcessId.SINGLE)).exceptionally(_ -> Optional.empty()).join();
   }
 
   /** Makes this node the source of the files that another one has handed over. */
@@ -144,6 +203,14 @@ public final class CopyAdmission {
             .with(OptionKey.COPY_OF, null)
             .with(OptionKey.COPY_VIEW, CopyLayout.viewOf(parent))
             .with(OptionKey.COPIED_FROM, inherited.get(OptionKey.COPIED_FROM).orElseThrow())
+            .with(OptionKey.COPY_FETCHES, inherited.has(OptionKey.COPY_FETCHES))
+            .with(OptionKey.INSTALLATION, inherited.get(OptionKey.INSTALLATION).orElse(null))
+            .with(
+                OptionKey.MISSING,
+                spec.options()
+                    .get(OptionKey.MISSING)
+                    .or(() -> inherited.get(OptionKey.MISSING))
+                    .orElse(null))
             .with(OptionKey.TIME_ZONE, inherited.timeZone());
     if (inherited.snapshot() == null && draft.requestedOptions().usesHomeSystem()) {
       throw ApiException.refused(
@@ -164,7 +231,9 @@ public final class CopyAdmission {
           "omit --files");
     }
     for (String path : request.exports() == null ? List.<String>of() : request.exports()) {
-      if (!CopyFiles.isCopied(users, parent, path)) {
+      boolean canFetch =
+          inherited.has(OptionKey.COPY_FETCHES) && realPathInExports(parent, path) != null;
+      if (!canFetch && !CopyFiles.isCopied(users, parent, path)) {
         throw ApiException.refused(
             path + " is not in the copy of your files", "add --files to the first job");
       }
@@ -200,8 +269,8 @@ public final class CopyAdmission {
         : null;
   }
 
-  /** Keeps the copy for a job that is about to run. Returns a warning or null, or throws. */
-  @Nullable String reserve(Draft draft) {
+  /** Keeps the copy for a job that is about to run, or throws. */
+  void reserve(Draft draft) {
     JobSpec spec = draft.spec();
     String snapshot = spec.options().snapshot();
     NodeName origin = spec.options().get(OptionKey.COPIED_FROM).orElseThrow();
@@ -218,10 +287,6 @@ public final class CopyAdmission {
                 draft.job() == null ? Set.of() : Set.of(draft.job().number()))) {
       throw ApiException.refused(self + " no longer has the job's files or software", hint);
     }
-    return draft.isRetry()
-        ? "the job uses the files on %s, without the changes on %s since its last submission"
-            .formatted(self, origin)
-        : null;
   }
 
   /** Warns of a dependency whose results are in another place than the job's own files. */
@@ -233,11 +298,7 @@ public final class CopyAdmission {
       if (origin == null && !copies.handovers().hasUsed(job.home(), spec.user())) {
         continue;
       }
-      JobView other =
-          jobs.find(job.process(ProcessId.SINGLE))
-              .exceptionally(_ -> Optional.empty())
-              .join()
-              .orElse(null);
+      JobView other = find(job).orElse(null);
       if (other == null) {
         continue;
       }

@@ -1,17 +1,22 @@
 package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.files.copy.Selection;
+import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.home.output.CopyRoot;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.ExportScope;
+import dev.mosey.policy.files.Need;
+import dev.mosey.policy.files.PathPatterns;
 import dev.mosey.protocol.job.Exports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -30,24 +35,24 @@ final class CopyPlan {
   private static final List<String> UNREPORTED_IN_HOME =
       List.of(".cache/fontconfig", ".cache/matplotlib", ".cache/mesa_shader_cache", ".cache/pip");
 
-  /** In the base environment of conda, these hold downloads and the other environments. */
-  private static final List<String> CONDA_EXTRAS = List.of("envs", "pkgs");
-
   private final Exports exports;
   private final List<String> hidden;
   private final List<String> unreported = new ArrayList<>();
   private final Set<String> roots = new TreeSet<>();
+  private final Set<Need> needs = new LinkedHashSet<>();
   private final Set<String> probed = new TreeSet<>();
   private final Set<String> excluded = new TreeSet<>();
 
-  /** Stay behind like excluded paths, but do not keep other software inside them from the copy. */
-  private final Set<String> extras = new TreeSet<>();
+  private final List<String> patterns = new ArrayList<>();
 
   /** Each host has its own installation of Mosey, whose directory may be null here. */
   CopyPlan(Exports exports, List<String> hidden, @Nullable String installation) {
     this.exports = exports;
     this.hidden = hidden;
-    Stream.ofNullable(installation).map(CopyPlan::realPath).forEach(unreported::add);
+    if (installation != null) {
+      unreported.add(realPath(installation));
+      probe(realPath(installation) + "/..");
+    }
     if (exports.home() != null) {
       UNREPORTED_IN_HOME.forEach(name -> unreported.add(exports.home() + "/" + name));
       probed.add(exports.home());
@@ -80,6 +85,11 @@ final class CopyPlan {
             : Path.of(realPath(parent.toString())).resolve(named.getFileName()).toString());
   }
 
+  /** Leaves out what a line of an ignore file in the directory matches. */
+  void excludePattern(String directory, String line) {
+    PathPatterns.anchor(directory, line).ifPresent(patterns::add);
+  }
+
   /** Copies a path that the user has asked for, even from an excluded directory. */
   void add(String path) {
     String real = followLinks(path, /* copiesLinks= */ true);
@@ -101,6 +111,23 @@ final class CopyPlan {
     }
   }
 
+  /** Sends a path that the job's text names ahead of a miss, as far as that is cheap. */
+  void prefetch(String path) {
+    String real = followLinks(path, /* copiesLinks= */ false);
+    if (real != null
+        && isExported(real)
+        && !isCopied(real)
+        && !Need.isHidden(real, exports.directories())
+        && roots.stream().noneMatch(root -> ExportScope.isWithin(root, real))) {
+      followLinks(path, /* copiesLinks= */ true);
+      needs.add(new Need(Need.Kind.NAME, FileNames.of(real)));
+    }
+  }
+
+  List<Need> needs() {
+    return List.copyOf(needs);
+  }
+
   void addEnvironment(String prefix) {
     addIfPresent(prefix);
     String real = realPath(prefix);
@@ -109,17 +136,12 @@ final class CopyPlan {
       probe(above.resolve("lib").toString());
     }
     if (Files.isDirectory(UserPath.of(real + "/conda-meta"))) {
-      CONDA_EXTRAS.stream()
-          .map(name -> real + "/" + name)
-          .filter(path -> Files.isDirectory(UserPath.of(path)))
-          .forEach(extras::add);
-      // A note then names the one environment that a task has looked for.
       probe(real + "/envs");
     }
   }
 
   /**
-   * Makes a directory exist, so that a search in it is reported only if it would have succeeded.
+   * Makes a directory exist, so that a search in it needs this machine only if it would succeed.
    */
   void probe(String path) {
     try {
@@ -139,15 +161,6 @@ final class CopyPlan {
     }
   }
 
-  /** Lets a task use a directory for temporary files, which it finds empty. */
-  void addScratchDirectory(String path) {
-    probe(path);
-    String real = realPath(path);
-    if (probed.contains(real) && !real.equals(exports.home()) && !isAboveCopiedPath(real)) {
-      unreported.add(real);
-    }
-  }
-
   /** Returns the real path, or null if it does not exist. */
   private @Nullable String followLinks(String path, boolean copiesLinks) {
     try {
@@ -164,16 +177,16 @@ final class CopyPlan {
     followLinks(file, /* copiesLinks= */ true);
   }
 
-  boolean isAboveCopiedPath(String realPath) {
-    return roots.stream().anyMatch(root -> ExportScope.isWithin(root, realPath));
-  }
-
   boolean isExported(String realPath) {
     return ExportRules.isWithinAny(realPath, exports.directories());
   }
 
   boolean isExcluded(String realPath) {
-    return excluded.stream().anyMatch(path -> ExportScope.isWithin(realPath, path));
+    PathPatterns rules = new PathPatterns(patterns);
+    return excluded.stream().anyMatch(path -> ExportScope.isWithin(realPath, path))
+        || Stream.iterate(Path.of(realPath), Objects::nonNull, Path::getParent)
+            .takeWhile(path -> !roots.contains(path.toString()))
+            .anyMatch(path -> rules.matches(path.toString(), Files.isDirectory(UserPath.of(path))));
   }
 
   boolean isCopied(String realPath) {
@@ -191,7 +204,8 @@ final class CopyPlan {
         List.copyOf(roots),
         List.copyOf(probed),
         exports.directories(),
-        Stream.concat(excluded.stream(), extras.stream()).distinct().toList(),
+        List.copyOf(excluded),
+        patterns,
         hidden,
         unreported);
   }

@@ -1,8 +1,8 @@
 package dev.mosey.node.gateway.submit;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mosey.node.files.copy.Selection;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.handover.Handover;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
@@ -31,9 +31,6 @@ final class Draft {
     UPDATE,
     RETRY
   }
-
-  /** The files that must reach the job's future home before the job does. */
-  record Handover(NodeName home, Selection selection) {}
 
   private static final SubmitRequest NO_FIELDS =
       Json.MAPPER.convertValue(Map.of(), SubmitRequest.class);

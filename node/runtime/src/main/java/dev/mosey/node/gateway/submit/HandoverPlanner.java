@@ -6,6 +6,7 @@ import dev.mosey.node.files.daemon.ExportPlanner;
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.handover.Handover;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
@@ -13,6 +14,7 @@ import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
+import dev.mosey.policy.files.PathPatterns;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.policy.script.JobScan;
 import dev.mosey.protocol.api.SubmitRequest;
@@ -26,14 +28,14 @@ import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.Resources;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -41,8 +43,6 @@ import org.jspecify.annotations.Nullable;
 /** The step of {@link Admission} that decides what a job takes along to another home; blocks. */
 @NullMarked
 public final class HandoverPlanner {
-  private static final int WARNED_PATHS_MAX = 4;
-  private static final int LISTED_ENTRIES_MAX = 500;
 
   private final ExportPlanner planner;
   private final DirectoryVerifier verifier;
@@ -59,8 +59,18 @@ public final class HandoverPlanner {
 
   /** Returns the job with this machine's exports, and records the handover in the draft. */
   JobSpec plan(Draft draft, NodeName home, JobInputs inputs, Partners partners) {
-    JobSpec spec = draft.spec();
     requireCapableHome(home, partners);
+    boolean canFetch = cluster.node(home).resources().get(Resources.VERSION_0_5) > 0;
+    JobSpec spec =
+        draft.spec().toBuilder()
+            .options(draft.spec().options().with(OptionKey.COPY_FETCHES, canFetch))
+            .build();
+    if (!canFetch) {
+      draft.warn(
+          home
+              + " runs an older Mosey, so the job will not find files that are not copied now;"
+              + " upgrade it, or name them with --files");
+    }
     requireSuitableJob(draft.request(), spec);
     Map<String, String> environment = inputs.environment();
     JobScan scan = inputs.scan();
@@ -88,9 +98,8 @@ public final class HandoverPlanner {
             CopyPlan plan = new CopyPlan(exports, hidden, SoftwareService.ownDirectory());
             select(plan, spec, named, software, environment, scan);
             requireOutputInCopy(plan, spec);
-            draft.warn(software.warning(spec.slurm() != null));
-            draft.warn(uncopiedPathWarning(plan, spec, software.words(), environment));
-            draft.setHandover(new Draft.Handover(home, plan.selection()));
+
+            draft.setHandover(new Handover(home, plan.selection(), plan.needs(), canFetch));
           });
       if (draft.request().notice() != null) {
         draft.warn("--notify runs on " + home + ", where it does not see the job's files");
@@ -144,8 +153,16 @@ public final class HandoverPlanner {
   }
 
   private JobSpec withOrigin(JobSpec spec, Exports exports, List<Exclusion> exclusions) {
+    String installation =
+        Optional.ofNullable(SoftwareService.ownDirectory())
+            .map(CopyPlan::realPath)
+            .filter(path -> ExportRules.isWithinAny(path, exports.directories()))
+            .orElse(null);
     return spec.toBuilder()
-        .options(spec.options().with(OptionKey.COPIED_FROM, cluster.self()))
+        .options(
+            spec.options()
+                .with(OptionKey.COPIED_FROM, cluster.self())
+                .with(OptionKey.INSTALLATION, installation))
         .origin(
             new DirectoryOrigin(
                 cluster.self(),
@@ -247,9 +264,7 @@ public final class HandoverPlanner {
       UserSoftware software,
       Map<String, String> environment,
       JobScan scan) {
-    for (String path : spec.options().get(OptionKey.NO_COPY).orElse(List.of())) {
-      plan.exclude(Path.of(spec.cwd()).resolve(path).toString());
-    }
+    exclude(plan, spec, named);
     if (plan.isExcluded(CopyPlan.realPath(spec.cwd()))) {
       throw ApiException.refused(
           "--no-copy names the working directory", "name the directories inside it");
@@ -261,14 +276,33 @@ public final class HandoverPlanner {
     programsOf(scan).stream()
         .filter(program -> !plan.isExpectedToStay(CopyPlan.realPath(program)))
         .forEach(plan::addIfPresent);
-    Stream.of("PATH", "LD_LIBRARY_PATH")
+    Stream.of("PATH", "LD_LIBRARY_PATH", "TMPDIR", "XDG_RUNTIME_DIR")
         .flatMap(name -> Stream.of(environment.getOrDefault(name, "").split(":")))
         .filter(directory -> directory.startsWith("/"))
         .forEach(plan::probe);
-    Stream.of("TMPDIR", "XDG_RUNTIME_DIR")
-        .map(name -> environment.getOrDefault(name, ""))
-        .filter(directory -> directory.startsWith("/"))
-        .forEach(plan::addScratchDirectory);
+    OutsidePaths.candidates(software.words(), environment).stream()
+        .flatMap(word -> UserFiles.resolve(Path.of(spec.cwd()), word))
+        .forEach(path -> plan.prefetch(path.toString()));
+  }
+
+  /** A pattern without a slash spares the user's libraries, which may have such files too. */
+  private static void exclude(CopyPlan plan, JobSpec spec, List<String> named) {
+    String cwd = CopyPlan.realPath(spec.cwd());
+    IgnoreFile.linesIn(cwd).forEach(line -> plan.excludePattern(cwd, line));
+    for (String value : spec.options().get(OptionKey.NO_COPY).orElse(List.of())) {
+      Path path = Path.of(spec.cwd()).resolve(value);
+      if (!PathPatterns.isPattern(value)
+          || Files.exists(UserPath.of(path), LinkOption.NOFOLLOW_LINKS)) {
+        plan.exclude(path.toString());
+      } else if (value.matches("(?s)[^/]*/?")) {
+        String pattern = value.replaceFirst("^[!#]", "\\\\$0");
+        plan.excludePattern(cwd, pattern);
+        named.forEach(directory -> plan.excludePattern(CopyPlan.realPath(directory), pattern));
+      } else {
+        plan.excludePattern(
+            "", Path.of(cwd).resolve(value).normalize() + (value.endsWith("/") ? "/" : ""));
+      }
+    }
   }
 
   /** The home writes these files, and only those in the copy return. */
@@ -280,7 +314,12 @@ public final class HandoverPlanner {
       if (real.equals("/dev/null")) {
         continue;
       }
-      if (!plan.isCopied(real) || plan.isExcluded(real)) {
+      if (plan.isExcluded(real)) {
+        throw ApiException.refused(
+            "--no-copy or .moseyignore excludes the output file " + file,
+            "choose another name, or change the exclusion");
+      }
+      if (!plan.isCopied(real)) {
         throw ApiException.refused(
             "the output file " + file + " is outside the directories that are copied",
             "put it in the working directory"
@@ -289,54 +328,6 @@ public final class HandoverPlanner {
                     : ", or " + OutsidePaths.exportHint(List.of(directory), spec.slurm() != null)));
       }
       plan.addLinksTo(file);
-    }
-  }
-
-  /** The user is about to leave, so this should not wait for the job's result. */
-  private static @Nullable String uncopiedPathWarning(
-      CopyPlan plan, JobSpec spec, List<String> words, Map<String, String> environment) {
-    List<String> found =
-        Stream.concat(OutsidePaths.candidates(words, environment).stream(), linksIn(spec.cwd()))
-            .flatMap(word -> existingPath(spec.cwd(), word))
-            .filter(path -> plan.isExported(path) && !plan.isCopied(path))
-            .filter(path -> !plan.isExpectedToStay(path) && !plan.isExcluded(path))
-            .filter(path -> !plan.isAboveCopiedPath(path))
-            .distinct()
-            .toList();
-    List<String> paths =
-        found.stream()
-            .filter(path -> found.stream().noneMatch(other -> path.startsWith(other + "/")))
-            .limit(WARNED_PATHS_MAX)
-            .toList();
-    return paths.isEmpty()
-        ? null
-        : "the job may use %s, which %s not copied; %s"
-            .formatted(
-                String.join(", ", paths),
-                paths.size() == 1 ? "is" : "are",
-                OutsidePaths.exportHint(paths, spec.slurm() != null));
-  }
-
-  private static Stream<String> linksIn(String directory) {
-    try (Stream<Path> entries = Files.list(UserPath.of(directory))) {
-      return entries
-          .limit(LISTED_ENTRIES_MAX)
-          .filter(Files::isSymbolicLink)
-          .map(Path::toString)
-          .sorted()
-          .toList()
-          .stream();
-    } catch (IOException | UncheckedIOException unreadable) {
-      return Stream.empty();
-    }
-  }
-
-  private static Stream<String> existingPath(String cwd, String word) {
-    try {
-      String path = Path.of(cwd).resolve(word).toString();
-      return Files.exists(UserPath.of(path)) ? Stream.of(CopyPlan.realPath(path)) : Stream.empty();
-    } catch (InvalidPathException noPath) {
-      return Stream.empty();
     }
   }
 }

@@ -1,16 +1,21 @@
 package dev.mosey.node.gateway.submit;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mosey.node.files.copy.CopyException;
 import dev.mosey.node.gateway.copy.Copies;
-import dev.mosey.node.gateway.copy.Handovers;
 import dev.mosey.node.gateway.jobs.LastHandovers;
+import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.handover.Handover;
+import dev.mosey.node.handover.Handovers;
 import dev.mosey.policy.text.Sizes;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.json.Json;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -44,10 +49,31 @@ public final class HandoverSubmissions {
     return copies.transfers().resume(request);
   }
 
+  /** Adds what would be copied to the response of a dry run. */
+  CompletableFuture<ApiResponse> withPreview(
+      ApiResponse response, JobSpec spec, Handover handover) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            List<Handovers.Planned> paths =
+                copies
+                    .handovers()
+                    .preview(spec.user(), handover, spec.exports().workingDirectory());
+            return ApiResponse.ok(
+                Json.parse(response.body(), ObjectNode.class).putPOJO("copy", paths));
+          } catch (CopyException e) {
+            throw ApiException.refused(e.reason(), e.hint());
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        },
+        blockingExecutor);
+  }
+
   CompletableFuture<ApiResponse> submit(
       ApiRequest request,
       JobSpec spec,
-      Draft.Handover handover,
+      Handover handover,
       Function<JobSpec, CompletableFuture<ApiResponse>> forward) {
     String snapshot = spec.options().snapshot();
     return copies
@@ -60,9 +86,7 @@ public final class HandoverSubmissions {
                 copies.snapshots().prepare(snapshot);
               }
               Handovers.Stored stored =
-                  copies
-                      .handovers()
-                      .upload(handover.home(), spec.user(), handover.selection(), transfer);
+                  copies.resubmissions().upload(spec.user(), handover, transfer);
               List<String> notes = new ArrayList<>(stored.notes());
               notes.add(stored.summary());
               if (snapshot != null) {
@@ -92,6 +116,7 @@ public final class HandoverSubmissions {
     }
     ObjectNode body = Json.parse(response.body(), ObjectNode.class);
     last.set(user, Optional.of(ProcessId.parse(body.get("id").asText())));
+    body.put("copied_to", ProcessId.parse(body.get("id").asText()).home().value());
     // Warnings come first, because users stop reading a summary that they know.
     String warnings = body.hasNonNull("note") ? body.get("note").asText() + "; " : "";
     return new ApiResponse(

@@ -6,6 +6,7 @@ import dev.mosey.node.user.Users;
 import dev.mosey.policy.script.JobScan;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
@@ -62,7 +63,8 @@ final class JobInputs {
     if (scan == null) {
       Map<String, String> variables = environment();
       scan =
-          spec.kind() != Kind.COMMAND
+          // This machine's own files say nothing about a job that works on a copy.
+          spec.kind() != Kind.COMMAND || spec.options().has(OptionKey.COPY_VIEW)
               ? JobScan.UNKNOWN
               : CompletableFuture.supplyAsync(() -> scanAsUser(variables), blockingExecutor)
                   .completeOnTimeout(JobScan.UNKNOWN, SCAN_SECONDS, TimeUnit.SECONDS)

@@ -12,6 +12,7 @@ import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.gateway.submit.Draft.Occasion;
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.policy.right.Permission;
@@ -90,7 +91,8 @@ final class RetryApi {
     if (isChanged && !id.isWholeJob()) {
       change.draft().warn("the changes apply to all later starts of tasks of " + id.job());
     }
-    return retry(id, flags, isChanged ? change.command() : null)
+    boolean hasNewFiles = change.draft().sets(CopyLayout::viewOf);
+    return retry(id, flags, isChanged || hasNewFiles ? change.command() : null)
         .thenApply(change.draft()::withWarnings);
   }
 

@@ -19,6 +19,7 @@ import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.gateway.route.Transfer;
 import dev.mosey.node.gateway.submit.PlaceholderRules.TaskList;
+import dev.mosey.node.handover.Handover;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.policy.files.CopyLayout;
@@ -306,7 +307,12 @@ public final class SubmitApi {
     if (request.flag("dry_run")) {
       return PlacementPreview.describe(queries, spec, clusterQueries)
           .thenApply(ApiResponse::ok)
-          .thenApply(draft::withWarnings);
+          .thenApply(draft::withWarnings)
+          .thenCompose(
+              response ->
+                  draft.handover() == null
+                      ? CompletableFuture.completedFuture(response)
+                      : handovers.withPreview(response, spec, draft.handover()));
     }
     for (Blob blob : blobsOf(spec)) {
       if (!blobs.has(blob)) {
@@ -315,7 +321,7 @@ public final class SubmitApi {
             "upload it to the same node with PUT /mosey/v1/blobs first");
       }
     }
-    Draft.Handover handover = draft.handover();
+    Handover handover = draft.handover();
     NodeName home = handover == null ? draft.home() : handover.home();
     boolean held = Boolean.TRUE.equals(draft.request().hold());
     Function<JobSpec, CompletableFuture<ApiResponse>> send =

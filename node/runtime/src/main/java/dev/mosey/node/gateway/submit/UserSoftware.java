@@ -16,13 +16,11 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the environments, libraries and start-up files that a job's Python, R and shell would use.
@@ -66,7 +64,6 @@ final class UserSoftware {
   private final Set<Path> environments = new LinkedHashSet<>();
   private final Set<Path> libraries = new LinkedHashSet<>();
   private final List<String> allWords;
-  private final @Nullable String problem;
 
   /**
    * Finds the active environments, and those that the job runs a program of or activates itself.
@@ -87,10 +84,7 @@ final class UserSoftware {
     Stream.concat(namedPaths.stream(), OutsidePaths.candidates(allWords, variables).stream())
         .flatMap(this::environmentOf)
         .forEach(this::addEnvironment);
-    Optional<String> unknown = addTargets(activations.targets(), variables);
-    boolean namesEnvironment =
-        namedPaths.stream().flatMap(this::paths).anyMatch(UserSoftware::isEnvironment);
-    problem = namesEnvironment ? null : describe(unknown, activations.isComplete());
+    addTargets(activations.targets(), variables);
     // A hidden file may hold credentials, so it needs --files.
     activations.sourcedFiles().stream()
         .filter(file -> !home.relativize(file).toString().matches("(?s)(.*/)?[.].*"))
@@ -131,21 +125,6 @@ final class UserSoftware {
     return allWords;
   }
 
-  /** Returns a warning if the job may activate an environment that was not found, or null. */
-  @Nullable String warning(boolean isSlurm) {
-    return problem == null
-        ? null
-        : "%s, so it may run other software than here; name the directory with %s"
-            .formatted(problem, isSlurm ? "MOSEY_FILES" : "--files");
-  }
-
-  private static @Nullable String describe(Optional<String> unknown, boolean isComplete) {
-    return unknown
-        .map(word -> word.replaceAll("[$](?=/|$)", "\\$(...)"))
-        .map("cannot find the environment that the job selects with %s"::formatted)
-        .orElse(isComplete ? null : "the job is too large to search for environments");
-  }
-
   /** Splits a list of paths. A path with R's %p or %v is reduced to the directory above it. */
   private Stream<Path> paths(String list) {
     return Stream.of(list.split(":"))
@@ -178,8 +157,8 @@ final class UserSoftware {
     return exists(prefix, "pyvenv.cfg") || exists(prefix, "conda-meta");
   }
 
-  /** Adds the environments that the job activates. Returns the first word that selects none. */
-  private Optional<String> addTargets(List<Target> targets, Map<String, String> variables) {
+  /** Adds the environments that the job activates. */
+  private void addTargets(List<Target> targets, Map<String, String> variables) {
     targets.stream().flatMap(this::environmentsAt).forEach(this::addEnvironment);
     List<Path> conda = environmentOf(variables.getOrDefault("CONDA_EXE", "")).toList();
     List<Path> installations = new ArrayList<>(environments);
@@ -192,23 +171,18 @@ final class UserSoftware {
             .filter(prefix -> exists(prefix, "conda-meta"))
             .toList();
 
-    List<String> unknown = new ArrayList<>();
-    for (Target target : targets) {
-      List<Path> matches =
-          named.stream()
-              .filter(prefix -> target.names().contains(String.valueOf(prefix.getFileName())))
-              .toList();
-      matches.forEach(this::addEnvironment);
-      if (matches.isEmpty() && target.paths().isEmpty() && !target.names().contains("base")) {
-        unknown.add(target.word());
-      }
-    }
+    named.stream()
+        .filter(
+            prefix ->
+                targets.stream()
+                    .anyMatch(
+                        target -> target.names().contains(String.valueOf(prefix.getFileName()))))
+        .forEach(this::addEnvironment);
     // Only conda selects environments by name, and the job needs conda itself for that.
     if (targets.stream().anyMatch(target -> !target.names().isEmpty())) {
       conda.forEach(this::addEnvironment);
       paths(variables.getOrDefault("MAMBA_EXE", "")).forEach(libraries::add);
     }
-    return unknown.stream().findFirst();
   }
 
   private Stream<Path> environmentsAt(Target target) {
@@ -259,7 +233,7 @@ final class UserSoftware {
     try {
       libraries.add(Path.of(URI.create(url)));
     } catch (IllegalArgumentException malformed) {
-      // If a task needs the directory, its note names it.
+      // A task that needs the directory fetches it.
     }
   }
 }

@@ -10,6 +10,7 @@ import dev.mosey.node.stream.Attachment;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.StreamHandoverState;
 import dev.mosey.protocol.job.Attached;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -152,6 +153,11 @@ final class CommandStreams {
     if (client == null || sharedCredit != null) {
       events.accept(new WorkloadEvent.Output(descriptor, bytes));
     }
+  }
+
+  /** Adds a line of Mosey's own to the stored stderr. Thread-safe. */
+  void warn(String line) {
+    events.accept(new WorkloadEvent.Output(2, line.getBytes(StandardCharsets.UTF_8)));
   }
 
   void reportProgress() {

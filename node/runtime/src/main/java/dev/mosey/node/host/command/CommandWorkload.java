@@ -132,7 +132,9 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     this.signals = new CommandSignals(request.spec(), services.blockingExecutor());
     this.streams = new CommandStreams(request, services, events, this::pid, signals);
     this.mountedFiles =
-        request.files() == null ? null : new MountedFiles(request, this::killProcesses);
+        request.files() == null
+            ? null
+            : new MountedFiles(request, this::killProcesses, streams::warn);
     this.launcher =
         new CommandLauncher(request, services, streams, checkpointer, workDirectory, mountedFiles);
     this.results =

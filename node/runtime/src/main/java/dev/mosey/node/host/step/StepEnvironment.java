@@ -1,6 +1,7 @@
 package dev.mosey.node.host.step;
 
 import dev.mosey.node.host.workload.WorkloadRequest;
+import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.NodeLayout;
 import dev.mosey.protocol.job.OptionKey;
@@ -41,15 +42,18 @@ public final class StepEnvironment {
     }
     // A copy of the submitter's files lacks Mosey's own directory.
     boolean hasCopy = spec.options().has(OptionKey.COPY_VIEW);
+    Path visible =
+        CopyLayout.installationLinks(spec).stream()
+            .findFirst()
+            .map(Path::of)
+            .orElseGet(() -> request.visiblePath(Path.of(installation)));
     if (environment.containsKey(SOCKET)
         || (hasCopy && environment.get("PATH").contains(COMMANDS))) {
-      Path commands = request.visiblePath(Path.of(installation, COMMANDS));
-      environment.put("PATH", withCommands(environment.get("PATH"), commands.toString()));
+      environment.put(
+          "PATH", withCommands(environment.get("PATH"), visible.resolve(COMMANDS).toString()));
     }
     if (hasCopy) {
-      environment.put(
-          "PATH",
-          environment.get("PATH") + ":" + request.visiblePath(Path.of(installation, "bin")));
+      environment.put("PATH", environment.get("PATH") + ":" + visible.resolve("bin"));
     }
   }
 

@@ -8,10 +8,12 @@ import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Exports;
+import dev.mosey.protocol.job.OptionKey;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** Runs a command in the mount of its home's files, and waits for its writes to reach the home. */
 public final class MountedFiles {
@@ -35,12 +37,23 @@ public final class MountedFiles {
   private final boolean ownsTaskMount;
 
   /** Registers the attempt with its mount until {@link #release}. */
-  public MountedFiles(WorkloadRequest request, Runnable onLost) {
+  public MountedFiles(WorkloadRequest request, Runnable onLost, Consumer<String> warnings) {
     this.request = request;
     this.ownsTaskMount = request.files().joinedTask() == null;
     AttemptKey key = new AttemptKey(request.id().toString(), request.incarnation());
     this.taskMount =
         ownsTaskMount ? request.files().mount().join(key, onLost) : request.files().joinedTask();
+    if (ownsTaskMount) {
+      taskMount.listenForSkips(path -> warnings.accept(skipWarning(path)));
+    }
+  }
+
+  private String skipWarning(String path) {
+    return "mosey: warning: going on without %s, which %s not copied from %s\n"
+        .formatted(
+            path.endsWith("/") ? "the entries of " + path : path,
+            path.endsWith("/") ? "were" : "was",
+            request.spec().options().get(OptionKey.COPIED_FROM).orElseThrow());
   }
 
   /**

@@ -83,6 +83,7 @@ final class TestMount implements AutoCloseable {
             watchesMax,
             1_000_000,
             /* copyQuotaBytes= */ 1L << 30,
+            /* trashBytes= */ 1L << 30,
             /* checkGlibc= */ true);
     home = service(HOME);
     home.exports().onAllReported(task -> true);

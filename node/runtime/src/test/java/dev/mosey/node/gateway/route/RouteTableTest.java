@@ -47,6 +47,16 @@ class RouteTableTest {
         + (route.transfer() == Transfer.JSON ? "" : " transfer=" + route.transfer());
   }
 
+  /** The access check takes the job or node from the path. */
+  @Test
+  void routesForOwnersNameWhatIsOwned() {
+    assertThat(TestRoutes.all(directory))
+        .map(RouteTableTest::describe)
+        .filteredOn(route -> route.contains(" OWNER") || route.contains(" SELF"))
+        .isNotEmpty()
+        .allMatch(route -> route.contains("*"));
+  }
+
   /** The daemon parses schemas on demand, so it would start with a malformed one. */
   @Test
   void openApiResolvesAllSchemasAndOmitsLocalRoutes() {

@@ -112,7 +112,6 @@ class UserSoftwareTest {
   void findsEnvironmentBehindComputedPath(String code) throws IOException {
     UserSoftware software = scan(code);
     assertThat(software.environments()).containsExactly(home.resolve("envs/venv"));
-    assertThat(software.warning(false)).isNull();
   }
 
   @ParameterizedTest
@@ -131,32 +130,6 @@ class UserSoftwareTest {
     assertThat(software.environments())
         .contains(home.resolve("conda"), home.resolve("conda/envs/" + name))
         .doesNotContain(home.resolve("conda/envs/test"));
-    assertThat(software.warning(false)).isNull();
-  }
-
-  @Test
-  void warnsOfUnknownEnvironmentUnlessTheUserNamesOne() throws IOException {
-    String code = "source $(poetry env info -p)/bin/activate";
-    assertThat(scan(code, home + "/conda/bin/python").warning(false))
-        .contains("selects with $(...)/bin/activate,", "--files");
-    assertThat(scan(code, home + "/envs/venv").warning(false)).isNull();
-    assertThat(scan("D=$(locate tool); PATH=$D/bin:$PATH").warning(false))
-        .contains("with PATH=$D/bin:$PATH,");
-    assertThat(scan("conda activate elsewhere").warning(true))
-        .contains("with elsewhere,", "MOSEY_FILES");
-    assertThat(scan("python3 -m venv new; . new/bin/activate").warning(false)).isNull();
-    assertThat(scan("conda activate; conda activate base; python x").warning(false)).isNull();
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "source ~/.local/share/virtualenvs/p-*/bin/activate",
-        "export PATH=\"$(cat venv-path.txt)/bin:$PATH\"",
-        "export PYTHONPATH=$(dirname $PWD)/../lib/v2"
-      })
-  void warnsOfComputedPathThatItCannotFind(String code) throws IOException {
-    assertThat(scan(code).warning(false)).contains("cannot find");
   }
 
   @Test
@@ -165,7 +138,6 @@ class UserSoftwareTest {
     UserSoftware software =
         scan("export PYTHONPATH=~/lib/v2:$(pwd)/sub:$(pwd):../${PYTHONPATH:+:$PYTHONPATH}");
     assertThat(software.libraries()).contains(home.resolve("lib/v2")).doesNotContain(home);
-    assertThat(software.warning(false)).isNull();
   }
 
   @Test
@@ -184,14 +156,15 @@ class UserSoftwareTest {
 
   @Test
   void longListOfCommandsStaysWithinTheLimits() throws IOException {
-    assertThat(scan("./fit.sh data\n".repeat(20_000)).warning(false)).isNull();
+    assertThat(
+            scan(". ~/envs/venv/bin/activate\n" + "./fit.sh data\n".repeat(20_000)).environments())
+        .containsExactly(home.resolve("envs/venv"));
   }
 
   @Test
-  void warnsIfVariablesGrowBeyondTheLimit() throws IOException {
+  void variablesDoNotGrowBeyondTheLimit() throws IOException {
     UserSoftware software = scan("A=x;" + "A=$A$A;".repeat(100));
     assertThat(software.words().stream().mapToInt(String::length).sum()).isLessThan(4 << 20);
-    assertThat(software.warning(false)).contains("too large");
   }
 
   @Test

@@ -1,8 +1,8 @@
-package dev.mosey.node.gateway.copy;
+package dev.mosey.node.handover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.gateway.copy.CopyState.Cutoff;
+import dev.mosey.node.handover.CopyState.Cutoff;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
 import java.util.Map;

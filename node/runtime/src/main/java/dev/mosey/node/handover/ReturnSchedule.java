@@ -1,8 +1,9 @@
-package dev.mosey.node.gateway.copy;
+package dev.mosey.node.handover;
 
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,7 @@ final class ReturnSchedule {
   private long retryMillis;
   private long pausedUntilMillis;
   private @Nullable Pass last;
+  private Map<Long, Integer> returnedProgress = Map.of();
 
   ReturnSchedule(long nowMillis) {
     activeMillis = nowMillis;
@@ -79,6 +81,15 @@ final class ReturnSchedule {
             .anyMatch(job -> !job.getValue().equals(pass.progress.getOrDefault(job.getKey(), 0)));
   }
 
+  /** Returns the unfinished jobs of which a task has finished since the last complete return. */
+  Set<Long> arraysWithNews(Map<Long, Integer> progress) {
+    return progress.entrySet().stream()
+        .filter(
+            job -> job.getValue() > 0 && !job.getValue().equals(returnedProgress.get(job.getKey())))
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
+  }
+
   /** Returns true if the origin should be asked to collect now. */
   boolean poll(Map<Long, Integer> progress, long nowMillis) {
     boolean hasNews = last == null || last.isOutdated || !last.progress.equals(progress);
@@ -104,6 +115,7 @@ final class ReturnSchedule {
   /** Returns true if no further return is needed. */
   boolean complete(Pass pass, long nowMillis) {
     pass.isComplete = true;
+    returnedProgress = pass.progress;
     retryMillis = nowMillis;
     pausedUntilMillis =
         nowMillis + Math.min(PAUSE_MILLIS_MAX, PAUSE_FACTOR * (nowMillis - pass.startMillis));

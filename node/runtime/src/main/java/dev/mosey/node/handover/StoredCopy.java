@@ -1,4 +1,4 @@
-package dev.mosey.node.gateway.copy;
+package dev.mosey.node.handover;
 
 import dev.mosey.node.store.disk.JsonFile;
 import java.util.Map;
@@ -13,14 +13,18 @@ final class StoredCopy {
   private final JsonFile<CopyState> file;
   private final Lock files = new ReentrantLock();
   private final ReturnSchedule schedule = new ReturnSchedule(now());
+  private final PendingMisses misses = new PendingMisses();
   private volatile CopyState state;
+
+  /** For each view, a sentence about the files that the last return has left open. */
+  private volatile Map<String, String> heldByView = Map.of();
 
   StoredCopy(JsonFile<CopyState> file, CopyState state) {
     this.file = file;
     this.state = state;
   }
 
-  private static long now() {
+  static long now() {
     return System.nanoTime() / 1_000_000;
   }
 
@@ -29,8 +33,16 @@ final class StoredCopy {
     return files;
   }
 
+  PendingMisses misses() {
+    return misses;
+  }
+
   CopyState state() {
     return state;
+  }
+
+  @Nullable String heldNoteOf(String view) {
+    return heldByView.get(view);
   }
 
   synchronized void update(UnaryOperator<CopyState> change) {
@@ -64,6 +76,10 @@ final class StoredCopy {
     return !state.settled() && schedule.hasFinishedWork(progress);
   }
 
+  synchronized Set<Long> arraysWithNews(Map<Long, Integer> progress) {
+    return schedule.arraysWithNews(progress);
+  }
+
   synchronized ReturnSchedule.Pass beginReturn(Map<Long, Integer> progress) {
     return schedule.begin(progress, now());
   }
@@ -78,7 +94,11 @@ final class StoredCopy {
       long startMillis,
       boolean isDone,
       @Nullable String problem,
-      Map<String, String> problemByView) {
+      Map<String, String> problemByView,
+      Map<String, String> heldByView) {
+    if (isDone) {
+      this.heldByView = heldByView;
+    }
     CopyState.Cutoff cutoff = new CopyState.Cutoff(startMillis, pass.unfinishedJobs());
     boolean hasProblem = problem != null || !problemByView.isEmpty();
     if (isDone && !hasProblem) {

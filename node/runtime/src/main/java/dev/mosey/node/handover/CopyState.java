@@ -1,4 +1,4 @@
-package dev.mosey.node.gateway.copy;
+package dev.mosey.node.handover;
 
 import dev.mosey.protocol.id.NodeName;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ record CopyState(
     List<Omission> omissions) {
   private static final int NOTES_MAX = 100;
   private static final int OMISSIONS_MAX = 1_000;
-  private static final int OMISSIONS_PER_JOB_MAX = 5;
+  private static final int OMISSIONS_PER_JOB_MAX = 20;
   private static final String DISCARDED = "results that had not returned were discarded";
 
   CopyState {
@@ -77,8 +77,12 @@ record CopyState(
     }
   }
 
-  /** A path that a job has used although it was not copied. */
-  record Omission(long job, String path) {}
+  /**
+   * A path that a job has gone without.
+   *
+   * @param view is null if version 0.4.0 has recorded the path
+   */
+  record Omission(long job, String path, @Nullable String view, long atMillis) {}
 
   static CopyState empty(NodeName origin, String user, long nowMillis) {
     return new CopyState(
@@ -161,7 +165,7 @@ record CopyState(
         .orElse(null);
   }
 
-  private Cutoff lastFullReturn() {
+  Cutoff lastFullReturn() {
     return backlog == null ? returned : backlog.returned;
   }
 
@@ -203,9 +207,19 @@ record CopyState(
         omissions);
   }
 
+  /** Returns the views on which a job whose results have yet to return has gone without a path. */
+  List<String> doubtfulViews() {
+    return omissions.stream()
+        .filter(
+            omission -> !settled && !lastFullReturn().includes(omission.job(), omission.atMillis()))
+        .flatMap(omission -> Stream.ofNullable(omission.view()))
+        .distinct()
+        .toList();
+  }
+
   CopyState withOmission(Omission omission) {
-    return omissions.contains(omission)
-            || omittedPaths(omission.job()).size() >= OMISSIONS_PER_JOB_MAX
+    List<String> paths = omittedPaths(omission.job());
+    return paths.contains(omission.path()) || paths.size() >= OMISSIONS_PER_JOB_MAX
         ? this
         : new CopyState(
             origin,

@@ -1,4 +1,4 @@
-package dev.mosey.node.gateway.copy;
+package dev.mosey.node.handover;
 
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.Sha256;
@@ -9,8 +9,13 @@ record CopyCall(Kind kind, String copy, NodeName from, String user) {
   private static final int ID_LENGTH = 32;
 
   enum Kind {
+    /** An upload in the format of version 0.4.0, to a copy that fetches nothing. */
     UPLOAD,
+    SYNC,
+    /** The origin sends what tasks are waiting for. */
+    SUPPLY,
     COLLECT,
+    /** Any node takes the results, and leaves them on the home too. */
     FETCH
   }
 

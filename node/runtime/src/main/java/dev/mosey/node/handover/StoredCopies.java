@@ -1,4 +1,4 @@
-package dev.mosey.node.gateway.copy;
+package dev.mosey.node.handover;
 
 import dev.mosey.node.files.copy.CopyEvent;
 import dev.mosey.node.files.copy.CopyException;
@@ -6,15 +6,10 @@ import dev.mosey.node.files.copy.CopyRequest;
 import dev.mosey.node.files.copy.Wire;
 import dev.mosey.node.files.daemon.CopyChannel;
 import dev.mosey.node.files.daemon.CopyHelpers;
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.home.HomeView;
 import dev.mosey.node.store.disk.JsonFile;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.CopyLayout;
-import dev.mosey.protocol.api.Problem;
+import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
 import java.io.ByteArrayOutputStream;
@@ -27,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -40,7 +36,6 @@ import org.slf4j.LoggerFactory;
 
 /** Holds the copies on which this home's jobs work, and offers their results to the origins. */
 public final class StoredCopies {
-  static final String RESULTS_READY = "local/copies/results-ready";
 
   private static final Logger LOG = LoggerFactory.getLogger(StoredCopies.class);
 
@@ -49,29 +44,33 @@ public final class StoredCopies {
 
   private static final String DELETED_SUFFIX = ".deleted";
 
-  /** Asks an origin to collect. */
-  record ResultsReady(NodeName home, String copy) {}
+  /**
+   * The results that have not returned.
+   *
+   * @param sinceMillis the start of the last complete return, or 0 if no job has run since
+   * @param hasNews true if a job or task has finished since the last return
+   * @param arrays the unfinished jobs with such tasks
+   */
+  public record Backlog(long sinceMillis, boolean hasNews, Set<Long> arrays) {}
 
   private final Path stateDirectory;
   private final CopyHelpers helpers;
   private final Users users;
-  private final ActorQueries queries;
-  private final ClusterQueries cluster;
+  private final CopyCluster cluster;
   private final Executor blockingExecutor;
   private final Map<String, StoredCopy> copies = new ConcurrentHashMap<>();
 
   /** Reads the states of the existing copies. */
-  StoredCopies(
+  public StoredCopies(
       Path stateDirectory,
       CopyHelpers helpers,
       Users users,
-      ActorQueries queries,
-      ClusterQueries cluster,
+      CopyCluster cluster,
       Executor blockingExecutor) {
     this.stateDirectory = stateDirectory;
     this.helpers = helpers;
     this.users = users;
-    this.queries = queries;
+
     this.cluster = cluster;
     this.blockingExecutor = blockingExecutor;
     for (String id : Objects.requireNonNullElse(stateDirectory.toFile().list(), new String[0])) {
@@ -87,6 +86,31 @@ public final class StoredCopies {
 
   @Nullable StoredCopy find(@Nullable String id) {
     return id == null ? null : copies.get(id);
+  }
+
+  /** Adds the state of its copy to a job of this home. */
+  public JobView withState(JobView job) {
+    StoredCopy copy = find(CopyNotes.copyOf(job));
+    return copy == null ? job : CopyNotes.apply(job, copy);
+  }
+
+  /** Blocks. */
+  public Backlog backlogOf(String id) {
+    StoredCopy copy = find(id);
+    if (copy == null || copy.state().settled()) {
+      return new Backlog(0, /* hasNews= */ false, Set.of());
+    }
+    Map<Long, Integer> progress = progressOf(id);
+    return new Backlog(
+        copy.state().lastFullReturn().atMillis(),
+        copy.mayHaveNewResults(progress),
+        copy.arraysWithNews(progress));
+  }
+
+  /** True if the job has gone without a path in the copy that has this view. */
+  public boolean hasOmission(String view, long job) {
+    StoredCopy copy = find(CopyLayout.idOf(view));
+    return copy != null && !copy.state().omittedPaths(job).isEmpty();
   }
 
   /**
@@ -119,21 +143,22 @@ public final class StoredCopies {
       try {
         copy = admit(call);
       } catch (CopyException refusal) {
-        ByteArrayOutputStream message = new ByteArrayOutputStream();
-        Wire.writeFailure(new DataOutputStream(message), refusal);
-        channel.send(message.toByteArray());
-        channel.finish();
+        refuse(channel, refusal);
         return;
       }
       copy.files().lock();
       try {
         switch (call.kind()) {
-          case UPLOAD -> store(call.copy(), copy, channel);
+          case UPLOAD, SYNC -> store(call.copy(), copy, call.kind() == CopyCall.Kind.SYNC, channel);
+          case SUPPLY -> extend(call.copy(), copy, channel);
           case COLLECT -> offer(call.copy(), copy, channel);
           case FETCH ->
               helpers.run(
                   copy.state().user(),
-                  request(call.copy(), copy, new CopyRequest.Offer(Long.MAX_VALUE)),
+                  request(
+                      call.copy(),
+                      copy,
+                      new CopyRequest.Offer(Long.MAX_VALUE, /* hasJobs= */ false, List.of())),
                   channel,
                   _ -> {},
                   () -> {});
@@ -144,13 +169,20 @@ public final class StoredCopies {
     }
   }
 
+  private static void refuse(CopyChannel channel, CopyException refusal) throws IOException {
+    ByteArrayOutputStream message = new ByteArrayOutputStream();
+    Wire.writeFailure(new DataOutputStream(message), refusal);
+    channel.send(message.toByteArray());
+    channel.finish();
+  }
+
   private StoredCopy admit(CopyCall call) throws IOException {
     String refusal = users.refusalReason(call.user());
     if (refusal != null) {
       throw new CopyException(
           cluster.self() + " cannot store your files: " + refusal, "choose another --home");
     }
-    if (call.kind() == CopyCall.Kind.UPLOAD) {
+    if (call.kind() == CopyCall.Kind.UPLOAD || call.kind() == CopyCall.Kind.SYNC) {
       Files.createDirectories(stateDirectory);
       return copies.computeIfAbsent(
           call.copy(),
@@ -182,17 +214,13 @@ public final class StoredCopies {
         task);
   }
 
-  private void store(String id, StoredCopy copy, CopyChannel channel) throws IOException {
+  private void store(String id, StoredCopy copy, boolean canFetch, CopyChannel channel)
+      throws IOException {
     Map<Long, Integer> progress = progressOf(id);
-    boolean hasJobs = !progress.isEmpty();
-    boolean isIdle = copy.state().settled() && !hasJobs;
+    boolean isIdle = copy.state().settled() && progress.isEmpty();
     CopyRequest.Store task =
         new CopyRequest.Store(
-            helpers.quotaBytes(),
-            helpers.reserveBytes(),
-            isIdle,
-            hasJobs,
-            copy.mayHaveNewResults(progress));
+            helpers.space(), canFetch, isIdle, progress.keySet(), copy.mayHaveNewResults(progress));
     AtomicBoolean isDone = new AtomicBoolean();
     copy.update(state -> state.withUse(System.currentTimeMillis()));
     helpers.run(
@@ -214,19 +242,68 @@ public final class StoredCopies {
         });
   }
 
+  private void extend(String id, StoredCopy copy, CopyChannel channel) throws IOException {
+    PendingMisses.Batch batch = copy.misses().begin(StoredCopy.now()).orElse(null);
+    if (batch == null) {
+      refuse(channel, new CopyException("no task waits for a file", "nothing needs to be done"));
+      return;
+    }
+    AtomicBoolean isDone = new AtomicBoolean();
+    AtomicReference<String> problem = new AtomicReference<>();
+    try {
+      helpers.run(
+          copy.state().user(),
+          request(
+              id,
+              copy,
+              new CopyRequest.Extend(
+                  helpers.space(), batch.view(), batch.needs(), batch.prefetches())),
+          channel,
+          event -> {
+            isDone.set(event.kind() == CopyEvent.Kind.DONE);
+            if (event.kind() == CopyEvent.Kind.NOTE) {
+              addNote(copy, event);
+            } else if (event.kind() == CopyEvent.Kind.FAILED) {
+              problem.set(event.text(0));
+            }
+          },
+          () -> {});
+    } finally {
+      copy.misses().end(batch, isDone.get(), problem.get(), StoredCopy.now());
+      requestMissingFiles(id, copy);
+    }
+  }
+
+  /** Asks the origin for a transfer if tasks wait, and that is due. */
+  void requestMissingFiles(String id, StoredCopy copy) {
+    NodeName origin = copy.state().origin();
+    if (cluster.isReachable(origin) && copy.misses().pollNotice(StoredCopy.now())) {
+      cluster
+          .send(origin, CopyCluster.Notice.FILES_NEEDED, id)
+          .thenAccept(
+              refusal ->
+                  refusal.ifPresent(text -> copy.misses().onRefusal(text, StoredCopy.now())));
+    }
+  }
+
   private static void addNote(StoredCopy copy, CopyEvent note) {
     copy.update(state -> state.withNote(note.text(0), note.views(), System.currentTimeMillis()));
   }
 
   private void offer(String id, StoredCopy copy, CopyChannel channel) throws IOException {
     long startMillis = System.currentTimeMillis();
-    ReturnSchedule.Pass pass = copy.beginReturn(progressOf(id));
+    Map<Long, Integer> progress = progressOf(id);
+    ReturnSchedule.Pass pass = copy.beginReturn(progress);
+    CopyRequest.Offer task =
+        new CopyRequest.Offer(
+            copy.state().returned().atMillis(), !progress.isEmpty(), copy.state().doubtfulViews());
+    Map<String, String> heldByView = new ConcurrentHashMap<>();
     AtomicBoolean isDone = new AtomicBoolean();
     AtomicReference<String> problem = new AtomicReference<>();
     Map<String, String> problemByView = new ConcurrentHashMap<>();
     helpers.run(
         copy.state().user(),
-        request(id, copy, new CopyRequest.Offer(copy.state().returned().atMillis())),
+        request(id, copy, task),
         channel,
         event -> {
           switch (event.kind()) {
@@ -239,24 +316,30 @@ public final class StoredCopies {
             }
             case FAILED -> problem.set(event.text(0));
             case DONE -> isDone.set(true);
-            case PROGRESS, STORED, CHANGED -> {}
+            case HELD -> event.views().forEach(view -> heldByView.put(view, event.text(0)));
+            case PROGRESS, STORED, CHANGED, ACCEPTED, SUPPLIED, ITEM -> {}
           }
         },
         () ->
             copy.endReturn(
-                pass, startMillis, isDone.get(), problem.get(), Map.copyOf(problemByView)));
+                pass,
+                startMillis,
+                isDone.get(),
+                problem.get(),
+                Map.copyOf(problemByView),
+                heldByView));
   }
 
   /** Maps the unfinished jobs of a copy to their numbers of finished tasks; blocks. */
   private Map<Long, Integer> progressOf(String id) {
-    return queries.queryHome(HomeView::progressByCopy).join().getOrDefault(id, Map.of());
+    return cluster.progressByCopy().join().getOrDefault(id, Map.of());
   }
 
   /** Runs every few seconds. */
-  void upkeep() {
+  public void upkeep() {
     if (!copies.isEmpty()) {
-      queries
-          .queryHome(HomeView::progressByCopy)
+      cluster
+          .progressByCopy()
           .thenAcceptAsync(
               progress ->
                   copies.forEach(
@@ -285,26 +368,17 @@ public final class StoredCopies {
   }
 
   private void announceResults(String id, StoredCopy copy) {
-    if (cluster.nodes().stream()
-        .anyMatch(node -> node.name().equals(copy.state().origin()) && node.reachable())) {
-      ApiRequest request =
-          ApiRequest.post("/" + RESULTS_READY)
-              .withBody(Json.bytes(new ResultsReady(cluster.self(), id)));
+    if (cluster.isReachable(copy.state().origin())) {
       cluster
-          .forward(copy.state().origin(), request, Duration.ZERO)
+          .send(copy.state().origin(), CopyCluster.Notice.RESULTS_READY, id)
           .thenAcceptAsync(
-              response -> {
-                if (response.status() == 422) {
-                  String reason = Json.parse(response.body(), Problem.class).title();
-                  copy.update(state -> state.withProblem(reason));
-                }
-              },
+              refusal -> refusal.ifPresent(text -> copy.update(state -> state.withProblem(text))),
               blockingExecutor);
     }
   }
 
   /** Deletes a copy together with the results that have not returned; blocks. */
-  void discard(String id) throws IOException {
+  public void discard(String id) throws IOException {
     StoredCopy copy = copies.get(id);
     if (copy == null) {
       return;
@@ -313,7 +387,7 @@ public final class StoredCopies {
     try {
       Set<Long> jobs = progressOf(id).keySet();
       if (!jobs.isEmpty()) {
-        throw ApiException.refused(
+        throw new CopyException(
             cluster.self() + "." + jobs.iterator().next() + " still works on the copy",
             "wait for it, or cancel it");
       }

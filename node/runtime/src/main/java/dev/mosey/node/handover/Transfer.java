@@ -1,4 +1,4 @@
-package dev.mosey.node.gateway.copy;
+package dev.mosey.node.handover;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Duration;
@@ -11,7 +11,7 @@ public final class Transfer {
 
   /** The response while a client waits. The sizes are null until they are known. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
-  record View(
+  public record View(
       String transfer,
       boolean finished,
       String step,
@@ -29,7 +29,7 @@ public final class Transfer {
     this.needsClient = needsClient;
   }
 
-  static Transfer attended() {
+  public static Transfer attended() {
     return new Transfer(/* needsClient= */ true);
   }
 
@@ -37,31 +37,31 @@ public final class Transfer {
     return new Transfer(/* needsClient= */ false);
   }
 
-  String id() {
+  public String id() {
     return id;
   }
 
   /** True if the client has gone, so that the work should stop. */
-  boolean isAbandoned() {
+  public boolean isAbandoned() {
     return needsClient && System.nanoTime() - polledNanos > POLL_TIMEOUT.toNanos();
   }
 
-  void onPoll() {
+  public void onPoll() {
     polledNanos = System.nanoTime();
   }
 
-  synchronized void begin(String newStep) {
+  public synchronized void begin(String newStep) {
     step = newStep;
     doneBytes = null;
     totalBytes = null;
   }
 
-  synchronized void setBytes(long done, long total) {
+  public synchronized void setBytes(long done, long total) {
     doneBytes = done;
     totalBytes = total;
   }
 
-  synchronized View view(boolean isFinished) {
+  public synchronized View view(boolean isFinished) {
     return new View(id, isFinished, step, doneBytes, totalBytes);
   }
 }

@@ -1,4 +1,4 @@
-package dev.mosey.node.gateway.copy;
+package dev.mosey.node.handover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

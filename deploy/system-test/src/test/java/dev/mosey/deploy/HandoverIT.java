@@ -108,7 +108,7 @@ class HandoverIT {
   }
 
   @Test
-  void jobTakesItsEnvironmentAndIsToldWhatStayedBehind() {
+  void jobTakesItsEnvironmentAndIsToldWhatWasLeftOut() {
     Prerequisites.assumeInstalled("python3");
     String script =
         """
@@ -124,19 +124,11 @@ class HandoverIT {
     for (String command : List.of(script, script.substring(script.indexOf("mosq submit")))) {
       CommandResult result =
           onLaptop("[ ! -e ~/trip-env ] || . ~/trip-env/bin/activate\n" + command).ok();
-      assertThat(result.out()).isEqualTo("42 False False\n");
+      assertThat(result.out()).isEqualTo("42 True False\n");
       assertThat(result.err())
           .contains(
-              "the job looked for /home/user/trip-data, /home/user/%s/large, which were not copied;"
-                  .formatted(project));
+              "the job looked for /home/user/%s/large, which was not copied;".formatted(project));
     }
-    assertThat(onLaptop("mosq submit --home beta --wait -- cat ~/trip-data/set").err())
-        .contains("the job may use /home/user/trip-data/set, which is not copied; add --files");
-    assertThat(
-            onLaptop("mosq submit --home beta --wait --files ~/trip-data -- cat ~/trip-data/set")
-                .ok()
-                .err())
-        .doesNotContain("not copied");
   }
 
   @Test
@@ -153,21 +145,23 @@ class HandoverIT {
     assertThat(onLaptop(SLURM + script).ok().err()).doesNotContain("not copied");
     assertThat(file("prefix")).hasContent("/home/user/script-env");
 
-    String unknown = "mosq submit --home beta --wait -- bash -c '. $(echo ~/x)/bin/activate; true'";
-    assertThat(onLaptop(unknown).ok().err()).contains("cannot find the environment");
+    String computed =
+        "python3 -m venv --without-pip ~/computed-env; mosq submit --home beta --follow -- bash -c"
+            + " '. $(echo ~/computed)-env/bin/activate; python3 -c \"import sys;"
+            + " print(sys.prefix)\"'";
+    assertThat(onLaptop(computed).ok().out()).isEqualTo("/home/user/computed-env\n");
   }
 
   @Test
-  void noteNamesOnlyTheEntryThatASearchWouldHaveFound() {
+  void searchNeedsTheLaptopOnlyForTheEntryThatItFinds() {
     String script =
         """
         mkdir -p ~/lib/own ~/sw/lib/own ~/sw/conda/conda-meta ~/sw/conda/envs/used
-        CONDA_PREFIX=~/sw/conda mosq submit --home beta --wait -- sh -c '
-          cd; for name in lib/python3 sw/lib/python3 sw/conda/envs/used; do test -e $name; done
-          true'
+        CONDA_PREFIX=~/sw/conda mosq submit --home beta --follow -- sh -c '
+          cd; for name in lib/python3 sw/lib/python3 sw/conda/envs/used; do test -e $name; done'
+        mosq show last -o json
         """;
-    assertThat(onLaptop(script).ok().err())
-        .contains("the job looked for /home/user/sw/conda/envs/used, which was not copied");
+    assertThat(onLaptop(script).ok().out()).contains("\"fetches\":\"1\"");
   }
 
   @Test
@@ -197,12 +191,11 @@ class HandoverIT {
     onLaptop(script).ok();
     CommandResult listing =
         onLaptop("cd a; mosq submit --home beta --follow -- sh -c 'cat ../*/x'").ok();
-    assertThat(listing.out()).isEqualTo("2\n");
-    assertThat(listing.err())
-        .contains("unfinished jobs now also see", "the entries of /home/user/" + project + ",");
-    CommandResult reading = onLaptop("cd a; mosq submit --home beta --follow -- cat ../b/x");
-    assertThat(reading.out()).isEmpty();
-    assertThat(reading.err()).contains("looked for /home/user/" + project + "/b,");
+    assertThat(listing.out()).isEqualTo("2\nnew\n");
+    assertThat(listing.err()).contains("unfinished jobs now also see");
+    CommandResult reading =
+        onLaptop("cd a; echo newer >../b/x; mosq submit --home beta --follow -- cat ../b/x");
+    assertThat(reading.ok().out()).isEqualTo("newer\n");
     assertThat(onLaptop("cd b; cd ../a; mosq submit --home beta --wait -- bash -c :").ok().err())
         .doesNotContain("not copied");
 
@@ -210,7 +203,7 @@ class HandoverIT {
     assertThat(onLaptop("mosq results last --discard --yes").err()).contains("still works on");
     onLaptop("mosq cancel parked-trip; mosq wait parked-trip || mosq results last --discard --yes")
         .ok();
-    assertThat(onLaptop("mosq retry last").err()).contains("no longer has the job's files");
+    onLaptop("mosq retry last; mosq wait last").ok();
   }
 
   @Test
@@ -324,13 +317,13 @@ class HandoverIT {
   }
 
   @Test
-  void nestedJobCannotAskForMoreThanWasCopied() {
+  void nestedJobCannotAskForMoreThanIsExported() {
     String script =
         """
         mkdir work scratch; cd work; touch ../scratch/leftover
         TMPDIR=${PWD%/*}/scratch mosq submit --home beta --system host --follow -- sh -c '
           rm "$(mktemp)" && echo "used $TMPDIR"
-          mosq submit --system home true || mosq submit --files .. true || echo refused'
+          mosq submit --system home true || mosq submit --files /srv true || echo refused'
         """;
     CommandResult result = onLaptop(script).ok();
     assertThat(result.out()).isEqualTo("used /home/user/%s/scratch\nrefused\n".formatted(project));

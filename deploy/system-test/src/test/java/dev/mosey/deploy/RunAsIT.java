@@ -160,6 +160,24 @@ class RunAsIT {
   }
 
   @Test
+  void fetchesAndTheTrashRunAsTheirUser() {
+    String submit =
+        "mkdir -p fetch/project; cd fetch/project; echo old >../data;"
+            + " mosq submit --home beta --system host --follow --"
+            + " sh -c 'cd ..; cat data; echo new >data'";
+    assertThat(outputAs(ANN, submit + "; cat ../data")).isEqualTo("old\nnew\n");
+
+    String kept =
+        mosey.run("find", mosey.folder().toString(), "-path", "*/trash-1/*/fetch/data").line();
+    assertThat(runAs(BOB, "cat " + kept).err()).contains("Permission denied");
+    assertThat(outputAs(BOB, "mosq trash")).doesNotContain("fetch");
+    assertThat(outputAs(ANN, "cd fetch; mosq trash --restore data >&2; cat data; stat -c %U data"))
+        .isEqualTo("old\n" + ANN + "\n");
+    outputAs(ANN, "mosq trash --empty");
+    assertThat(Path.of(kept)).doesNotExist();
+  }
+
+  @Test
   void usersShareSnapshotThatNoneCanChange() {
     String view =
         "mosq submit --follow --system home --on beta -- sh -c 'id -un; ls /etc/profile"

@@ -56,6 +56,14 @@ class UpgradeIT {
       cat *
       """;
 
+  /** Prints the directory and the ID of a held job that the mosq $0 and the node $1 hand over. */
+  private static final String HELD_HANDOVER_SCRIPT =
+      """
+      cd "$(mktemp -d -p .)"; pwd; echo data | tee input >edited
+      $0 --node $1 submit --home beta --hold -o quiet -- sh -c 'mv input result; echo job >edited'
+      echo user >edited
+      """;
+
   /** Like {@link #PID_SCRIPT}, but large enough to try a direct migration. */
   private static final String LARGE_SCRIPT =
       """
@@ -172,6 +180,7 @@ class UpgradeIT {
             : List.of();
     liveJobs.forEach(id -> migrate(id, "gamma"));
     pinnedJobs.forEach(this::awaitRunning);
+    List<String> storedCopy = hasCopies ? handOverHeldJob() : List.of();
     List<CompletableFuture<CommandResult>> sessions =
         NODES.stream().map(this::startSession).toList();
 
@@ -194,6 +203,9 @@ class UpgradeIT {
       }
     }
     liveJobs.forEach(id -> migrate(id, "beta"));
+    if (hasCopies) {
+      assertStoredCopyReturns(Path.of(storedCopy.getFirst()), storedCopy.getLast());
+    }
 
     Files.writeString(stopFile, "");
     for (String id : pinnedJobs) {
@@ -209,12 +221,14 @@ class UpgradeIT {
       }
     }
     mosey.run("mosq", "wait", migratingId).ok();
-    for (String id : heldJobs) {
-      mosey.run("mosq", "release", id).ok();
-      mosey.run("mosq", "wait", id).ok();
-      for (int task = 1; task <= 8; task++) {
-        assertThat(mosey.run("mosq", "logs", id + "." + task).ok().out()).isEqualTo(task + "\n");
-      }
+    heldJobs.forEach(this::assertHeldArrayRuns);
+  }
+
+  private void assertHeldArrayRuns(String id) {
+    mosey.run("mosq", "release", id).ok();
+    mosey.run("mosq", "wait", id).ok();
+    for (int task = 1; task <= 8; task++) {
+      assertThat(mosey.run("mosq", "logs", id + "." + task).ok().out()).isEqualTo(task + "\n");
     }
   }
 
@@ -316,6 +330,24 @@ class UpgradeIT {
     assertThat(after.path("host").asText()).isEqualTo(target);
     assertThat(after.path("moves").size()).isEqualTo(before.path("moves").size() + 1);
     assertThat(after.path("restarts").asInt()).isZero();
+  }
+
+  private List<String> handOverHeldJob() {
+    return mosey
+        .run("sh", "-ec", HELD_HANDOVER_SCRIPT, tool("alpha", "mosq"), urls.get("alpha"))
+        .ok()
+        .out()
+        .lines()
+        .toList();
+  }
+
+  private void assertStoredCopyReturns(Path project, String id) {
+    mosey.run("mosq", "release", id).ok();
+    mosey.run("mosq", "--node", urls.get("alpha"), "wait", id).ok();
+    assertThat(project.resolve("input")).doesNotExist();
+    assertThat(project.resolve("result")).hasContent("data");
+    assertThat(project.resolve("edited")).hasContent("user");
+    assertThat(project.resolve("edited.from-beta")).hasContent("job");
   }
 
   /** Alpha hands an array over to beta. Gamma shows it even if it is too old to run it. */

@@ -183,6 +183,14 @@ public final class Units {
     return (value < 0 ? "-" : "") + hundredths / 100 + (fraction < 10 ? ".0" : ".") + fraction;
   }
 
+  /** Formats bytes like {@code 17}, {@code 12K} or {@code 1.5G}. */
+  public static String formatBytes(long bytes) {
+    if (bytes >= 1 << 20) {
+      return formatSize(bytes / (double) (1 << 20));
+    }
+    return bytes < 1024 ? Long.toString(bytes) : Math.round(bytes / 1024.0) + "K";
+  }
+
   /** Formats MiB like {@code 200M} or {@code 1.5G}, or as {@code -} if unknown. */
   public static String formatSize(double megabytes) {
     if (Double.isNaN(megabytes)) {

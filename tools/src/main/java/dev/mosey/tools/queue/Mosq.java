@@ -8,6 +8,7 @@ import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.follow.LogsCommand;
 import dev.mosey.tools.follow.ResultsCommand;
+import dev.mosey.tools.follow.TrashCommand;
 import dev.mosey.tools.follow.WaitCommand;
 import dev.mosey.tools.job.JobFilter;
 import dev.mosey.tools.job.JobIds;
@@ -93,6 +94,7 @@ public final class Mosq {
                 update(),
                 retry(),
                 results(),
+                trash(),
                 signal(),
                 exec().does(execAction)))
         .verbGroup("Change the queue order", queueOrderCommands())
@@ -305,6 +307,16 @@ public final class Mosq {
             "125:some results cannot return")
         .examples("mosq results last", "mosq results server.17 --to results")
         .does(withNameHint(ResultsCommand::run));
+  }
+
+  private static Command<CommandContext> trash() {
+    return CommandContext.command("trash", "List or restore files that results have replaced")
+        .details(
+            "When the results of a job with --home delete or overwrite a file on this machine, its"
+                + " node keeps your version for 30 days.")
+        .options(TrashCommand.RESTORE, TrashCommand.BATCH, TrashCommand.EMPTY)
+        .examples("mosq trash", "mosq trash --restore data.csv", "mosq trash --restore .venv")
+        .does(TrashCommand::run);
   }
 
   private static Command<CommandContext> waitCommand() {

@@ -41,13 +41,15 @@ final class ShowCommand {
             JobOptions.GPUS,
             JobOptions.CANCELLED,
             JobOptions.RESULTS,
-            "copied_from",
+            JobOptions.WAITING_FOR,
+            JobOptions.COPIED_FROM,
             "kept_home",
             "not_live" ->
             STATUS;
         case JobOptions.SYSTEM,
             JobOptions.STABLE_TREES,
             JobOptions.NO_COPY,
+            JobOptions.MISSING,
             JobOptions.MAX_FAILURES,
             NodeRequest.NODES ->
             REQUEST;
@@ -211,7 +213,14 @@ final class ShowCommand {
               formatDuration(Long.parseLong(value) / 1e3) + ", while there is a recent checkpoint");
       case JobOptions.GPUS -> printField(context, "gpus", describeGpus(context, new JobText(json)));
       case JobOptions.STABLE_TREES -> printField(context, "stable", value.replace(":", ", "));
-      case JobOptions.PROGRAMS, JobOptions.STABLE, JobOptions.SUBMIT_HOME, "copy_view" -> {}
+      case JobOptions.PROGRAMS,
+          JobOptions.STABLE,
+          JobOptions.SUBMIT_HOME,
+          "copy_view",
+          JobOptions.COPY_FETCHES,
+          JobOptions.FETCH_PROBLEM,
+          "installation",
+          "upstream" -> {}
       default -> printField(context, Table.printable(name.replace('_', ' ')), value);
     }
   }

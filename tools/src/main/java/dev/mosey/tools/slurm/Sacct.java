@@ -143,7 +143,7 @@ public final class Sacct {
     fields = new AccountingFields(context.caller(), values);
     filter = new AccountingFilter(values, Instant.now(), context.caller().zone());
     criteria = JobCriteria.of(context, withDefaultUser(context, values));
-    lookup = new JobLookup(context);
+    lookup = new JobLookup(context).awaitingResults();
   }
 
   public static Command<CommandContext> command() {

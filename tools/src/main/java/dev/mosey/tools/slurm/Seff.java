@@ -42,7 +42,7 @@ public final class Seff {
     if (references.isEmpty()) {
       throw Failure.usage("no job ID given", "run 'sacct' to see job IDs");
     }
-    JobLookup lookup = new JobLookup(context);
+    JobLookup lookup = new JobLookup(context).awaitingResults();
     UserDirectory users = new UserDirectory();
     for (JobReference reference : references) {
       JobLookup.Match match =

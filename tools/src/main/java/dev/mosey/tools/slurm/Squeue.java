@@ -172,7 +172,7 @@ public final class Squeue {
   }
 
   private void list() {
-    JobLookup lookup = new JobLookup(context);
+    JobLookup lookup = new JobLookup(context).awaitingResults();
     QueueFields fields = new QueueFields(context.caller(), values, lookup);
     boolean needsDetails =
         values.has("nodelist")
@@ -205,7 +205,11 @@ public final class Squeue {
     }
     List<JobLookup.Match> matches =
         lookup.find(references).stream()
-            .filter(match -> match.job().ended() == null || match.job().ended().isAfter(since))
+            .filter(
+                match ->
+                    match.job().ended() == null
+                        || !match.job().state().isTerminal()
+                        || match.job().ended().isAfter(since))
             .toList();
     // Slurm reports an unknown ID only if it is the only one, and Parsl relies on that.
     if (matches.isEmpty() && references.size() == 1) {

@@ -144,6 +144,9 @@ public final class SubmitCommand {
     boolean waits = arguments.has(WAIT) || arguments.has(FOLLOW);
     if (!waits) {
       print(result, id);
+      if (result.has("copied_to")) {
+        LeaveAdvice.give(context, id);
+      }
       return 0;
     }
     if (arguments.has(FOLLOW)) {
@@ -215,7 +218,10 @@ public final class SubmitCommand {
     switch (context.format()) {
       case JSON -> context.printJson(result);
       case QUIET -> context.out().println(result.text("node", "-"));
-      case TABLE, WIDE -> context.out().println(result.text("message", result.text("node", "-")));
+      case TABLE, WIDE -> {
+        context.out().println(result.text("message", result.text("node", "-")));
+        HomeOption.printCopy(context, result.get("copy").items());
+      }
     }
     return 0;
   }

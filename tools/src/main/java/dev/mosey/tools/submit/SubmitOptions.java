@@ -266,6 +266,7 @@ public final class SubmitOptions {
             WorkingDirectory.FILES,
             HomeOption.HOME,
             HomeOption.NO_COPY,
+            HomeOption.MISSING,
             StableOption.STABLE,
             SystemOption.SYSTEM,
             STDIN,

@@ -105,7 +105,7 @@ public final class RecordPrinter {
   public RecordPrinter(CommandContext context, OptionValues values) {
     this.context = context;
     isOneLine = values.has("oneliner");
-    lookup = new JobLookup(context);
+    lookup = new JobLookup(context).awaitingResults();
     jobFields = new QueueFields(context.caller(), values, lookup);
     nodeFields = new NodeFields(context.caller());
   }

@@ -122,7 +122,8 @@ public final class QueueFields {
       case "ReasonList" ->
           switch (job.state()) {
             case PD, F, TO, OOM -> "(" + job.reason() + ")";
-            default -> format(job, "NodeList");
+            default ->
+                job.missingPath() == null ? format(job, "NodeList") : "(" + job.reason() + ")";
           };
       case "NodeList" -> String.join(",", job.hosts());
       case "NumNodes", "MaxNodes" -> accounting.format(job, "NNodes");

@@ -38,6 +38,7 @@ public final class JobLookup {
   private final Set<String> idleHomes = new TreeSet<>();
   private final Map<String, String> slurmIds = new HashMap<>();
   private final Map<String, Long> slotsByNode = new HashMap<>();
+  private ReturningJobs returning;
 
   /**
    * A job, array or single task that a query found.
@@ -62,8 +63,30 @@ public final class JobLookup {
     this.context = context;
   }
 
+  /** Makes this lookup show a job as COMPLETING until its results are on this machine. */
+  public JobLookup awaitingResults() {
+    returning = new ReturningJobs(context);
+    return this;
+  }
+
   /** Returns the unfinished jobs, plus those that ended since a time unless that is null. */
   public List<Match> list(JobCriteria criteria, Instant since) {
+    Map<String, Match> matches = fetchList(criteria, since);
+    // A job that has left the list above is still in this one, unless its results have arrived.
+    Instant oldest = since == null && returning != null ? returning.since().orElse(null) : null;
+    if (oldest != null) {
+      fetchList(criteria, oldest)
+          .forEach(
+              (id, match) -> {
+                if (match.job().state() == JobState.CG) {
+                  matches.put(id, match);
+                }
+              });
+    }
+    return List.copyOf(matches.values());
+  }
+
+  private Map<String, Match> fetchList(JobCriteria criteria, Instant since) {
     StringBuilder query = new StringBuilder("/jobs?scope=cluster&");
     criteria.addUserTo(query);
     if (since != null) {
@@ -80,7 +103,7 @@ public final class JobLookup {
             matches.put(job.json().text(JobKey.ID), new Match(job, /* tasks= */ null));
           }
         });
-    return List.copyOf(matches.values());
+    return matches;
   }
 
   /** Returns each referenced job once, omitting unknown ones. */
@@ -152,7 +175,7 @@ public final class JobLookup {
         (state, tasks) -> {
           SlurmJob group = new SlurmJob(array, tasks.toString(), /* isGroup= */ true, state);
           // Only a failed task itself shows whether it exceeded a limit.
-          boolean isFailed = state.equals("failed");
+          boolean isFailed = state.equals("failed") && group.state() != JobState.CG;
           if (Collections.disjoint(
               states,
               isFailed ? Set.of(JobState.F, JobState.TO, JobState.OOM) : Set.of(group.state()))) {
@@ -240,7 +263,13 @@ public final class JobLookup {
   /** Removes one request's worth of indices from the set, and fetches those tasks. */
   private List<SlurmJob> fetchNextTasks(Match match, TaskIndices tasks) {
     String prefix = match.job().json().text(JobKey.ID) + ".";
-    return fetchByIds(tasks.take(IDS_PER_REQUEST).stream().map(index -> prefix + index).toList());
+    return fetchByIds(tasks.take(IDS_PER_REQUEST).stream().map(index -> prefix + index).toList())
+        .stream()
+        .map(
+            task ->
+                task.withFields(
+                    Map.of(SlurmJob.RETURNING, match.job().json().isTrue(SlurmJob.RETURNING))))
+        .toList();
   }
 
   /** Returns the requested tasks by state. If all share one state, no request is needed. */
@@ -304,8 +333,14 @@ public final class JobLookup {
               (page.texts("idle").contains(home) ? idleHomes : unreachableHomes).add(home);
             }
           }
-          page.get("items").items().forEach(job -> consumer.accept(SlurmJob.of(job)));
+          page.get("items").items().forEach(job -> consumer.accept(withReturn(SlurmJob.of(job))));
         });
+  }
+
+  private SlurmJob withReturn(SlurmJob job) {
+    return returning != null && returning.includes(job.json())
+        ? job.withFields(Map.of(SlurmJob.RETURNING, true))
+        : job;
   }
 
   /** True if every home that may have relevant jobs has answered so far. */

@@ -10,6 +10,7 @@ import dev.mosey.tools.job.JobText;
 import dev.mosey.tools.json.ExitKey;
 import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
+import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
 import dev.mosey.tools.slurm.option.Partitions;
 import java.time.Duration;
@@ -31,6 +32,9 @@ import java.util.function.Consumer;
  * @param moseyState the name of the state in Mosey
  */
 public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String moseyState) {
+  /** A field that {@link JobLookup} adds if the results of finished tasks are not here yet. */
+  static final String RETURNING = "returning";
+
   /** Creates the row of a job or task that was fetched. */
   public static SlurmJob of(JsonValue json) {
     return new SlurmJob(
@@ -49,6 +53,17 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
     } else {
       consumer.accept(this);
     }
+  }
+
+  /** Returns what a running job is waiting for from the submitter's machine, or null. */
+  public String missingPath() {
+    JsonValue options = json.get(JobKey.OPTIONS);
+    return state() == JobState.R && options.has(JobOptions.WAITING_FOR)
+        ? "waiting for %s:%s"
+            .formatted(
+                options.text(JobOptions.COPIED_FROM),
+                Table.printable(options.text(JobOptions.WAITING_FOR)))
+        : null;
   }
 
   public SlurmJob withPartition(String partition) {
@@ -81,6 +96,9 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
   }
 
   public JobState state() {
+    if (json.isTrue(RETURNING) && List.of("done", "failed").contains(moseyState)) {
+      return JobState.CG;
+    }
     return switch (moseyState) {
       case "waiting", "held" -> JobState.PD;
       // A host prefetches more array tasks than it has slots.
@@ -174,7 +192,7 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
           new JobText(json).cause() == Cause.DEPENDENCY_FAILED
               ? "DependencyNeverSatisfied"
               : "None";
-      default -> "None";
+      default -> Objects.requireNonNullElse(missingPath(), "None");
     };
   }
 

@@ -160,17 +160,30 @@ public final class JobLookup {
             consumer.accept(withAllocatedCores(row));
           }
         };
-    JsonValue array = match.job().json();
     if (match.job().state().isTerminal() && states.stream().noneMatch(JobState::isTerminal)) {
       return;
     }
-    if (!array.has(JobKey.TASKS)) {
+    if (!match.job().json().has(JobKey.TASKS)) {
       rows.accept(match.job());
       return;
     }
+    Map<String, TaskIndices> tasksByState = taskStates(match);
+    boolean hasResults = tasksByState.containsKey("done") || tasksByState.containsKey("failed");
+    boolean isReturning =
+        returning != null && hasResults && returning.includesNow(match.job().json());
+    SlurmJob array = match.job().withFields(Map.of(SlurmJob.RETURNING, isReturning));
+    forEachTaskRow(new Match(array, match.tasks()), tasksByState, states, detail, rows);
+  }
+
+  private void forEachTaskRow(
+      Match match,
+      Map<String, TaskIndices> tasksByState,
+      Set<JobState> states,
+      Detail detail,
+      Consumer<SlurmJob> rows) {
+    JsonValue array = match.job().json();
     List<SlurmJob> lastRows = new ArrayList<>();
     TaskIndices toFetch = new TaskIndices();
-    Map<String, TaskIndices> tasksByState = taskStates(match);
     tasksByState.forEach(
         (state, tasks) -> {
           SlurmJob group = new SlurmJob(array, tasks.toString(), /* isGroup= */ true, state);
@@ -192,9 +205,22 @@ public final class JobLookup {
           }
         });
     while (!toFetch.isEmpty()) {
-      fetchNextTasks(match, toFetch).forEach(rows);
+      fetchNextTasks(match, toFetch).stream()
+          .map(
+              task ->
+                  task.withFields(
+                      Map.of(SlurmJob.RETURNING, isReturning(task, array, tasksByState))))
+          .forEach(rows);
     }
     lastRows.forEach(rows);
+  }
+
+  /** A task that has finished since its state was listed is newer than the array's check. */
+  private boolean isReturning(SlurmJob task, JsonValue array, Map<String, TaskIndices> listed) {
+    TaskIndices sameState = listed.getOrDefault(task.moseyState(), new TaskIndices());
+    return TaskIndices.parse(task.tasks()).intersect(sameState).isEmpty()
+        ? returning != null && returning.mayInclude(array)
+        : array.isTrue(SlurmJob.RETURNING);
   }
 
   /** An exclusive job holds all cores of its host, however few it requested. */
@@ -263,13 +289,7 @@ public final class JobLookup {
   /** Removes one request's worth of indices from the set, and fetches those tasks. */
   private List<SlurmJob> fetchNextTasks(Match match, TaskIndices tasks) {
     String prefix = match.job().json().text(JobKey.ID) + ".";
-    return fetchByIds(tasks.take(IDS_PER_REQUEST).stream().map(index -> prefix + index).toList())
-        .stream()
-        .map(
-            task ->
-                task.withFields(
-                    Map.of(SlurmJob.RETURNING, match.job().json().isTrue(SlurmJob.RETURNING))))
-        .toList();
+    return fetchByIds(tasks.take(IDS_PER_REQUEST).stream().map(index -> prefix + index).toList());
   }
 
   /** Returns the requested tasks by state. If all share one state, no request is needed. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the finished jobs whose results have yet to reach this machine, which a script must not
- * take for complete. Asks the node at most once, which makes it fetch those results.
+ * take for complete. Asking the node makes it fetch those results.
  */
 @NullMarked
 final class ReturningJobs {
@@ -48,22 +48,39 @@ final class ReturningJobs {
     return Optional.ofNullable(answer().text("since")).map(Instant::parse);
   }
 
+  /** True if the job's results go to this machine, and may not be complete there. */
+  boolean mayInclude(JsonValue job) {
+    JsonValue options = job.get(JobKey.OPTIONS);
+    return !List.of("returned", "discarded").contains(options.text(JobOptions.RESULTS, "returned"))
+        && options.text(JobOptions.COPIED_FROM, "").equals(answer().text("node"));
+  }
+
+  /** Asks the node again, because an answer says nothing of the tasks that finish after it. */
+  boolean includesNow(JsonValue array) {
+    if (!mayInclude(array)) {
+      return false;
+    }
+    answer = null;
+    // An array that has ended meanwhile is not among the answer's arrays.
+    boolean isListed = answer().texts("arrays").contains(array.text(JobKey.ID));
+    return isListed || includes(fetch(array.text(JobKey.ID)));
+  }
+
+  private JsonValue fetch(String id) {
+    return context.client().execute(Request.get("/jobs/" + id)).json();
+  }
+
   /** True if the job, or a finished task of the array, has results that are not here. */
   boolean includes(JsonValue job) {
-    JsonValue options = job.get(JobKey.OPTIONS);
-    String results = options.text(JobOptions.RESULTS, "returned");
-    if (List.of("returned", "discarded").contains(results)
-        || !options.text(JobOptions.COPIED_FROM, "").equals(answer().text("node"))) {
+    if (!mayInclude(job)) {
       return false;
     }
     ProcessId id = ProcessId.parse(job.text(JobKey.ID));
     if (id.isElement()) {
-      return byArray.computeIfAbsent(
-          id.jobId().toString(),
-          array -> includes(context.client().execute(Request.get("/jobs/" + array)).json()));
+      return byArray.computeIfAbsent(id.jobId().toString(), array -> includesNow(fetch(array)));
     }
     return job.has(JobKey.ENDED)
-        || results.equals("blocked")
+        || job.get(JobKey.OPTIONS).text(JobOptions.RESULTS, "").equals("blocked")
         || answer().texts("arrays").contains(id.jobId().toString());
   }
 }

@@ -124,6 +124,20 @@ class HandoverMissesIT {
   }
 
   @Test
+  void renameOfADirectoryWarnsOfItsExcludedFiles() {
+    String script =
+        """
+        mkdir data; touch data/a.h5 data/b
+        mosq submit --follow --no-copy '*.h5' mv data renamed; find * -type f | sort
+        """;
+
+    CommandResult result = onLaptop(script).ok();
+
+    assertThat(result.out()).isEqualTo("data/a.h5\ndata/b\nrenamed/b\n");
+    assertThat(result.err()).containsPattern("going on without \\S+/data/a.h5");
+  }
+
+  @Test
   void cacheOnTheHomeDoesNotOutliveItsJob() {
     String script =
         """
@@ -151,12 +165,15 @@ class HandoverMissesIT {
           esac
           cat answer
         done
-        id=$(sbatch --parsable -a 1-2 \\
-          --wrap '[ $SLURM_ARRAY_TASK_ID = 1 ] || sleep 600; echo 4 >answer')
-        until sacct -nX -j ${id}_1 -o state | grep -q COMPLETED; do sleep 0.1; done
-        cat answer; mosq cancel $other $id >&2
+        for round in 4 5 6 7 8 9; do
+          id=$(sbatch --parsable -a 1-2 \\
+            --wrap "[ \\$SLURM_ARRAY_TASK_ID = 1 ] || sleep 600; sleep 0.3; echo $round >answer")
+          until sacct -nX -j ${id}_1 -o state | grep -q COMPLETED; do :; done
+          cat answer; mosq cancel $id >&2
+        done
+        mosq cancel $other >&2
         """;
-    assertThat(onLaptop(script).ok().out()).isEqualTo("1\n2\n3\n4\n");
+    assertThat(onLaptop(script).ok().out()).isEqualTo("1\n2\n3\n4\n5\n6\n7\n8\n9\n");
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +64,10 @@ final class Collector {
     List<Change> received = List.of();
     Map<String, Long> stamps = new TreeMap<>();
     try {
-      received = receive(accepted, staging, units::place).stream().map(Change::asResult).toList();
+      received =
+          receive(accepted, staging, all -> units.place(wholeUnits(all, accepted))).stream()
+              .map(Change::asResult)
+              .toList();
       Stream.concat(orphans.stream(), units.discarded().stream())
           .forEach(path -> stamps.put(path, Entry.NO_STAMP));
     } catch (CopyException e) {
@@ -86,6 +90,17 @@ final class Collector {
         .findFirst()
         .ifPresent(problem -> session.report(CopyEvent.Kind.PROBLEM, problem.text()));
     acknowledge(new Acknowledgement(stamps, conflicts, problems));
+  }
+
+  /** Leaves out the units of which the home has withdrawn a file. */
+  private static List<Change> wholeUnits(List<Change> received, List<Change> requested) {
+    Set<String> paths = received.stream().map(Change::path).collect(Collectors.toSet());
+    Set<Unit> incomplete =
+        requested.stream()
+            .filter(change -> !paths.contains(change.path()))
+            .map(Unit::of)
+            .collect(Collectors.toSet());
+    return received.stream().filter(change -> !incomplete.contains(Unit.of(change))).toList();
   }
 
   private void acknowledge(Acknowledgement acknowledgement) throws IOException {

@@ -24,6 +24,8 @@ import java.util.function.LongFunction;
  */
 final class ContentSender {
   static final int UNCHANGED = -1;
+
+  /** Also withdraws a file whose content has been sent. */
   static final int UNREADABLE = -2;
 
   /**
@@ -49,23 +51,33 @@ final class ContentSender {
     }
   }
 
+  /** The version of a file that the receiver has. */
+  record Content(long size, String sha256) {}
+
+  /** Decides, once a file has been read, whether the receiver may use it. */
+  interface Check {
+    boolean isIntact(String path) throws IOException;
+  }
+
   private final Tree tree;
   private final DataOutputStream out;
   private final byte[] buffer = new byte[Wire.BUFFER_BYTES];
   private final MessageDigest digest = Sha256.newDigest();
-  private final Map<String, String> checksums = new HashMap<>();
+  private final Check check;
+  private final Map<String, Content> contents = new HashMap<>();
   private final List<Remark> failures = new ArrayList<>();
   private LongConsumer onBytes = _ -> {};
   private long sentBytes;
 
-  ContentSender(Tree tree, DataOutputStream out) {
+  ContentSender(Tree tree, DataOutputStream out, Check check) {
+    this.check = check;
     this.tree = tree;
     this.out = out;
   }
 
-  /** Returns the checksum of each file that was sent or found unchanged. */
-  Map<String, String> checksums() {
-    return checksums;
+  /** Describes each file that was sent or found unchanged. */
+  Map<String, Content> contents() {
+    return contents;
   }
 
   /** Describes the files that exist, but could not be read. */
@@ -97,7 +109,7 @@ final class ContentSender {
   private void send(List<Request> requests) throws IOException {
     for (Request request : requests) {
       if (isUnchanged(request)) {
-        checksums.put(request.path(), request.knownContent());
+        contents.put(request.path(), new Content(request.size(), request.knownContent()));
         onBytes.accept(request.remainingBytes());
         out.writeInt(UNCHANGED);
       } else {
@@ -124,8 +136,9 @@ final class ContentSender {
       return;
     }
     digest.reset();
+    long position = 0;
     try (content) {
-      for (long position = 0; position < request.size(); ) {
+      while (position < request.size()) {
         int count;
         try {
           count = content.read(buffer, 0, (int) Math.min(buffer.length, request.size() - position));
@@ -141,8 +154,12 @@ final class ContentSender {
         position += count;
       }
     }
+    if (!check.isIntact(request.path())) {
+      out.writeInt(UNREADABLE);
+      return;
+    }
     String sha256 = HexFormat.of().formatHex(digest.digest());
-    checksums.put(request.path(), sha256);
+    contents.put(request.path(), new Content(position, sha256));
     out.writeInt(0);
     Wire.writeText(out, sha256);
   }

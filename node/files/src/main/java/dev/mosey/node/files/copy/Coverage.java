@@ -114,6 +114,11 @@ public final class Coverage {
     return stateOf(parent).isLacking() ? outermostLacking(parent) : path;
   }
 
+  /** Returns the excluded paths below a directory. */
+  public Stream<String> excludedBelow(String directory) {
+    return below(excluded, directory).stream().filter(omittedIndex::contains);
+  }
+
   /** True if the origin must send something before a task's request can proceed. */
   public boolean lacks(Need need) {
     return missingFor(need).findAny().isPresent();

@@ -2,6 +2,7 @@ package dev.mosey.node.files.copy;
 
 import dev.mosey.node.files.copy.CopyEvent.Kind;
 import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.id.Sha256;
 import java.io.DataInputStream;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +37,9 @@ final class ResultOffer {
 
   /** The offered files that a task has open for writing. */
   private final Set<String> openFiles = new HashSet<>();
+
+  /** The offered paths that must stay as they were found until they have been sent. */
+  private final Map<String, Entry> closedFiles = new HashMap<>();
 
   /** The changes that wait until a task has closed a file. */
   private final List<Change> held = new ArrayList<>();
@@ -96,19 +101,20 @@ final class ResultOffer {
       }
       // Programs create hidden files all the time, but one may be the archive of a lost version.
       if (offered.stream().noneMatch(ResultOffer::replacesContent)) {
-        strays.removeIf(path -> path.contains("/."));
+        Set<String> targets = linkTargets();
+        strays.removeIf(path -> path.contains("/.") && !Tree.isWithinAny(path, targets));
       }
       Wire.writeSuccess(out);
       List<Change> context = scope.mergesUnits() ? unchangedMembers(scope, hidden) : List.of();
       Wire.writeList(
           out, Stream.concat(offered.stream(), context.stream()).toList(), Change::write);
       out.flush();
-      ContentSender sender = new ContentSender(tree, out);
+      ContentSender sender = new ContentSender(tree, out, this::isIntact);
       sender.serve(in, _ -> _ -> {});
       Acknowledgement acknowledgement = Acknowledgement.read(in);
       reportNotes(acknowledgement, scope.roots());
       reportProblems(acknowledgement, sender.failures());
-      settle(acknowledgement, sender.checksums());
+      settle(acknowledgement, sender.contents());
     }
     Wire.writeSuccess(out);
   }
@@ -129,6 +135,16 @@ final class ResultOffer {
     }
     offered.removeAll(Set.copyOf(doubtful));
     withheld.addAll(doubtful);
+  }
+
+  /** Returns the display names of the paths at which the offered links point. */
+  private Set<String> linkTargets() {
+    return offered.stream()
+        .map(Change::incoming)
+        .filter(entry -> entry.is(Entry.Type.LINK))
+        .map(link -> RawPaths.toPath(link.path()).resolveSibling(RawPaths.toPath(link.content())))
+        .map(target -> FileNames.displayName(RawPaths.of(target.normalize())))
+        .collect(Collectors.toSet());
   }
 
   private boolean exists(String path) throws IOException {
@@ -157,11 +173,29 @@ final class ResultOffer {
           changes.size() == 1
               && first.path().equals(unit.getKey().path())
               && (first.base().is(Entry.Type.ABSENT) || first.has(Change.Flag.CONTINUES));
-      if (!isNewFile && changes.stream().map(Change::path).anyMatch(openFiles::contains)) {
+      if (isNewFile) {
+        continue;
+      }
+      if (changes.stream().map(Change::path).anyMatch(openFiles::contains)) {
         held.addAll(changes);
+      } else {
+        changes.forEach(change -> closedFiles.put(change.path(), change.incoming()));
       }
     }
     offered.removeAll(Set.copyOf(held));
+  }
+
+  /** A task may open a file after the scan. The next return then sends it. */
+  private boolean isIntact(String path) throws IOException {
+    Entry found = closedFiles.get(path);
+    if (found == null) {
+      return true;
+    }
+    if (tree.isOpenForWriting(path) || !exists(path)) {
+      return false;
+    }
+    Entry current = tree.describe(path);
+    return current.size() == found.size() && current.modifiedNanos() == found.modifiedNanos();
   }
 
   /** Returns what the origin needs to know about the units that have changes. */
@@ -206,7 +240,9 @@ final class ResultOffer {
   }
 
   private static boolean deletesContent(Change change) {
-    return change.incoming().is(Entry.Type.ABSENT) && change.base().size() > 0;
+    return (change.isDeletion() || change.incoming().is(Entry.Type.LINK))
+        && change.base().is(Entry.Type.FILE)
+        && change.base().size() > 0;
   }
 
   private static boolean replacesContent(Change change) {
@@ -298,18 +334,20 @@ final class ResultOffer {
         texts.getFirst() + (texts.size() == 1 ? "" : " (and " + (texts.size() - 1) + " more)"));
   }
 
-  private void settle(Acknowledgement acknowledgement, Map<String, String> checksums)
+  private void settle(Acknowledgement acknowledgement, Map<String, ContentSender.Content> contents)
       throws IOException {
     for (Change change : offered) {
       Long originStamp = acknowledgement.stamps().get(change.path());
       Entry sent = change.incoming();
       if (originStamp != null) {
-        String content = checksums.getOrDefault(sent.path(), sent.content());
+        ContentSender.Content content =
+            contents.getOrDefault(
+                sent.path(), new ContentSender.Content(sent.size(), sent.content()));
         boolean isOpen =
             openFiles.contains(sent.path())
                 && (change.base().is(Entry.Type.ABSENT) || change.has(Change.Flag.CONTINUES));
         base.put(
-            sent.withContent(sent.size(), content),
+            sent.withContent(content.size(), content.sha256()),
             originStamp,
             isOpen ? Base.STILL_OPEN : sent.stamp());
       }

@@ -1,6 +1,5 @@
 package dev.mosey.node.files.copy;
 
-import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.FileSystemSync;
 import dev.mosey.policy.files.ExportScope;
 import java.io.IOException;
@@ -15,7 +14,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -72,22 +71,33 @@ public final class Trash {
       kept.createLink(entry.path(), entry.content());
       return;
     }
+    if (tryToLink(machine.fileOf(entry.path()), copy)) {
+      return;
+    }
     try {
-      Files.createLink(copy, machine.fileOf(entry.path()));
-    } catch (FileSystemException | UnsupportedOperationException otherFileSystem) {
-      try {
-        Files.copy(machine.fileOf(entry.path()), copy, StandardCopyOption.COPY_ATTRIBUTES);
-        // The other file system may store the deletion first.
-        Tree.sync(copy);
-        for (Path at = copy; !at.equals(directory); ) {
-          at = Objects.requireNonNull(at.getParent());
-          FileSystemSync.syncDirectory(at);
-        }
-      } catch (IOException e) {
-        Files.deleteIfExists(copy);
-        throw new IOException(
-            "cannot keep it in " + directory + ": " + CopyException.causeOf(e), e);
+      Files.copy(machine.fileOf(entry.path()), copy, StandardCopyOption.COPY_ATTRIBUTES);
+      // The file's own file system may store the deletion first.
+      Tree.sync(copy);
+      for (Path at = copy; !at.equals(directory); ) {
+        at = Objects.requireNonNull(at.getParent());
+        FileSystemSync.syncDirectory(at);
       }
+    } catch (IOException e) {
+      Files.deleteIfExists(copy);
+      throw new IOException("cannot keep it in " + directory + ": " + CopyException.causeOf(e), e);
+    }
+  }
+
+  /** A file that has a further name could be changed through that. */
+  private static boolean tryToLink(Path file, Path link) throws IOException {
+    if (!Files.getAttribute(file, "unix:nlink").equals(1)) {
+      return false;
+    }
+    try {
+      Files.createLink(link, file);
+      return true;
+    } catch (FileSystemException | UnsupportedOperationException otherFileSystem) {
+      return false;
     }
   }
 
@@ -120,11 +130,17 @@ public final class Trash {
    * @param from the only batch to use, or "" for any
    */
   List<Item> restore(String path, String from) throws IOException {
-    Map<String, Item> newest = new TreeMap<>();
+    NavigableMap<String, Item> newest = new TreeMap<>();
     for (Item item : list()) {
       if (ExportScope.isWithin(item.entry().path(), path)
           && (from.isEmpty() || from.equals(item.batch()))) {
-        newest.put(item.entry().path(), item);
+        // A path may have been a file in one batch, and a directory in another.
+        String kept = item.entry().path();
+        newest.subMap(kept + "/", kept + (char) ('/' + 1)).clear();
+        for (String at = kept; !at.isEmpty(); at = Tree.parentOf(at)) {
+          newest.remove(at);
+        }
+        newest.put(kept, item);
       }
     }
     for (Item item : newest.values()) {
@@ -138,10 +154,22 @@ public final class Trash {
   private void removeFileAbove(String path) throws IOException {
     for (String at = Tree.parentOf(path); !at.isEmpty(); at = Tree.parentOf(at)) {
       if (Files.isRegularFile(machine.fileOf(at))) {
-        keep(machine.describe(at));
-        Files.delete(machine.fileOf(at));
+        remove(at);
       }
     }
+  }
+
+  /** Deletes a file or tree, and keeps its files. */
+  private void remove(String path) throws IOException {
+    Entry entry = machine.describe(path);
+    if (entry.is(Entry.Type.DIRECTORY)) {
+      for (String child : machine.list(path)) {
+        remove(child);
+      }
+    } else if (!entry.is(Entry.Type.SPECIAL)) {
+      keep(entry);
+    }
+    Files.delete(machine.fileOf(path));
   }
 
   private void restore(Item item) throws IOException {
@@ -149,12 +177,10 @@ public final class Trash {
     Path target = machine.fileOf(path);
     Path parent = Objects.requireNonNull(target.getParent());
     removeFileAbove(path);
-    Entry current = machine.describe(path);
-    if (current.is(Entry.Type.DIRECTORY) || current.is(Entry.Type.SPECIAL)) {
-      throw new CopyException(
-          "cannot restore " + FileNames.displayName(path) + ", whose name is taken",
-          "move that away first");
+    if (machine.describe(path).is(Entry.Type.DIRECTORY)) {
+      remove(path);
     }
+    Entry current = machine.describe(path);
     if (!Files.isDirectory(parent)) {
       Files.createDirectories(parent);
     }
@@ -165,7 +191,7 @@ public final class Trash {
         StandardCopyOption.REPLACE_EXISTING,
         StandardCopyOption.COPY_ATTRIBUTES,
         LinkOption.NOFOLLOW_LINKS);
-    if (!current.is(Entry.Type.ABSENT)) {
+    if (current.is(Entry.Type.FILE) || current.is(Entry.Type.LINK)) {
       keep(current);
     }
     Files.move(copy, target, StandardCopyOption.ATOMIC_MOVE);

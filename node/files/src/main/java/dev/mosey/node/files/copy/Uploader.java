@@ -71,7 +71,7 @@ final class Uploader {
   private long sendContent() throws IOException {
     out.flush();
     Wire.requireSuccess(in);
-    ContentSender sender = new ContentSender(new Tree(Path.of("/")), out);
+    ContentSender sender = new ContentSender(new Tree(Path.of("/")), out, _ -> true);
     sender.serve(in, session::progress);
     Wire.requireSuccess(in);
     if (!sender.failures().isEmpty()) {

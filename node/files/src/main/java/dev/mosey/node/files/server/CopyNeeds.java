@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -82,8 +83,7 @@ final class CopyNeeds {
     String path = need.path();
     Coverage.State state = view.stateOf(path);
     boolean isLacking = state.isLacking();
-    // Ignore files often name Python's caches, which it rebuilds without changing a result.
-    if (state == Coverage.State.EXCLUDED && view.outermostLacking(path).endsWith("/__pycache__")) {
+    if (state == Coverage.State.EXCLUDED && isRebuilt(view.outermostLacking(path))) {
       return CompletableFuture.completedFuture(
           new Answer(NeedAnswer.READY, /* isComplete= */ false, ""));
     }
@@ -101,13 +101,31 @@ final class CopyNeeds {
     if (mayBeHomeOnly) {
       homeOnly.use(path, job, stale);
     }
-    if (!isLacking && !view.lacks(need)) {
-      NeedAnswer kind = mayBeHomeOnly ? NeedAnswer.READY_FOR_TASK : NeedAnswer.READY;
-      return CompletableFuture.completedFuture(new Answer(kind, view.isComplete(path), ""));
+    if (isLacking || view.lacks(need)) {
+      String lacking = isLacking ? view.outermostLacking(path) : path + "/";
+      return ask(task, need, lacking, state == Coverage.State.EXCLUDED);
     }
-    String lacking = isLacking ? view.outermostLacking(path) : path + "/";
+    // After a rename, nothing would report a miss of the excluded files.
+    Optional<String> leftBehind =
+        need.kind() == Need.Kind.TREE
+            ? view.excludedBelow(path).filter(entry -> !isRebuilt(entry)).findFirst()
+            : Optional.empty();
+    if (leftBehind.isPresent()) {
+      return ask(task, need, leftBehind.get(), /* isExcluded= */ true);
+    }
+    NeedAnswer kind = mayBeHomeOnly ? NeedAnswer.READY_FOR_TASK : NeedAnswer.READY;
+    return CompletableFuture.completedFuture(new Answer(kind, view.isComplete(path), ""));
+  }
+
+  /** Ignore files often name Python's caches, which it rebuilds without changing a result. */
+  private static boolean isRebuilt(String path) {
+    return path.endsWith("/__pycache__");
+  }
+
+  private CompletableFuture<Answer> ask(
+      String task, Need need, String lacking, boolean isExcluded) {
     return daemon
-        .onMiss(task, need, lacking, state == Coverage.State.EXCLUDED)
+        .onMiss(task, need, lacking, isExcluded)
         .thenApply(
             isSkipped ->
                 isSkipped

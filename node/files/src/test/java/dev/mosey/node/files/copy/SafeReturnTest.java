@@ -3,6 +3,7 @@ package dev.mosey.node.files.copy;
 import static dev.mosey.node.files.copy.TestCopy.contentOf;
 import static dev.mosey.node.files.copy.TestCopy.write;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.mosey.node.files.copy.CopyEvent.Kind;
 import dev.mosey.protocol.image.Trees;
@@ -51,17 +52,48 @@ class SafeReturnTest {
   }
 
   @Test
-  void trashRestoresADirectoryThatAFileHasReplaced() throws IOException {
+  void trashRestoresPathsWhoseTypeHasChanged() throws IOException {
+    Map<String, String> before = contentOf(copy.project);
     copy.upload();
     Trees.delete(copy.job("sub"));
     write(copy.job("sub"), "archive");
+    Files.delete(copy.job("input"));
+    write(copy.job("input/part"), "part");
     copy.collect();
-    assertThat(copy.user("sub")).hasContent("archive");
+    Map<String, String> after = contentOf(copy.project);
+    assertThat(after).containsOnlyKeys("sub", "input", "input/part");
 
-    new Trash(copy.trash, "restore").restore(copy.project.toString(), "");
+    for (Map<String, String> expected : List.of(before, after)) {
+      new Trash(copy.trash, "restore").restore(copy.project.toString(), "");
+      assertThat(contentOf(copy.project)).isEqualTo(expected);
+    }
+  }
 
-    assertThat(copy.user("sub/file")).hasContent("file");
-    assertThat(contentOf(copy.trash).values()).anyMatch(text -> text.endsWith(" archive"));
+  @Test
+  void keptVersionDoesNotChangeWithAHardLink() throws IOException {
+    Path link = Files.createLink(copy.home.resolve("link"), copy.user("input"));
+    copy.upload();
+    write(copy.job("input"), "result");
+    copy.collect();
+    write(link, "edited");
+
+    new Trash(copy.trash, "restore").restore(copy.user("input").toString(), "");
+
+    assertThat(copy.user("input")).hasContent("input");
+  }
+
+  @Test
+  void linkToAFileThatStaysOnTheHomeReplacesNothingAndIsReported() throws IOException {
+    copy.upload();
+    Files.move(copy.job("input"), copy.inCopy(copy.home.resolve(".stored")));
+    Files.createSymbolicLink(copy.job("input"), copy.home.resolve(".stored"));
+    write(copy.inCopy(copy.home.resolve(".out/result")), "result");
+    Files.createSymbolicLink(copy.job("result"), Path.of("../.out/result"));
+
+    assertThat(String.join("; ", copy.collect().texts(Kind.NOTE)))
+        .contains("so yours was kept", "/.out/result stayed on server");
+
+    assertThat(copy.user("input")).hasContent("input");
   }
 
   @Test
@@ -119,6 +151,28 @@ class SafeReturnTest {
     }
     copy.collect();
     assertThat(copy.user("input")).hasContent("12");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"input", "new"})
+  void fileThatATaskTruncatesDuringAReturnArrivesLater(String name) throws IOException {
+    write(copy.user("input-wal"), "log");
+    copy.upload();
+    copy.hasJobs = true;
+    write(copy.job(name), "first");
+    if (name.equals("input")) {
+      write(copy.job("input-wal"), "later log");
+    }
+    copy.afterHomeMessage =
+        () -> assertThatNoException().isThrownBy(() -> write(copy.job(name), ""));
+
+    copy.collect();
+
+    assertThat(copy.user("input")).hasContent("input");
+    assertThat(copy.user("input-wal")).hasContent("log");
+    write(copy.job(name), "second");
+    assertThat(copy.collect().texts(Kind.NOTE)).isEmpty();
+    assertThat(copy.user(name)).hasContent("second");
   }
 
   @Test

@@ -75,6 +75,9 @@ final class TestCopy {
   /** The next transfer breaks after this many bytes. */
   long bytesMax = Long.MAX_VALUE;
 
+  /** Runs once, when the home sends its next message, such as the list of results. */
+  Runnable afterHomeMessage = () -> {};
+
   private final Path staging;
   private final List<Need> needs = new ArrayList<>();
   private final List<String> accepted = new ArrayList<>();
@@ -249,6 +252,10 @@ final class TestCopy {
             @Override
             public void write(byte[] data, int offset, int length) throws IOException {
               int allowed = Math.clamp(bytesMax - bytes.getAndAdd(length), 0, length);
+              if (directory.equals(store)) {
+                afterHomeMessage.run();
+                afterHomeMessage = () -> {};
+              }
               pipe.write(data, offset, allowed);
               if (allowed < length) {
                 throw new IOException("the connection has broken");

@@ -26,12 +26,15 @@ import java.util.function.Consumer;
  * output to the other side, and reads {@link CopyEvent}s from standard error.
  */
 public final class CopyHelper {
+  /** Is true in a JVM that records its start-up cache. */
+  public static final String RECORDING_PROPERTY = "mosey.recording";
+
   /** Names the batches of the trash that hold what a restore has replaced. */
   private static final String RESTORE = "restore";
 
   private CopyHelper() {}
 
-  public static void main(String[] arguments) {
+  public static void main(String[] arguments) throws IOException {
     // Linking native calls takes as long as scanning thousands of files.
     Thread.ofPlatform().daemon().start(Libc.GETUID::call);
     PrintStream events =
@@ -43,6 +46,9 @@ public final class CopyHelper {
         new FileInputStream(FileDescriptor.in),
         new FileOutputStream(FileDescriptor.out),
         event -> events.println(event.line()));
+    if (Boolean.getBoolean(RECORDING_PROPERTY)) {
+      Rehearsal.run();
+    }
   }
 
   /** Ends with {@link Kind#DONE}, or with {@link Kind#FAILED} unless it was interrupted. */

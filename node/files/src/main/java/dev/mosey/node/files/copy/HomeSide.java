@@ -71,20 +71,18 @@ final class HomeSide {
     Coverage coverage = new Coverage(uploaded);
     List<String> deleted = new ArrayList<>();
     Set<String> foreign = new TreeSet<>();
-    for (String path : base.paths()) {
-      if (!listed.containsKey(path)) {
-        (isDeleted(path, coverage, listed, task) ? deleted : foreign).add(path);
-      }
+    for (String path : intake.unlisted()) {
+      (isDeleted(path, coverage, listed, task) ? deleted : foreign).add(path);
     }
-    List<Change> changes = intake.changesOf(listed.values(), deleted);
-    long missingBytes = intake.missingBytes(changes);
+    long missingBytes = intake.missingBytes(intake.changesWith(deleted));
     Set<String> dropped =
         task.isIdle() ? toDrop(foreign, uploaded, bytesOf(listed), missingBytes, task) : Set.of();
     foreign.removeAll(dropped);
     requireSpace(task.space(), listed, bytesOf(foreign), missingBytes, uploaded.roots());
     views.delete(views.holdersOf(dropped));
-    changes.addAll(intake.changesOf(List.of(), dropped));
-    List<Change> received = intake.receive(changes, /* hasResults= */ !task.isIdle());
+    deleted.addAll(dropped);
+    List<Change> received =
+        intake.receive(intake.changesWith(deleted), /* hasResults= */ !task.isIdle());
     List<String> notes = new ArrayList<>(Merge.summarize(intake.conflicts(), home));
     if (!task.unfinishedJobs().isEmpty()) {
       editWarning(received).ifPresent(notes::add);
@@ -196,8 +194,7 @@ final class HomeSide {
         base.paths().stream()
             .filter(path -> !listed.containsKey(path))
             .collect(Collectors.partitioningBy(isAdded));
-    List<Change> changes =
-        intake.changesOf(listed.values(), unlisted.getOrDefault(true, List.of()));
+    List<Change> changes = intake.changesWith(unlisted.getOrDefault(true, List.of()));
     requireSpace(
         task.space(),
         listed,

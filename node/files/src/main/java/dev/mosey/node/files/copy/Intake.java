@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,10 @@ final class Intake {
   private final Staging staging;
   private final Path intent;
   private final Map<String, Entry> listed = new LinkedHashMap<>();
+  private final Set<String> unlisted = new HashSet<>();
+
+  /** The listed entries that may differ from the base. */
+  private final List<Change> listedChanges = new ArrayList<>();
 
   /** The units of which the job's version must make way for the user's. */
   private final List<Unit> displaced = new ArrayList<>();
@@ -49,25 +54,31 @@ final class Intake {
     return new Staging(session.directory().resolve("incoming"));
   }
 
-  /** Reads the entries of an {@link OriginScan}, by their paths. */
+  /** Reads the entries of an {@link OriginScan}, and compares them while the origin scans. */
   Map<String, Entry> readEntries() throws IOException {
+    unlisted.addAll(base.paths());
     while (session.in().readBoolean()) {
       Entry entry = Entry.read(session.in());
       listed.put(entry.path(), entry);
+      unlisted.remove(entry.path());
+      if (!entry.hasStamp(base.atOrigin(entry.path()).stamp())) {
+        listedChanges.add(new Change(base.inCopy(entry.path()), entry));
+      }
     }
     return listed;
   }
 
-  /** Returns the changes for those of the entries that may differ from the base. */
-  List<Change> changesOf(Collection<Entry> entries, Collection<String> deleted) {
-    List<Change> changes = new ArrayList<>();
-    for (Entry entry : entries) {
-      if (!entry.hasStamp(base.atOrigin(entry.path()).stamp())) {
-        changes.add(new Change(base.inCopy(entry.path()), entry));
-      }
-    }
-    deleted.forEach(path -> changes.add(new Change(base.inCopy(path), Entry.absent(path))));
-    return changes;
+  /** Returns the paths of the base that the origin has not listed. */
+  Set<String> unlisted() {
+    return unlisted;
+  }
+
+  /** Returns the changes for the entries that are still listed, and for the deleted paths. */
+  List<Change> changesWith(Collection<String> deleted) {
+    return Stream.concat(
+            listedChanges.stream().filter(change -> listed.containsKey(change.path())),
+            deleted.stream().map(path -> new Change(base.inCopy(path), Entry.absent(path))))
+        .toList();
   }
 
   long missingBytes(List<Change> changes) {
@@ -113,7 +124,7 @@ final class Intake {
     }
     Map<String, Change> byPath = new LinkedHashMap<>();
     received.forEach(change -> byPath.put(change.path(), change));
-    for (String path : base.paths()) {
+    for (String path : Unit.candidatesIn(base, changed.keySet())) {
       Entry agreed = base.inCopy(path);
       List<Change> known = byPath.containsKey(path) ? null : changed.get(Unit.of(agreed));
       if (known != null && listed.containsKey(path)) {

@@ -205,7 +205,7 @@ final class ResultOffer {
         Stream.concat(offered.stream(), withheld.stream())
             .map(Change::path)
             .collect(Collectors.toSet());
-    return (units.isEmpty() ? Stream.<String>empty() : base.paths().stream())
+    return Unit.candidatesIn(base, units).stream()
         .map(base::atOrigin)
         .filter(entry -> !changed.contains(entry.path()) && units.contains(Unit.of(entry)))
         .filter(entry -> scope.rootOf(entry.path()) != null)

@@ -81,6 +81,17 @@ record Unit(String path, boolean isRepository) {
     return SUFFIXES.stream().map(path::concat).toList();
   }
 
+  /** Returns paths of the base among which are all members of the units. */
+  static List<String> candidatesIn(Base base, Set<Unit> units) {
+    return units.stream().anyMatch(Unit::isRepository)
+        ? base.paths()
+        : units.stream()
+            .flatMap(unit -> unit.databaseFiles().stream())
+            .filter(base::has)
+            .distinct()
+            .toList();
+  }
+
   /** Lists the members in a tree that has the unit under the given name, by their own paths. */
   Map<String, Entry> list(Tree tree, String name) throws IOException {
     Map<String, Entry> members = new TreeMap<>();

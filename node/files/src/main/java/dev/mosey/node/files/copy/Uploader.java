@@ -33,23 +33,35 @@ final class Uploader {
     if (upload.extent() != CopyRequest.Extent.RELEASED) {
       upload.scope().write(out);
     }
-    long sentBytes = sendContent();
-    List<Entry> files = scan.entries().stream().filter(entry -> entry.is(Entry.Type.FILE)).toList();
+    out.flush();
+    // The home is busy with the list meanwhile.
+    String copied = describeFiles(scan);
     String summary =
-        "copied %,d %s (%s) to %s; %s had to be sent"
+        "copied %s to %s; %s had to be sent%s"
             .formatted(
-                files.size(),
-                files.size() == 1 ? "file" : "files",
-                Sizes.describe(files.stream().mapToLong(Entry::size).sum()),
+                copied,
                 session.home(),
-                Sizes.describe(sentBytes));
-    summary += Remark.nameFirst(scan.excludedByUser()).map("; left out %s"::formatted).orElse("");
+                Sizes.describe(sendContent()),
+                Remark.nameFirst(scan.excludedByUser()).map("; left out "::concat).orElse(""));
     session.report(
         CopyEvent.Kind.STORED, FileNames.text(Wire.readText(in)), in.readBoolean(), summary);
     Remark.nameFirst(scan.unreadable())
         .map("warning: did not copy %s, because you have no read permission"::formatted)
         .ifPresent(warning -> session.report(CopyEvent.Kind.NOTE, warning));
     Wire.readTexts(in).forEach(note -> session.report(CopyEvent.Kind.NOTE, FileNames.text(note)));
+  }
+
+  private static String describeFiles(OriginScan scan) {
+    LongSummaryStatistics sizes =
+        scan.entries().stream()
+            .filter(entry -> entry.is(Entry.Type.FILE))
+            .mapToLong(Entry::size)
+            .summaryStatistics();
+    return "%,d %s (%s)"
+        .formatted(
+            sizes.getCount(),
+            sizes.getCount() == 1 ? "file" : "files",
+            Sizes.describe(sizes.getSum()));
   }
 
   private OriginScan scan(CopyRequest.Upload upload, DataOutputStream entries) throws IOException {

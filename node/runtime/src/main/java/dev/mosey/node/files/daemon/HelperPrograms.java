@@ -1,6 +1,7 @@
 package dev.mosey.node.files.daemon;
 
 import dev.mosey.linux.Flags;
+import dev.mosey.node.files.copy.CopyHelper;
 import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.user.Account;
@@ -77,6 +78,7 @@ final class HelperPrograms {
         && new File(CACHE_OUTPUT_DIRECTORY, name + ".claimed").mkdir()) {
       return List.of(
           "-XX:AOTCacheOutput=" + Path.of(CACHE_OUTPUT_DIRECTORY, name),
+          "-D" + CopyHelper.RECORDING_PROPERTY + "=true",
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:-AOTRecordTraining",
           "-XX:-AOTAdapterCaching",

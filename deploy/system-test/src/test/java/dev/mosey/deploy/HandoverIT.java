@@ -228,6 +228,10 @@ class HandoverIT {
       assertThat(file("kept/result")).exists();
       assertThat(onLaptop("mosq show " + blocked).out()).containsPattern("results +blocked");
       assertThat(onLaptop("mosq status").out()).contains("results cannot return");
+      for (String command : List.of("squeue -l", "sacct -X")) {
+        String slurm = SeparateMachines.DISTRIBUTION + "/share/slurm/bin/";
+        assertThat(onLaptop(slurm + command + " -j " + blocked).ok().out()).contains("COMPLETI");
+      }
 
       CommandResult retiring = onLaptop("mosctl retire beta --deadline 2s");
       assertThat(retiring.status()).isEqualTo(1);

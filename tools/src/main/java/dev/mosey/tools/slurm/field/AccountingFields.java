@@ -72,7 +72,9 @@ public final class AccountingFields {
       case "Cluster" -> SlurmText.CLUSTER;
       case "Constraints" -> job.features();
       case "State" ->
-          (job.state() == JobState.CF || job.state() == JobState.CG ? JobState.R : job.state())
+          (job.state() == JobState.CF || (job.state() == JobState.CG && !job.isReturning())
+                  ? JobState.R
+                  : job.state())
               .longName();
       case "Reason" -> job.reason();
       case "ExitCode", "DerivedExitCode" -> job.exitCode() + ":" + job.exitSignal();

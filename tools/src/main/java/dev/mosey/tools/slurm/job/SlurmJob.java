@@ -95,8 +95,13 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
     return List.of(json.text(JobKey.ID), number(), longNumber(json.text(JobKey.ID)));
   }
 
+  /** True if the job has finished, but its results are not on this machine yet. */
+  public boolean isReturning() {
+    return json.isTrue(RETURNING) && List.of("done", "failed").contains(moseyState);
+  }
+
   public JobState state() {
-    if (json.isTrue(RETURNING) && List.of("done", "failed").contains(moseyState)) {
+    if (isReturning()) {
       return JobState.CG;
     }
     return switch (moseyState) {

@@ -104,7 +104,7 @@ public final class TrashCommand {
       table.row(
           List.of(
               item.text("batch"),
-              Units.formatDuration(Math.max(0, age.toSeconds())),
+              Units.formatDuration((double) Math.max(0, age.toSeconds())),
               Units.formatBytes((long) item.get("bytes").asNumber()),
               item.text("path")));
     }

@@ -133,7 +133,13 @@ class SlurmListingsTest extends SlurmQueueFixture {
   @Test
   void squeueDoesNotFetchFinishedTasks() {
     words("squeue");
-    assertThat(node.requests()).hasSize(3);
+    assertThat(node.requests())
+        .extracting(request -> request.line())
+        .containsExactly(
+            "GET /jobs?scope=cluster&limit=500",
+            "GET /returning",
+            "GET /jobs/n1.2/elements",
+            "GET /jobs?ids=n1.2.1%2Cn1.2.2&limit=500");
   }
 
   @Test

@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -95,7 +96,7 @@ final class Draft {
 
   /** True if the job is new, or the request changes this part of it. */
   boolean sets(Function<JobSpec, ?> part) {
-    return isNew() || (base != null && !part.apply(base).equals(part.apply(spec)));
+    return isNew() || (base != null && !Objects.equals(part.apply(base), part.apply(spec)));
   }
 
   boolean renewsSoftware() {

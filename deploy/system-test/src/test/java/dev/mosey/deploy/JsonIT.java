@@ -169,6 +169,7 @@ class JsonIT {
     check("mosq why alpha.3");
     check("moskillall -CONT");
     checkFailure("mosq results alpha.1");
+    check("mosq trash");
   }
 
   @Test

@@ -150,7 +150,7 @@ public final class OptionKey<T> {
           Audience.OWNER,
           Version.V0_4);
 
-  /** What a task does if the submitter's machine cannot send a file. The default is to wait. */
+  /** A task's action if the submitter's machine cannot send a file. The default is to wait. */
   public static final OptionKey<Missing> MISSING =
       declare(
           JobOptions.MISSING,

@@ -14,7 +14,7 @@ public enum MissAction {
   public enum Absence {
     /** The user has left it out, or the submitter's machine could not send it. */
     EXCLUDED,
-    /** It is {@linkplain Need#isHidden hidden}. Programs probe many such paths. */
+    /** The path is {@linkplain Need#isHidden hidden}. Programs probe many such paths. */
     HIDDEN,
     VISIBLE
   }

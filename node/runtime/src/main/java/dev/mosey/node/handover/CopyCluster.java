@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What {@link StoredCopies} needs from its node. */
+/** The queries and notices through which {@link StoredCopies} reaches the cluster. */
 public interface CopyCluster {
 
   /** A request to an origin to open a transfer. */

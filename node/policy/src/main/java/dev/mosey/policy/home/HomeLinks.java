@@ -414,7 +414,8 @@ public final class HomeLinks {
 
   /**
    * True if the attempt may be given up early, because its host has never listed it. That excludes
-   * jobs that would be killed or end as lost, and migrations, whose progress may exist only there.
+   * jobs that would be killed or end as lost, and migrations through a stored image, whose progress
+   * may exist only there. The source of a direct migration completes its image instead.
    */
   boolean isUnconfirmed(Books books, TaskKey task) {
     TaskState taskState = books.taskState(task);
@@ -423,7 +424,7 @@ public final class HomeLinks {
     HostLink link = hosts.get(taskState.host().node());
     return spec.survivesLeaseExpiry()
         && spec.restartsWhenLost()
-        && !taskState.arrivedByMigration()
+        && (!taskState.arrivedByMigration() || Image.isPartial(taskState.image()))
         && grant != null
         && grant.placedMillis() != Long.MIN_VALUE
         && !hasRun(task, taskState.incarnation())

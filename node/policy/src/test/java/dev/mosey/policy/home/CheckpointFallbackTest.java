@@ -18,6 +18,7 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.ExpiryAction;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report.GuestState;
@@ -352,6 +353,28 @@ class CheckpointFallbackTest {
     home.report(BETA, guest(jobNumber, 1, HomeMachineFixture.leftHost(null)));
     assertThat(task().image()).isEqualTo(storedImage(1));
     assertThat(task().attempts().getLast().interruption()).isEqualTo(TaskState.Interruption.LOST);
+  }
+
+  @Test
+  void targetThatDiesAtTheCommitOfADirectMigrationIsGivenUpEarly() {
+    long job =
+        home.submit(
+            JobFixtures.job().lease(600_000).spec().toBuilder()
+                .onExpiry(ExpiryAction.SUSPEND)
+                .build());
+    Image partial = new Image(storedImage(1).blob(), Image.partial("x"), BETA.node(), 0, 0, 9);
+    Image completed = new Image(storedImage(2).blob(), "x", BETA.node(), 0, 0, 9);
+    home.place(job, BETA, 0);
+    home.report(GAMMA);
+    home.report(BETA, guest(job, 1, HomeMachineFixture.moveRequested(1, GAMMA, partial)));
+    assertThat(home.task(job, 0).host()).isEqualTo(GAMMA);
+    for (int second = 0; second < 23; second++) {
+      home.advance(1_000);
+      home.report(BETA, guest(job, 1, HomeMachineFixture.leftHost(completed)));
+      home.run(new BooksCommand.Tick());
+    }
+    assertThat(home.task(job, 0).phase()).isEqualTo(TaskState.Phase.WAITING);
+    assertThat(home.task(job, 0).image()).isEqualTo(completed);
   }
 
   @Test

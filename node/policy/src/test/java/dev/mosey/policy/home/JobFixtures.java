@@ -39,6 +39,7 @@ public final class JobFixtures {
   private Resources resources = Resources.of(1, 0);
 
   private long graceMillis = 1_000;
+  private long leaseMillis = 10_000;
   private long timeLimitMillis;
   private Attached attached;
   private String stdoutFile;
@@ -153,6 +154,11 @@ public final class JobFixtures {
     return this;
   }
 
+  public JobFixtures lease(long millis) {
+    leaseMillis = millis;
+    return this;
+  }
+
   public JobFixtures graceMillis(long value) {
     graceMillis = value;
     return this;
@@ -175,7 +181,7 @@ public final class JobFixtures {
         null,
         timeLimitMillis,
         graceMillis,
-        10_000,
+        leaseMillis,
         retries,
         moveMode,
         nodeLoss,

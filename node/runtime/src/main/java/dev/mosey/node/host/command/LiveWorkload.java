@@ -439,6 +439,11 @@ public final class LiveWorkload extends CommandWorkload {
     signals.endSave();
     streams.ifAttached(client -> client.setInputHeld(false));
     JobCode.Refusal refusal = criu.code().refusal();
+    if (pause.isPending() && !pause.expectsSave()) {
+      // A periodic checkpoint has failed. The save that waits for it may still succeed.
+      events.accept(new WorkloadEvent.PauseFailed(CommandPause.NO_PAUSE, reason));
+      return;
+    }
     // A freeze or an eviction that replaces a migration ends the copy, and still needs an image.
     boolean hasLostCopy = isPauseDirect && !sender.isActive();
     isPauseDirect &= !hasLostCopy;

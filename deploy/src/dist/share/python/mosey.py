@@ -40,6 +40,11 @@ _cloud_picklers: dict[Any, Any] = {}
 # Where a function runs: what reads the script that it comes from, until that was needed.
 _unread: list[Callable[..., None]] = []
 _scripts: dict[str, str] = {}
+# By module: all its names, and the checksums and pickles of the variables that no call names.
+_unreached: dict[str, tuple[list[str], dict[str, tuple[bytes | None, bytes | None]]]] = {}
+# Such a variable is sent up to the first size, and compared with the worker's up to the second.
+_SENT_BYTES_MAX = 1 << 20
+_COMPARED_BYTES_MAX = 64 << 20
 
 
 class Error(Exception):
@@ -73,6 +78,12 @@ class _Pickler(pickle.Pickler):
             return importlib.import_module, (name,)
         if isinstance(thing, type) and self.is_named(thing):
             return NotImplemented
+        proxy_type = getattr(sys.modules.get("multiprocessing.managers"), "BaseProxy", ())
+        if isinstance(thing, proxy_type) and isinstance(thing._token.address, (str, bytes)):
+            raise Error(
+                "a Manager's proxy works only in child processes of this program: pass a copy of "
+                "its value, and return the changes"
+            )
         cloudpickle_reducer = getattr(super(), "reducer_override", None)
         reduced = cloudpickle_reducer(thing) if cloudpickle_reducer else NotImplemented
         if isinstance(thing, type) and "__slots__" in vars(thing) and reduced is not NotImplemented:
@@ -265,6 +276,78 @@ class _ModuleLoader(importlib.machinery.SourceFileLoader):
             return marshal.loads(self._code)
         return compile(_scripts[self._original], self._original, "exec", dont_inherit=True)
 
+    def exec_module(self, module: types.ModuleType) -> None:
+        super().exec_module(module)
+        _update_unreached(module.__name__)
+
+
+class _Checksum:
+    """A file that hashes a pickle, and keeps it if it is small."""
+
+    def __init__(self) -> None:
+        import hashlib
+
+        self.hash, self.size, self.parts = hashlib.sha256(), 0, []
+
+    def write(self, data: Any) -> None:
+        view = pickle.PickleBuffer(data).raw()
+        self.size += len(view)
+        if self.size > _COMPARED_BYTES_MAX:
+            raise OverflowError
+        self.hash.update(view)
+        if self.size <= _SENT_BYTES_MAX:
+            self.parts.append(bytes(view))
+
+
+def _summarize(value: Any) -> tuple[bytes | None, bytes | None] | None:
+    """Returns the checksum and the pickle, as far as the size permits. None: it has no pickle."""
+    file = _Checksum()
+    try:
+        _Pickler(file).dump(value)
+    except OverflowError:
+        return None, None
+    except Exception:
+        return None
+    return file.hash.digest(), b"".join(file.parts) if file.size <= _SENT_BYTES_MAX else None
+
+
+def _update_unreached(name: str) -> None:
+    """Replaces the values of a module's import that differ from the submitter's."""
+    if name not in _unreached:
+        return
+    namespace = vars(sys.modules[name])
+    names, summaries = _unreached.pop(name)
+    for deleted in namespace.keys() - set(names) if name != "__main__" else ():
+        if not deleted.startswith("__") and not isinstance(namespace[deleted], types.ModuleType):
+            del namespace[deleted]
+    withheld = set()
+    for variable, (checksum, data) in summaries.items():
+        own = _summarize(namespace[variable]) if checksum and variable in namespace else None
+        if own and own[0] == checksum:
+            continue
+        try:
+            # Loading an object of the script's classes could run the script.
+            namespace[variable] = _loads(data if data and b"__main__" not in data else b"")
+        except Exception:
+            namespace.pop(variable, None)
+            withheld.add(variable)
+    if withheld:
+        namespace["__getattr__"] = _refusing_getter(name, withheld, namespace.get("__getattr__"))
+
+
+def _refusing_getter(module: str, withheld: set[str], other: Any) -> Callable[[str], Any]:
+    def get(name: str) -> Any:
+        if name in withheld:
+            raise Error(
+                f"{module}.{name} was not sent, because the call's code does not name it: "
+                "use the variable by its name, or pass it as an argument"
+            )
+        if other:
+            return other(name)
+        raise AttributeError(f"module {module!r} has no attribute {name!r}")
+
+    return get
+
 
 class _ModuleFinder:
     """Imports the submitter's modules from their own paths if visible, otherwise from copies."""
@@ -288,7 +371,7 @@ class _ModuleFinder:
 
 def _restore(state: bytes) -> None:
     """Rebuilds the submitter's program from a _Snapshot, and runs the initializer."""
-    definitions, needs_script, variables, initializer = pickle.loads(state)
+    definitions, needs_script, variables, unreached, initializer = pickle.loads(state)
     try:
         vars(_main()).update(_loads(definitions[0]))
     except Exception:
@@ -300,6 +383,9 @@ def _restore(state: bytes) -> None:
     try:
         for owner, name, value in _loads(variables)[0]:
             setattr(owner, name, value)
+        _unreached.update(unreached)
+        for name in unreached.keys() & sys.modules.keys():
+            _update_unreached(name)
     except Exception as error:
         raise Error(
             f"cannot restore the program's global variables: {error!r}. To start from freshly "
@@ -725,6 +811,20 @@ class _Reachable:
             for module in self._modules:
                 self._visit_attributes(module)
 
+    def unreached(self) -> Iterator[tuple[str, dict[str, Any], list[str]]]:
+        """Lists the other data in the user's modules, which a call may reach by a computed name.
+
+        The script's variables count only if a call has its module, because its loops change them.
+        """
+        for module in [name for name in list(sys.modules) if name != "__mp_main__"]:
+            if _is_own_module(module) and (module != "__main__" or _main() in self._modules):
+                namespace = _namespace(sys.modules[module])
+                yield module, namespace, [
+                    name for name, value in list(namespace.items())
+                    if not isinstance(value, (_DEFINITIONS, types.ModuleType))
+                    and not _is_special(name) and (id(namespace), name) not in self._seen
+                ]
+
     def _is_new(self, key: Any, thing: Any) -> bool:
         is_new = key not in self._seen
         self._seen[key] = thing  # The reference keeps an id in the key from being reused.
@@ -928,10 +1028,11 @@ class _Snapshot:
         values = reached.variables, reached.submodules, reached.registrations, _settings()
         variables = _dumps(values if is_fork else ([],), _VariablePickler)
         self._mutable = reached.small_values
+        unreached = self._summarize_unreached(reached) if is_fork else {}
         self._fingerprint = self._pickle_mutable()
         definitions = self._definitions(reached.definitions if is_fork else {})
         start = initializer.data or _dumps(initializer.thing)
-        self.data = pickle.dumps((definitions, not is_fork, variables, start))
+        self.data = pickle.dumps((definitions, not is_fork, variables, unreached, start))
         self.is_in_archive = len(self.data) > _LARGE_BYTES
         _with_cloudpickle(_Pickler)  # Hosts may lack cloudpickle, so it is loaded and sent along.
         self.sources = {
@@ -940,6 +1041,20 @@ class _Snapshot:
             if name.split(".")[0] == "cloudpickle" or _is_own_module(name)
             if name != "__mp_main__" and (source := _read_source(name))
         }
+
+    def _summarize_unreached(self, reached: _Reachable) -> dict[str, Any]:
+        modules = {}
+        for module, namespace, names in reached.unreached():
+            summaries = {}
+            for name in names:
+                value = namespace.get(name)
+                self._bindings.append((partial(namespace.get, name), value))
+                if summary := _summarize(value):
+                    summaries[name] = summary
+                    if type(value) not in _SCALARS and 0 < len(summary[1] or b"") <= _SMALL_BYTES:
+                        self._mutable.append(value)
+            modules[module] = list(namespace), summaries
+        return modules
 
     def _definitions(self, definitions: dict[str, Any]) -> list[bytes]:
         """Returns the pickles to try in turn. A worker runs the script for whatever one lacks."""
@@ -1474,7 +1589,9 @@ def _answer(call: _Call, kind: int, content: memoryview, place: str, alone: bool
         call.future.set_result(result)
         return
     raised, trace = result
-    if alone and isinstance(raised, FileNotFoundError):
+    if isinstance(raised, FileNotFoundError) and "multiprocessing/shared_memory.py" in trace:
+        raised.strerror = "SharedMemory exists only on its own machine; pass the data instead"
+    elif alone and isinstance(raised, FileNotFoundError):
         trace += "The call ran in a temporary directory: list its inputs in Executor(files=[...]).\n"
     for name, problem in call.snapshot.unsent.items():
         if isinstance(raised, NameError) and f"'{name}'" in str(raised):

@@ -154,6 +154,35 @@ class SameResults(unittest.TestCase):
             show(lookup, "TABLE")
             """)
 
+    def test_variables_that_are_reached_by_computed_names(self):
+        self.compare("""
+            import importlib, operator, settings, later
+            def total(name): return sum(operator.attrgetter(name)(settings))
+            def lookup(module, name): return vars(importlib.import_module(module))[name]
+            def hasattr_of_settings(name): return hasattr(settings, name)
+            settings.DEFAULT, later.X = [20, 30], {"changed": True}
+            settings.OTHER.append(5)
+            show(total, "DEFAULT")
+            show(total, "OTHER")
+            show(lookup, "later", "X")
+            del settings.SCALE
+            show(hasattr_of_settings, "SCALE")
+            """)
+
+    def test_state_that_cannot_follow_a_call_is_named(self):
+        result = self.run_program("mosey", """
+            import operator, settings
+            from multiprocessing.shared_memory import SharedMemory
+            settings.OTHER = bytes(2 << 20)
+            with Pool() as pool, multiprocessing.Manager() as manager:
+                print(pool.submit(lambda name: operator.attrgetter(name)(settings), "OTHER")
+                      .exception())
+                print(pool.submit(len, manager.list()).exception())
+                print(pool.submit(SharedMemory, "elsewhere").exception())
+            """)
+        self.assertRegex(
+            result.stdout, "settings.OTHER was not sent.*\n.*Manager's proxy.*\n.*its own machine")
+
     def test_imports(self):
         self.compare("""
             import xml.dom.minidom, plain.tool, package.inner

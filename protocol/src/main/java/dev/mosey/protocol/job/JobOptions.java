@@ -81,6 +81,9 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** Present in the view of a cancelled task that has not stopped yet. */
   public static final String CANCELLED = "cancelled";
 
+  /** The name of {@link OptionKey#INPUTS}. */
+  public static final String INPUTS = "inputs";
+
   /** A job without such options. */
   public static final JobOptions NONE = new JobOptions(Map.of());
 

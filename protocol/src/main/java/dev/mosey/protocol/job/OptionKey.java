@@ -296,6 +296,10 @@ public final class OptionKey<T> {
   public static final OptionKey<String> KEPT_HOME =
       declare("kept_home", OptionType.TEXT, Setter.ADMISSION, Audience.OWNER, Version.V0_3);
 
+  /** A checksum of the variables and files that were submitted with the job. */
+  public static final OptionKey<String> INPUTS =
+      declare(JobOptions.INPUTS, OptionType.TEXT, Setter.ADMISSION, Audience.OWNER, Version.ANY);
+
   /** The time zone of the node that accepted the job. */
   public static final OptionKey<String> TIME_ZONE =
       declare("time_zone", OptionType.TEXT, Setter.ADMISSION, Audience.OWNER, Version.ANY);

@@ -1,5 +1,6 @@
 package dev.mosey.tools.job;
 
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
@@ -31,6 +32,7 @@ public final class JobNames {
   private static final Set<String> KEPT_FIELDS =
       Set.of(
           "id",
+          "options",
           "name",
           "state",
           "cause",
@@ -262,6 +264,9 @@ public final class JobNames {
           for (JsonValue item : page.get("items").items()) {
             if (name == null || name.equals(item.text(JobKey.NAME))) {
               item.members().keySet().retainAll(KEPT_FIELDS);
+              if (item.has(JobKey.OPTIONS)) {
+                item.get(JobKey.OPTIONS).members().keySet().retainAll(Set.of(JobOptions.INPUTS));
+              }
               // The history may still hold the earlier outcome of a job that was retried.
               jobs.putIfAbsent(item.text(JobKey.ID), new JobText(item));
             }

@@ -1,6 +1,7 @@
 package dev.mosey.tools.job;
 
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.tools.json.JobKey;
 import java.time.Duration;
 import java.time.Instant;
@@ -89,6 +90,7 @@ record JobSeries(List<JobText> jobs, List<JobText> earlierFailures) {
         "\0",
         job.nameAndCommand(),
         job.json().text(JobKey.CWD, ""),
-        job.json().text(JobKey.ARRAY, ""));
+        job.json().text(JobKey.ARRAY, ""),
+        job.json().get(JobKey.OPTIONS).text(JobOptions.INPUTS, ""));
   }
 }

@@ -103,6 +103,13 @@ class JobNamesTest extends ToolTestBase {
   }
 
   @Test
+  void failureCountsIfTheLaterJobHasOtherInputs() {
+    finished("sim", "failed", 0).put("options", Map.of("inputs", "one"));
+    running("sim", 20).put("options", Map.of("inputs", "two"));
+    assertThat(run("mosq wait w").status()).isEqualTo(7);
+  }
+
+  @Test
   void cancellationCountsOnlyAfterLastSubmission() {
     finished("typo", "cancelled", 0);
     running("sim", 2);

@@ -35,7 +35,9 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.job.TaskNumber;
 import dev.mosey.protocol.json.Json;
@@ -229,10 +231,11 @@ public final class SubmitApi {
     // A wrapper script can pass on only a single value.
     SubmitRequest finalSubmission =
         isDryRun || list == TaskList.VALUES ? submission : wrapLongCommand(submission);
-    return PlaceholderRules.apply(
-        currentRules.buildSpec(finalSubmission, env, entries, request.user(), clock.instant()),
-        submission,
-        list);
+    JobSpec spec =
+        currentRules.buildSpec(finalSubmission, env, entries, request.user(), clock.instant());
+    JobOptions options =
+        spec.options().with(OptionKey.INPUTS, InputChecksum.of(submission, entries));
+    return PlaceholderRules.apply(spec.toBuilder().options(options).build(), submission, list);
   }
 
   private static List<?> taskList(SubmitRequest submission) {

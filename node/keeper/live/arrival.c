@@ -18,7 +18,7 @@ static pid_t criu;
 bool arrival_connect(const char *path, uid_t *user, gid_t *group) {
   struct greeting greeting;
   stream = connect_socket(path);
-  if (stream < 0 || recv(stream, &greeting, sizeof greeting, MSG_WAITALL) != sizeof greeting || greeting.version != TRANSFER_VERSION) return false;
+  if (stream < 0 || recv(stream, &greeting, sizeof greeting, MSG_WAITALL) != sizeof greeting || greeting.version > TRANSFER_VERSION) return false;
   *user = greeting.user;
   *group = greeting.group;
   return true;

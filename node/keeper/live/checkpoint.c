@@ -1,7 +1,6 @@
 /* Brings a job into a state that CRIU can dump, or finds the reason why that is impossible. */
 #define _GNU_SOURCE
-#include "live.h"
-#include "snapshot.h"
+#include "local_files.h"
 
 #include <unistd.h>
 
@@ -32,6 +31,7 @@ static const char *stop_once(const struct options *options, bool includes_locks,
     *is_transient = false;
     return reason;
   }
+  watches_read();
   if (!reason && options->export) reason = mount_command(options->export, includes_locks ? "migrate" : "checkpoint");
   snapshot_take(snapshot);
   segments_find(snapshot);
@@ -60,10 +60,13 @@ const char *prepare_checkpoint(const struct options *options, pid_t guard, bool 
   bool is_transient;
   const char *reason = stop_once(options, includes_locks, stopped, snapshot, &is_transient);
   for (int attempt = 1; reason ? is_transient && attempt < ATTEMPTS : attempt < PORTABLE_ATTEMPTS && registers_are_held_by_loader(snapshot); attempt++) {
+    watches_arm();
     resume_all(stopped);
     usleep(FIRST_PAUSE_MICROS << (attempt - 1));
     reason = stop_once(options, includes_locks, stopped, snapshot, &is_transient);
   }
+  if (!reason) reason = copies_missed_file();
+  if (!reason) reason = namespace_prepare_checkpoint(options);
   if (!reason) reason = confinement_obstacle(guard);
   if (!reason) reason = registers_obstacle();
   if (!reason) reason = system_v_orphan_obstacle(image->started_ns);

@@ -250,13 +250,70 @@ bool criu_prepare_threads(const char *images, bool keeps_groups) {
   return is_done;
 }
 
-/* ---- carriers ---- */
+/* ---- mappings ---- */
 
 /* From images/mm.proto, images/vma.proto and criu/include/image.h. */
-enum { MEMORY_MAPPING = 14, MAPPING_START = 1, MAPPING_END = 2, MAPPING_FLAGS = 6, MAPPING_STATUS = 7 };
+enum { MEMORY_MAPPING = 14, MAPPING_START = 1, MAPPING_END = 2, MAPPING_PROTECTION = 5, MAPPING_FLAGS = 6, MAPPING_STATUS = 7 };
 enum { REGULAR = 1, FILE_PRIVATE = 1 << 6, ANONYMOUS_PRIVATE = 1 << 9, AIO_RING = 1 << 13 };
 
 #define USER_ADDRESS_END (1ULL << 47)
+
+struct mapping_edit {
+  uint64_t address;
+  bool makes_writable;
+};
+
+static LIST(struct mapping_edit) mapping_edits;
+
+void criu_relax_mapping(uint64_t address, bool makes_writable) {
+  bool is_known = mapping_edits.count && mapping_edits.items[mapping_edits.count - 1].address == address;
+  if (!is_known) APPEND(mapping_edits)->address = address;
+  mapping_edits.items[mapping_edits.count - 1].makes_writable |= makes_writable;
+}
+
+/* Protobuf keeps the last value of a duplicate field. */
+static void write_relaxed_mapping(FILE *out, const struct field *mapping, bool makes_writable) {
+  char *content = NULL;
+  size_t size = 0;
+  FILE *buffer = open_memstream(&content, &size);
+  if (!buffer) abort();
+  fwrite(mapping->content, 1, (size_t)(mapping->end - mapping->content), buffer);
+  write_varint(buffer, MAPPING_PROTECTION << 3 | VARINT);
+  write_varint(buffer, makes_writable ? PROT_READ | PROT_WRITE : number_in(mapping, MAPPING_PROTECTION));
+  write_varint(buffer, MAPPING_FLAGS << 3 | VARINT);
+  write_varint(buffer, number_in(mapping, MAPPING_FLAGS) & ~(uint64_t)MAP_LOCKED);
+  fclose(buffer);
+  write_bytes_field(out, MEMORY_MAPPING, content, size);
+  free(content);
+}
+
+static void write_relaxed_memory(FILE *out, const uint8_t *entry, uint32_t size) {
+  char *memory = NULL;
+  size_t memory_size = 0, next = 0;
+  FILE *buffer = open_memstream(&memory, &memory_size);
+  if (!buffer) abort();
+  struct field field = {.end = entry};
+  while (next_field(&field, entry + size)) {
+    bool is_edited = field.number == MEMORY_MAPPING && next < mapping_edits.count && number_in(&field, MAPPING_START) == mapping_edits.items[next].address;
+    if (is_edited) write_relaxed_mapping(buffer, &field, mapping_edits.items[next++].makes_writable);
+    else fwrite(field.start, 1, (size_t)(field.end - field.start), buffer);
+    while (field.number == MEMORY_MAPPING && next < mapping_edits.count && mapping_edits.items[next].address < number_in(&field, MAPPING_END)) next++;
+  }
+  fwrite(field.start, 1, (size_t)(entry + size - field.start), buffer);
+  fclose(buffer);
+  size = (uint32_t)memory_size;
+  fwrite(&size, sizeof size, 1, out);
+  fwrite(memory, 1, size, out);
+  free(memory);
+}
+
+bool criu_apply_mapping_edits(const char *images, pid_t pid) {
+  char name[32];
+  snprintf(name, sizeof name, "mm-%d.img", pid);
+  bool is_done = !mapping_edits.count || rewrite(images, name, write_relaxed_memory);
+  CLEAR(mapping_edits);
+  return is_done;
+}
 
 static struct carrier *added_carriers;
 static size_t added_count;

@@ -164,6 +164,7 @@ static bool switch_mapping(const struct mapping *mapping) {
                                          MAP_FIXED | (mapping->is_shared ? MAP_SHARED : MAP_PRIVATE), fd, (long)mapping->offset) == from;
     if (fd >= 0) REMOTE_CALL(&remote, SYS_close, fd);
   }
+  is_switched = is_switched && mapping_repeat_attributes(&remote, mapping);
   remote_end(&remote);
   return is_switched;
 }

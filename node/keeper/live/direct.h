@@ -1,11 +1,12 @@
 /*
- * A direct migration copies a job's large private mappings, called regions, into the target's memory while the job runs.
+ * A direct migration copies a job's regions, which are large runs of adjacent private mappings, into the target's memory while the job runs.
  *
  *   regions.c    finds the regions, and hashes pages
  *   tracker.c    asks the kernel which pages have been written
  *   windows.c    records what the target has; a window mirrors a range of one process's addresses
  *   precopy.c    sends the changed pages in rounds
  *   placement.c  lists how the windows become the job's mappings, and executes that list on the target
+ *   transplant.c moves the pages into fresh mappings there, if the kernel can
  *   arrival.c    starts CRIU on the target before there is an image
  *   receiver.c   is loaded into that CRIU, and keeps the windows in its memory
  *
@@ -24,6 +25,7 @@ enum { BLOCK_PAGES = HUGE_PAGE / PAGE };
 /* Bits of an entry in /proc/PID/pagemap. */
 #define PAGEMAP_SOFT_DIRTY (1ULL << 55)
 #define PAGEMAP_EXCLUSIVE (1ULL << 56)
+#define PAGEMAP_GUARD (1ULL << 58)
 #define PAGEMAP_SWAPPED (1ULL << 62)
 #define PAGEMAP_PRESENT (1ULL << 63)
 
@@ -35,6 +37,8 @@ enum page_state {
   PAGE_SENT = 2,   /* the target's window has the content with that hash, and otherwise zeros */
   PAGE_SHARED = 4, /* the window of an ancestor has that content instead */
 };
+
+struct remote;
 
 struct window {
   uint32_t id;
@@ -93,6 +97,23 @@ void windows_free(void);
 /* placement.c */
 
 bool placement_write(const char *images, const struct regions *regions, const struct snapshot *snapshot);
+
+/* transplant.c */
+
+struct transplant {
+  struct remote *remote;
+  long remote_fd;
+  int userfault, pagemap;
+  bool is_supported;
+  uint64_t runs, small_pages; /* so far */
+};
+
+enum transplant_result { TRANSPLANTED, NOT_TRANSPLANTED, TRANSPLANT_FAILED };
+
+void transplant_begin(struct transplant *transplant, struct remote *remote);
+/* Replaces a range by a writable mapping with these flags, and with the pages at the source, which no other process has. */
+enum transplant_result transplant_pages(struct transplant *transplant, uint64_t source, uint64_t from, uint64_t to, int flags);
+void transplant_end(const struct transplant *transplant);
 
 /* criu_files.c */
 

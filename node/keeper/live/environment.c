@@ -10,6 +10,10 @@
 #include <string.h>
 #include <unistd.h>
 
+static const char *replaced_session;
+
+const char *session_directory(void) { return replaced_session ? replaced_session : getenv("XDG_RUNTIME_DIR"); }
+
 /* Links keep the services of the login session, such as D-Bus, within reach. */
 static void use_own_runtime_directory(const char *session) {
   char *own = duplicate(format("%s/run", layout.task_dir));
@@ -18,6 +22,7 @@ static void use_own_runtime_directory(const char *session) {
   for (struct dirent *entry; entries && (entry = readdir(entries));)
     if (symlink(format("%s/%s", session, entry->d_name), format("%s/%s", own, entry->d_name)) < 0 && errno != EEXIST) break;
   if (entries) closedir(entries);
+  replaced_session = duplicate(session);
   if (is_created) setenv("XDG_RUNTIME_DIR", own, 1);
   free(own);
 }

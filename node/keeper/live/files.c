@@ -6,8 +6,7 @@
  * useless.
  */
 #define _GNU_SOURCE
-#include "live.h"
-#include "snapshot.h"
+#include "local_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -36,7 +35,8 @@ struct record {
   char *path;
   enum use use;
   int64_t size, modified_ns;
-  uint64_t inode, hash;
+  uint64_t hash;
+  struct identity identity;
   bool is_legacy;      /* from an image that has neither inode nor hash */
   bool must_truncate;
 };
@@ -119,8 +119,7 @@ static void add_current_directory(pid_t pid, const char *job_directory) {
   ssize_t size = readlink(format("/proc/%d/cwd", pid), path, sizeof path - 1);
   if (size <= 0) return;
   path[size] = 0;
-  bool is_on_every_machine = strcmp(path, "/") == 0 || strcmp(path, TMP_DIR) == 0 || strcmp(path, SHM_DIR) == 0 ||
-                             strcmp(path, "/var/tmp") == 0 || is_system_path(path);
+  bool is_on_every_machine = strcmp(path, "/") == 0 || is_scratch_directory(path) || is_system_path(path);
   if (!is_on_every_machine && !(job_directory && is_below(path, job_directory))) add(path, LISTED);
 }
 
@@ -145,6 +144,7 @@ void files_write_notes(FILE *notes, const struct snapshot *snapshot, const char 
             record->use == LISTED ? NO_HASH : hash_file(record->path, record));
     write_word(notes, record->path, strlen(record->path));
     fputc('\n', notes);
+    identity_write_note(notes, "uses-identity", identity_of(record->path, &file));
   }
   clear_records();
 }
@@ -155,7 +155,7 @@ bool files_read_note(char *words) {
   struct record record = {0};
   unsigned use;
   int path_offset = 0;
-  if (sscanf(words, "%u %" SCNd64 " %" SCNd64 " %" SCNu64 " %" SCNx64 " %n", &use, &record.size, &record.modified_ns, &record.inode, &record.hash,
+  if (sscanf(words, "%u %" SCNd64 " %" SCNd64 " %" SCNu64 " %" SCNx64 " %n", &use, &record.size, &record.modified_ns, &record.identity.inode, &record.hash,
              &path_offset) < 5 || use >= USES)
     return false;
   decode_word(words + path_offset);
@@ -164,6 +164,8 @@ bool files_read_note(char *words) {
   *APPEND(records) = record;
   return true;
 }
+
+bool files_read_identity(const char *words) { return records.count && identity_read_note(words, &records.items[records.count - 1].identity); }
 
 /* Versions 1 and 2 of the image list only the files that were open for writing. */
 bool files_read_legacy_note(const char *words) {
@@ -217,11 +219,12 @@ static const char *check(struct record *record, const char *directory, bool *is_
   struct stat file;
   if (libraries_is_redirected(record->path)) return NULL;
   if (!fresh_stat(record->path, &file)) return format("the job uses %s, which cannot be opened on this node: %s", record->path, strerror(errno));
+  if (is_private_path(record->path)) return NULL; /* The image has carried it. */
   /* The working directory is known to be shared, even where a file system invents its own inode numbers. */
-  bool is_same_file = record->is_legacy || file.st_ino == record->inode || (directory && is_below(record->path, directory));
+  bool is_same = record->is_legacy || is_same_file(record->identity, record->path, &file) || (directory && is_below(record->path, directory));
   bool looks_unchanged = file.st_size == record->size && is_same_time(nanos(file.st_mtim), record->modified_ns);
-  if (record->use == LISTED) return is_same_file ? NULL : format("%s on this node is not the directory that the job was using", record->path);
-  if (!is_same_file) return is_equal_copy(record, &file, looks_unchanged) ? NULL : format("%s on this node is not the file that the job was using", record->path);
+  if (record->use == LISTED) return is_same ? NULL : format("%s on this node is not the directory that the job was using", record->path);
+  if (!is_same) return is_equal_copy(record, &file, looks_unchanged) ? NULL : format("%s on this node is not the file that the job was using", record->path);
   if (looks_unchanged && record->use != MAPPED_WRITABLE && (record->is_legacy || record->use <= READ)) return NULL;
   bool is_unchanged = looks_unchanged && (record->hash == NO_HASH || has_same_content(record, &file));
   if (is_unchanged || tolerates_change(record, &file)) return NULL;

@@ -1,23 +1,23 @@
 /*
- * Decides which entries of a host's /tmp and /dev/shm a migrated job still sees: those that it was using when it arrived,
- * and those that contain a mount or one of Mosey's directories.
+ * Decides which entries of a host's scratch directories a job still sees once it has private ones: those that its
+ * previous host had too, and those that contain a mount or one of Mosey's directories.
  */
 #define _GNU_SOURCE
-#include "live.h"
+#include "local_files.h"
 
 #include <mntent.h>
 #include <stdlib.h>
 #include <string.h>
 
-struct input {
+struct sized_path {
   char *path;
   int64_t size; /* -1 for a directory */
 };
 
 static struct strings entries;
-static LIST(struct input) inputs;
+static LIST(struct sized_path) older_files, inputs;
 
-static bool is_host_file(const char *path) { return layout.kind != SANDBOX && scratch_entry_of(path) && !is_private_path(path); }
+static bool is_host_file(const char *path) { return scratch_entry_of(path) && !is_private_path(path); }
 
 static void add_entry_of(const char *path) {
   const char *entry = path ? scratch_entry_of(path) : NULL;
@@ -25,56 +25,52 @@ static void add_entry_of(const char *path) {
 }
 
 void host_files_add(const char *path) {
-  struct stat file;
-  if (is_host_file(path) && lstat(scratch_entry_of(path), &file) == 0) add_entry_of(path);
+  if (is_host_file(path)) add_entry_of(path);
+}
+
+/* A job can neither delete nor replace a file that is a mount point, so an unrelated one must not take its name. */
+void host_files_add_older(const char *entry, const struct stat *file) {
+  if (file && S_ISREG(file->st_mode)) *APPEND(older_files) = (struct sized_path){duplicate(entry), file->st_size};
+  else *APPEND(entries) = duplicate(entry);
 }
 
 static int64_t size_of(const struct stat *file) { return S_ISDIR(file->st_mode) ? -1 : file->st_size; }
 
 void host_files_require(const char *path) {
   struct stat file;
-  host_files_add(path);
-  if (!is_host_file(path) || stat(path, &file) < 0 || !(S_ISREG(file.st_mode) || S_ISDIR(file.st_mode))) return;
-  EACH(input, inputs) {
-    if (strcmp(input->path, path) == 0) return;
-  }
-  if (inputs.count < NOTED_PATHS_MAX) *APPEND(inputs) = (struct input){duplicate(path), size_of(&file)};
+  if (!is_private_path(path) && stat(path, &file) == 0 && (S_ISREG(file.st_mode) || S_ISDIR(file.st_mode)))
+    *APPEND(inputs) = (struct sized_path){duplicate(path), size_of(&file)};
 }
 
 static void clear(void) {
   strings_clear(&entries);
+  EACH(file, older_files) free(file->path);
   EACH(input, inputs) free(input->path);
+  CLEAR(older_files);
   CLEAR(inputs);
 }
 
-void host_files_write_notes(FILE *notes, bool (*is_written)(const char *path)) {
-  struct stat file;
-  EACH(entry, entries) {
-    /* A job could neither rename nor delete its own file if that were a mount point. */
-    if (is_written(*entry) && lstat(*entry, &file) == 0 && !S_ISDIR(file.st_mode)) continue;
-    fputs("host-entry", notes);
-    write_word(notes, *entry, strlen(*entry));
-    fputc('\n', notes);
-  }
-  EACH(input, inputs) {
-    fprintf(notes, "host-input %ld", input->size);
-    write_word(notes, input->path, strlen(input->path));
-    fputc('\n', notes);
-  }
+void host_files_write_notes(FILE *notes) {
+  EACH(entry, entries) write_note(notes, "host-entry", *entry);
+  EACH(file, older_files) write_note(notes, format("host-file %ld", file->size), file->path);
+  EACH(input, inputs) write_note(notes, format("host-input %ld", input->size), input->path);
   clear();
 }
 
-void host_files_read_entry(char *word) {
-  decode_word(word);
-  add_entry_of(word);
+static bool exists_with_size(const struct sized_path *expected) {
+  struct stat file;
+  return stat(expected->path, &file) == 0 && size_of(&file) == expected->size;
 }
 
-bool host_files_read_input(char *words) {
-  char *path;
-  int64_t size = strtoll(words, &path, 10);
-  if (*path++ != ' ') return false;
-  decode_word(path);
-  *APPEND(inputs) = (struct input){duplicate(path), size};
+bool host_files_read_note(const char *name, char *words) {
+  if (strcmp(name, "host-entry") == 0) *APPEND(entries) = read_word(words);
+  if (strcmp(name, "host-input") != 0 && strcmp(name, "host-file") != 0) return true;
+  struct sized_path file = {.size = strtoll(words, &words, 10)};
+  if (*words++ != ' ') return false;
+  file.path = read_word(words);
+  if (strcmp(name, "host-input") == 0) *APPEND(inputs) = file;
+  else if (exists_with_size(&file)) *APPEND(entries) = file.path;
+  else free(file.path);
   return true;
 }
 
@@ -95,10 +91,9 @@ const struct strings *host_files_visible(const struct options *options) {
 
 const char *host_files_check(void) {
   const char *reason = NULL;
-  struct stat file;
   EACH(input, inputs) {
-    if (!reason && layout.kind == MIGRATED && (stat(input->path, &file) < 0 || size_of(&file) != input->size))
-      reason = format("the job may need %s, which is missing or different on this node", input->path);
+    if (!reason && (is_covered(input->path) || !scratch_entry_of(input->path)) && !exists_with_size(input))
+      reason = format("the job may need %s, which is missing or has another size on %s", input->path, node_name());
   }
   clear();
   return reason;

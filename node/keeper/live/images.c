@@ -3,7 +3,8 @@
  *   live        Mosey's metadata, one note per line
  *   guard       the guard's binary, which must be identical after a restore
  *   shm/        the files in the layout's root, which is /dev/shm for a sandbox (layout.h)
- *   tmp/, segments/                 in the other layouts, the job's files in /tmp and /dev/shm
+ *   tmp/, segments/, var-tmp/       the job's files in /tmp, /dev/shm and /var/tmp, if it has any of its own
+ *   carried, carried-older          copies of files in the host's scratch directories (bundle.c)
  *   job/        the job's private directory
  *   input       unread data from the stdin pipe
  *   libraries/  the system files that the job uses, for a node that has other builds (libraries.c)
@@ -12,7 +13,7 @@
  *   placement   marks a partial image, whose large mappings are in the target's memory instead (direct.h)
  */
 #define _GNU_SOURCE
-#include "live.h"
+#include "local_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -27,7 +28,8 @@
 #include <unistd.h>
 
 enum {
-  VERSION = 5, /* chained images */
+  VERSION = 6, /* carried files, and attributes of mappings */
+  CHAINED_VERSION = 5,
   PLAIN_VERSION = 4,
   SANDBOX_VERSION = 3, /* earlier releases can restore a sandbox */
   DUMPS_MAX = 4,
@@ -54,6 +56,7 @@ static const char *explain_criu_error(const char *log, const char *fallback) {
                {"No space left", "the disk is full"},
                {"ghost file", "the job still uses a deleted file that is too large to checkpoint"},
                {"doesn't live in IPC ns", "the job uses System V shared memory"},
+               {"splice all pages", "the job has guard pages (MADV_GUARD_INSTALL), which can migrate only from Linux 6.15 or later"},
                {"packetized mode", "the job uses a pipe in packet mode (O_DIRECT)"}};
   static char criu_message[512];
   char *line = NULL;
@@ -80,13 +83,14 @@ static const char *explain_criu_error(const char *log, const char *fallback) {
  * Returns the number of options added. Root can migrate TCP connections within the job, which need no network lock
  * because both ends are stopped.
  */
-static size_t add_privilege_options(const struct options *options, const char **argv) {
+static size_t add_common_options(const struct options *options, const char **argv) {
+  argv[0] = "--no-default-config"; /* An administrator's options for other uses of CRIU would change the image. */
   if (options->is_root) {
-    argv[0] = "--tcp-established", argv[1] = "--network-lock", argv[2] = "skip";
-    return 3;
+    argv[1] = "--tcp-established", argv[2] = "--network-lock", argv[3] = "skip";
+    return 4;
   }
-  argv[0] = "--unprivileged";
-  return 1;
+  argv[1] = "--unprivileged";
+  return 2;
 }
 
 /* ---- checkpoint ---- */
@@ -95,7 +99,8 @@ static bool write_notes(const struct options *options, const char *directory, co
                         struct image_request request) {
   FILE *file = fopen(join_path(directory, "live"), "we");
   if (!file) return false;
-  int version = request.base_image && request.is_chained ? VERSION : layout.kind == SANDBOX ? SANDBOX_VERSION : PLAIN_VERSION;
+  int version = request.base_image && request.is_chained ? CHAINED_VERSION : layout.kind == SANDBOX ? SANDBOX_VERSION : PLAIN_VERSION;
+  if (copies_need_current_version() || mappings_need_current_version()) version = VERSION;
   fprintf(file, "version %d\nlast-pid %d\nmonotonic-ns %ld\nboottime-ns %ld\nstarted-ns %ld\n", version, image->last_pid,
           image->monotonic_ns, image->boottime_ns, image->started_ns);
   fprintf(file, "ids %u %u\nhighest-pid %d\n", getuid(), getgid(), pids_highest());
@@ -104,14 +109,18 @@ static bool write_notes(const struct options *options, const char *directory, co
   for (int i = 0; i < 3; i++)
     if (*image->streams[i]) fprintf(file, "stream-%d %s\n", i, image->streams[i]);
   EACH(pid, image->stopped.pids) fprintf(file, "stopped %d\n", *pid);
+  machine_write_note(file);
   registers_write_notes(file);
+  mappings_write_notes(file);
   waits_write_notes(file);
   attributes_write_notes(file, snapshot);
   files_write_notes(file, snapshot, options->directory);
   locales_write_notes(file);
   environment_write_notes(file);
   segments_write_notes(file);
-  scratch_write_notes(file, snapshot, image->started_ns, options);
+  copies_write_notes(file);
+  pins_write_notes(file);
+  host_files_write_notes(file);
   bool written = (!request.includes_libraries || libraries_write(file, directory, snapshot, request.base_image)) && !ferror(file);
   return fclose(file) == 0 && written;
 }
@@ -155,7 +164,7 @@ static const char *dump(const struct options *options, pid_t root, const char *d
   snprintf(number, sizeof number, "%d", root);
   const char *argv[CRIU_ARGUMENTS_MAX] = {options->criu, "dump", "-t", number, "-D", directory, "-o", "dump.log", "-v2", "--leave-stopped",
                                      "--file-locks", "--link-remap", "--ghost-limit", "64M"};
-  add_privilege_options(options, argv + 14);
+  add_common_options(options, argv + 14);
   remap_links_remove();
   int status = run_program(argv, options);
   remap_links_find(snapshot);
@@ -207,7 +216,10 @@ const char *image_write(const struct options *options, pid_t root, struct image 
   char staging[PATH_MAX];
   snprintf(staging, sizeof staging, "%s/.image", options->images);
   int skipped = 0;
-  const char *reason = dump_with_all_signals(options, root, staging, snapshot, request.base_image || request.is_partial, &skipped);
+  const char *reason = mappings_before_dump(snapshot);
+  if (!reason) reason = dump_with_all_signals(options, root, staging, snapshot, request.base_image || request.is_partial, &skipped);
+  const char *lost_guard = mappings_after_dump();
+  if (!reason) reason = lost_guard;
   /* Timers ran until CRIU read their remaining time. With an earlier clock reading, they would expire early. */
   clocks_save(image);
   image->last_pid = pids_last();
@@ -218,9 +230,11 @@ const char *image_write(const struct options *options, pid_t root, struct image 
     if (!reason) reason = TOO_LARGE;
   }
   if (!reason) reason = save_tree(options, layout.root, staging, "shm", true);
-  if (!reason && layout.kind != SANDBOX) reason = save_tree(options, TMP_DIR, staging, "tmp", true);
+  if (!reason && (layout.kind == PLAIN || is_covered(TMP_DIR))) reason = save_tree(options, TMP_DIR, staging, "tmp", true);
+  if (!reason && is_covered(VAR_TMP_DIR)) reason = save_tree(options, VAR_TMP_DIR, staging, "var-tmp", true);
   if (!reason && layout.kind != SANDBOX) reason = save_tree(options, SHM_DIR, staging, "segments", true);
   if (!reason && options->private_dir) reason = save_tree(options, layout.private_dir, staging, "job", !request.kills_job);
+  if (!reason) reason = copies_save(staging, snapshot, request.kills_job);
   if (!reason && !(copy_file(layout.guard, join_path(staging, "guard")) && write_notes(options, staging, image, snapshot, request) &&
                    copy_input(input, join_path(staging, "input"))))
     reason = errno_message("cannot write the checkpoint", errno);
@@ -265,16 +279,15 @@ static bool read_note(const char *name, char *value, const char *directory, stru
   if (strcmp(name, "file") == 0) return files_read_legacy_note(value);
   if (strcmp(name, "library") == 0) return libraries_read_note(value);
   if (strcmp(name, "program") == 0) return libraries_read_legacy_note(value, directory);
-  if (strcmp(name, "scratch") == 0) return scratch_read_note(value);
+  if (strcmp(name, "uses-identity") == 0) return files_read_identity(value);
+  if (strcmp(name, "machine") == 0) return machine_read_note(value);
+  if (strcmp(name, "mapping") == 0) return mappings_read_note(value);
   if (strcmp(name, "layout") == 0) return read_layout(value);
   if (strcmp(name, "segment") == 0) return segments_read_note(value);
   if (strcmp(name, "registers") == 0) return registers_read_note(value);
-  if (strcmp(name, "host-input") == 0) return host_files_read_input(value);
-  if (strcmp(name, "host-entry") == 0) host_files_read_entry(value);
   if (strcmp(name, "tmpdir") == 0) environment_read_note(value);
   if (strcmp(name, "node") == 0) image->node = duplicate(value);
   if (strcmp(name, "highest-pid") == 0) image->highest_pid = atoi(value);
-  if (strcmp(name, "scratch-created-ns") == 0) scratch_read_creation_time(value);
   if (strcmp(name, "locale") == 0) locales_read_note(value);
   if (strcmp(name, "call") == 0) waits_read_note(value);
   if (strcmp(name, "wipe-on-fork") == 0) attributes_read_wipe_on_fork(value);
@@ -285,7 +298,7 @@ static bool read_note(const char *name, char *value, const char *directory, stru
   if (strcmp(name, "started-ns") == 0) image->started_ns = atoll(value);
   if (strcmp(name, "stopped") == 0) *APPEND(image->stopped.pids) = atoi(value);
   if (starts_with(name, "stream-") && name[7] >= '0' && name[7] <= '2') snprintf(image->streams[name[7] - '0'], sizeof *image->streams, "%.60s", value);
-  return true;
+  return pins_read_note(name, value) && host_files_read_note(name, value) && copies_read_note(name, value);
 }
 
 const char *image_read(const struct options *options, struct image *image) {
@@ -305,8 +318,8 @@ const char *image_read(const struct options *options, struct image *image) {
   fclose(file);
   free(line);
   bool is_same_node = !options->is_staged && image->node && options->node && strcmp(image->node, options->node) == 0;
-  if (layout.kind == PLAIN && !is_same_node) layout.kind = MIGRATED;
-  return is_valid ? NULL : version > VERSION ? "the checkpoint is from a newer version of Mosey" : "the checkpoint is damaged";
+  if (!is_valid) return version > VERSION ? "the checkpoint is from a newer version of Mosey" : "the checkpoint is damaged";
+  return copies_choose(options, is_same_node, image->started_ns);
 }
 
 static pid_t only_child(void) {
@@ -331,14 +344,17 @@ static const char *restore_files(const struct options *options, struct image *im
   if (!reason) reason = restore_tree(options, "segments", SHM_DIR);
   segments_record();
   if (!reason) reason = tree_rebuild(TMP_DIR, join_path(source, "tmp.manifest"));
+  if (!reason) reason = tree_rebuild(VAR_TMP_DIR, join_path(source, "var-tmp.manifest"));
   if (!reason && options->private_dir) reason = tree_rebuild(layout.private_dir, join_path(source, "job.manifest"));
-  if (!reason && !(memory_prepare(source) && placement_prepare(source))) reason = "the checkpoint is damaged";
+  if (!reason && !(memory_prepare(source) && mappings_prepare(source) && placement_prepare(source))) reason = "the checkpoint is damaged";
   if (!reason) reason = locales_check();
   if (!reason) reason = libraries_restore(source);
-  if (!reason) reason = scratch_check();
   if (!reason) reason = host_files_check();
   if (!reason) reason = environment_restore();
-  if (!reason) reason = files_restore(options->shares_directory ? options->directory : NULL, !options->is_staged, &image->is_stale);
+  /* The open files give the more precise reason, but none may be truncated for a restore that fails. */
+  const char *pinned = reason ? NULL : pins_check();
+  if (!reason) reason = files_restore(options->shares_directory ? options->directory : NULL, !options->is_staged && !pinned, &image->is_stale);
+  if (!reason && pinned) reason = pins_check();
   if (!reason && !criu_apply_edits(source)) reason = "the checkpoint is damaged";
   libraries_clear();
   return reason;
@@ -354,7 +370,7 @@ const char *image_restore(const struct options *options, struct image *image, co
   const char *argv[CRIU_ARGUMENTS_MAX] = {options->criu, "restore", "-D", options->source, "-o", "restore.log", "-v2", "-d", "-S", "--file-locks"};
   size_t count = 10;
   char inherited[3][96];
-  count += add_privilege_options(options, argv + count);
+  count += add_common_options(options, argv + count);
   for (int i = 0; i < 3; i++) {
     if (!*image->streams[i]) continue;
     snprintf(inherited[i], sizeof *inherited, "fd[%d]:%s", streams[i], image->streams[i]);
@@ -370,7 +386,8 @@ const char *image_restore(const struct options *options, struct image *image, co
   if (*root <= 0) return "CRIU failed to restore the job";
   if (!signal_masks_restore()) return "cannot restore the job's signal masks";
   reason = registers_adapt();
-  return reason ? reason : attributes_restore();
+  if (!reason) reason = attributes_restore();
+  return reason ? reason : mappings_restore();
 }
 
 /* Leaves an empty directory for the next image. */

@@ -2,7 +2,7 @@
  * Tracks what a job has in the host's /tmp and /dev/shm, and keeps or deletes it afterwards. SIGKILL ends a job and its
  * supervisor together, so the list is a file, which the supervisor keeps locked. Each line is KIND NUMBER WORD:
  *
- *   directory LAYOUT PATH  the task directory of a plain job, or the directory with a migrated job's "tmp" and "shm"
+ *   directory LAYOUT PATH  the task directory of a plain job, or the directory with a migrated job's scratch files
  *   internal 0 PATH        a mount point or one of Mosey's directories in there, which is never kept
  *   runtime 0 PATH         the job's $XDG_RUNTIME_DIR, whose files are reported and discarded
  *   empty 0 PATH           a directory that is kept unless it is empty
@@ -65,8 +65,8 @@ int leftovers_claim_directory(const char *path) {
     mkdir(path, 0700);
     directory_fd = lock_directory(path, EXIT_TIMEOUT_MS);
   }
-  if (directory_fd < 0 || !add_line("directory", layout.kind, path)) return -1;
-  const char *prefix = layout.kind == MIGRATED ? path : "";
+  if (directory_fd < 0 || !add_line("directory", layout.kind == PLAIN ? PLAIN : MIGRATED, path)) return -1;
+  const char *prefix = layout.kind == PLAIN ? "" : path;
   leftovers_add_internal(format("%s%s", prefix, layout.root));
   add_line("runtime", 0, format("%s%s/run", prefix, layout.task_dir));
   add_line("empty", 0, format("%s%s/tmp", prefix, layout.task_dir));

@@ -16,7 +16,7 @@
 /* The largest pipe that an unprivileged user may have. It holds all input that the daemon can have in flight. */
 enum { PIPE_BYTES = 1 << 20 };
 
-enum { COMMAND_LINE_BYTES = PATH_MAX + 32, NOTED_PATHS_MAX = 64 };
+enum { COMMAND_LINE_BYTES = PATH_MAX + 32 };
 
 enum { STATUS_SAVED = 85, STATUS_FAILED = 125 };
 
@@ -37,6 +37,7 @@ struct options {
   bool is_root;            /* root on the host needs no user namespace */
   uid_t host_user;         /* the user ID outside that namespace, which a restored job may not have */
   LIST(const char *) portable_directories; /* files below these do not tie the job to this machine */
+  LIST(const char *) node_directories;     /* the node changes these itself, so they are not searched for changes */
   char **argv;
 };
 
@@ -96,6 +97,12 @@ int run_restore(const char *const *argv, const struct options *options);
 /* Copies the entries of a directory that pass the filter, which may be NULL. Sparse files stay sparse. */
 bool copy_into(const char *from, const char *to, bool (*filter)(const char *path), const struct options *options);
 
+/* limits.c */
+
+void limits_lift(void);
+/* Runs in the job's first process. */
+void limits_apply(void);
+
 /* procfs.c: the job's processes, which are the descendants of this supervisor */
 
 /* Reads /proc/PROCESS/NAME as far as it fits; "" if it does not exist. */
@@ -148,8 +155,11 @@ void resume_all(struct stopped *stopped);
  */
 
 struct descriptor;
+struct file_numbers;
 struct image;
 struct image_request;
+struct mapping;
+struct remote;
 struct snapshot;
 
 /* pids.c */
@@ -167,14 +177,16 @@ const char *pids_check_limit(pid_t needed);
 
 /* Mounts the layout's directories, and reopens the streams in them. A restore also gets the image's files in /tmp. */
 const char *namespace_set_up(const struct options *options, bool is_restore, const int streams[3]);
-/* Adds the directories that a new job needs only for a checkpoint. */
+/* Adds the directories that a new job needs only for a checkpoint. The job is stopped. */
 const char *namespace_prepare_checkpoint(const struct options *options);
-/* After the job's exit: saves or notes the files in a private /dev/shm. */
+/* After the job's exit: saves or notes the files in its private directories. */
 void namespace_finish(const struct options *options);
 
 /* environment.c */
 
 void environment_prepare(void);
+/* Returns the login session's $XDG_RUNTIME_DIR, or NULL. */
+const char *session_directory(void);
 void environment_write_notes(FILE *notes);
 void environment_read_note(char *word);
 const char *environment_restore(void);
@@ -205,26 +217,10 @@ void segments_record(void);
 void segments_write_notes(FILE *notes);
 bool segments_read_note(char *words);
 
-/* host_files.c: paths outside the host's /tmp and /dev/shm are ignored */
+/* outside_users.c */
 
-/* Shows the path after a migration, if the target has it. */
-void host_files_add(const char *path);
-/* Also refuses a target that lacks it. */
-void host_files_require(const char *path);
-void host_files_write_notes(FILE *notes, bool (*is_written)(const char *path));
-void host_files_read_entry(char *word);
-bool host_files_read_input(char *words);
-const struct strings *host_files_visible(const struct options *options);
-const char *host_files_check(void);
-
-/* names.c */
-
-bool is_name_byte(char byte);
-void names_add(const char *path, bool is_in_current_directory);
-void names_add_variable(const char *variable, const char *path);
-/* The first frame_bytes are stack frames, where saved vector registers hold cut-off copies such as "$DIR" of "$DIR/x". */
-void names_scan(const char *text, size_t size, size_t frame_bytes, void (*on_found)(const char *path));
-void names_clear(void);
+/* Returns a process outside the job that uses one of the files, and sets that file's path. 0: none; -1: timed out. */
+pid_t find_outside_user(const struct file_numbers *files, const char **path);
 
 /* system_v.c */
 
@@ -255,6 +251,7 @@ const char *locks_adopt(const struct options *options, bool *is_stale);
 
 /* obstacles.c, sockets.c */
 
+bool is_sqlite_database(const struct descriptor *descriptor);
 const char *permanent_obstacle(const struct snapshot *snapshot);
 const char *transient_obstacle(const struct snapshot *snapshot);
 bool has_unmovable_connection(const struct snapshot *snapshot);
@@ -307,6 +304,21 @@ void attributes_read_wipe_on_fork(const char *words);
 void attributes_read_scheduling(const char *words);
 const char *attributes_restore(void);
 
+/* mappings.c: all run while the job is stopped */
+
+/* The second must follow the first even after a failure, because the first removes the job's guard pages. */
+const char *mappings_before_dump(const struct snapshot *snapshot);
+const char *mappings_after_dump(void);
+/* Whether earlier releases would lose an attribute that protects the job. */
+bool mappings_need_current_version(void);
+void mappings_write_notes(FILE *notes);
+bool mappings_read_note(char *words);
+/* These run before CRIU, and once the memory is in place. */
+bool mappings_prepare(const char *images);
+const char *mappings_restore(void);
+/* Gives a mapping that has been replaced its advice and lock again. */
+bool mapping_repeat_attributes(struct remote *remote, const struct mapping *mapping);
+
 /* polling.c */
 
 bool is_eventfd_semaphore(const struct descriptor *descriptor);
@@ -321,15 +333,9 @@ void timerfds_restore(void);
 
 void files_write_notes(FILE *notes, const struct snapshot *snapshot, const char *job_directory);
 bool files_read_note(char *words);
+bool files_read_identity(const char *words);
 bool files_read_legacy_note(const char *words);
 const char *files_restore(const char *shared_directory, bool may_truncate, bool *is_stale);
-
-/* scratch.c */
-
-void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t job_started_ns, const struct options *options);
-void scratch_read_creation_time(const char *words);
-bool scratch_read_note(char *words);
-const char *scratch_check(void);
 
 /* locales.c */
 
@@ -358,6 +364,9 @@ bool signal_masks_restore(void);
 void criu_accept_any_size(const char *path);
 void criu_redirect(const char *path, const char *new_path);
 bool criu_apply_edits(const char *images);
+/* Lets CRIU restore the mapping at this address unlocked, and perhaps writable. A process's calls are in address order. */
+void criu_relax_mapping(uint64_t address, bool makes_writable);
+bool criu_apply_mapping_edits(const char *images, pid_t pid);
 /*
  * Lets the job inherit this daemon's AppArmor or SELinux label, as a new job does, and its supplementary groups unless
  * they are kept, which only root can do. Also blocks all signals until signal_masks_restore.
@@ -370,9 +379,19 @@ size_t encode_varint_fields(const uint64_t *values, size_t count, uint8_t *messa
 
 /* tree.c */
 
+struct manifest {
+  FILE *file;
+  void *links; /* a search tree of the files that have several names */
+};
+
+/* Lists a file under a name. link_to replaces the target of a symbolic link, and can be NULL. */
+bool manifest_add(struct manifest *manifest, const char *path, const char *name, const struct stat *file, const char *link_to);
+bool manifest_close(struct manifest *manifest);
+
 const char *tree_write_manifest(const char *root, const char *manifest);
 void tree_reduce(const char *root, const char *manifest);
 const char *tree_rebuild(const char *root, const char *manifest);
+bool tree_exists(const char *root, const char *manifest);
 
 /* size.c */
 

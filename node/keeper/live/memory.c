@@ -115,27 +115,30 @@ static bool append(int file, const uint8_t *pages, size_t size) {
   return bytes_left >= 0 && write(file, pages, size) == (ssize_t)size;
 }
 
-/* Passes each large, unshared run to bypass, and rewrites CRIU's pagemap and page file with the other runs. */
+/*
+ * Passes each large, unshared run to bypass, and rewrites CRIU's pagemap and page file with the other runs. CRIU keeps each
+ * run's first page, so that a mapping has a page before CRIU splits it (see mappings.c).
+ */
 static bool split_pagemap(const struct pagemaps *maps, const struct pagemap *map, const char *images, bool (*load)(uint32_t, uint64_t, uint64_t),
                           bool (*bypass)(uint32_t pid, const struct page_run *)) {
   int pages_fd = open(format("%s/pages-%u.img", images, map->pages_id), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  int pagemap_fd = open(format("%s/%s", images, map->name), O_WRONLY | O_TRUNC | O_CLOEXEC);
-  bool ok = pages_fd >= 0 && pagemap_fd >= 0 && write(pagemap_fd, map->data, map->header_size) == (ssize_t)map->header_size;
+  FILE *pagemap = fopen(format("%s/%s", images, map->name), "we");
+  bool ok = pages_fd >= 0 && pagemap && fwrite(map->data, map->header_size, 1, pagemap) == 1;
   for (size_t i = 0; ok && i < map->count; i++) {
-    const struct page_run *run = &map->runs[i];
-    if (map->pid && run->is_present && run->pages >= BYPASS_PAGES_MIN && !may_be_shared(maps, run, map)) {
-      ok = bypass(extents_owner(map), run);
-      continue;
+    struct page_run run = map->runs[i];
+    if (map->pid && run.is_present && run.pages >= BYPASS_PAGES_MIN && !may_be_shared(maps, &run, map)) {
+      ok = bypass(extents_owner(map), &(struct page_run){.address = run.address + PAGE, .pages = run.pages - 1}) && write_page_run(pagemap, run.address, 1);
+      run.pages = 1;
+    } else {
+      ok = fwrite(run.entry, run.entry_size, 1, pagemap) == 1;
     }
-    ok = write(pagemap_fd, run->entry, run->entry_size) == (ssize_t)run->entry_size;
-    for (uint64_t address = run->address, end = address + run->pages * PAGE, pages; ok && run->is_present && address < end; address += pages * PAGE) {
+    for (uint64_t address = run.address, end = address + run.pages * PAGE, pages; ok && run.is_present && address < end; address += pages * PAGE) {
       pages = batch_pages(address, end);
       ok = load(extents_owner(map), address, pages) && append(pages_fd, page_buffer, pages * PAGE);
     }
   }
   close_file(&pages_fd);
-  close_file(&pagemap_fd);
-  return ok;
+  return pagemap && fclose(pagemap) == 0 && ok;
 }
 
 /* ---- checkpoint ---- */

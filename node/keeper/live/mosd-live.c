@@ -4,13 +4,14 @@
  *   warden -- mosd-live -- supervisor -- guard -- PROGRAM -- descendants
  *                          \___________ private namespaces ____________/
  *
- * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-x DIR]... [-n NODE] [-l LIST] [-s] [-h] [-r SOCKET] IMAGES PROGRAM ARGUMENT...
+ * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-x DIR]... [-o DIR]... [-n NODE] [-l LIST] [-s] [-h] [-r SOCKET] IMAGES PROGRAM ARGUMENT...
  * mosd-live [-c CRIU] [-g GUARD] [-w MILLISECONDS] -p
  * mosd-live -l LIST -k|-d
  *
  *   -t  a directory that migrates with the job, which sees it under the same path on every node
  *   -m  a directory on the mount of the home's files
  *   -x  a directory that is not local scratch space: an export, or one of Mosey's own
+ *   -o  a directory that the node or its account changes, and that is not searched for the job's changes
  *   -n  this node's name; a new job then starts plain instead of in a sandbox (see layout.h)
  *   -l  a file in which to list what the job has in the host's /tmp and /dev/shm (see leftovers.c)
  *   -k  after the job has finished: keep its files, and print any note for the user
@@ -88,6 +89,7 @@ static _Noreturn void run_unmovable(const struct options *options, const sigset_
   fcntl(COMMAND_FD, F_SETFD, FD_CLOEXEC);
   fcntl(REPLY_FD, F_SETFD, FD_CLOEXEC);
   sigprocmask(SIG_SETMASK, mask, NULL);
+  limits_apply();
   execvp(options->argv[0], options->argv);
   reply("refused %d", errno);
   _exit(127);
@@ -174,12 +176,14 @@ int main(int count, char **arguments) {
   bool is_probe = false;
   syscall(SYS_close_range, REPLY_FD + 1, ~0u, 0); /* leaked descriptors could not be checkpointed */
   layout_set(SANDBOX, NULL);
-  for (int option; (option = getopt(count, arguments, "+c:g:t:m:w:x:n:l:r:kdpsh")) > 0;) {
+  limits_lift();
+  for (int option; (option = getopt(count, arguments, "+c:g:t:m:w:x:o:n:l:r:kdpsh")) > 0;) {
     if (option == 'c') options.criu = optarg;
     if (option == 'g') options.guard = optarg;
     if (option == 't') options.private_dir = optarg;
     if (option == 'm') options.export = optarg;
     if (option == 'x') *APPEND(options.portable_directories) = optarg;
+    if (option == 'o') *APPEND(options.node_directories) = optarg;
     if (option == 'n') options.node = optarg;
     if (option == 'l') leftovers_use_list(optarg);
     if (option == 'k' || option == 'd') {

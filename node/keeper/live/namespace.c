@@ -1,7 +1,7 @@
 /* Mounts the directories of a job's layout in its mount namespace. */
 #define _GNU_SOURCE
 #include "../view/view.h"
-#include "live.h"
+#include "local_files.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -11,7 +11,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
-/* Where the host keeps a migrated job's /tmp, in "tmp", and after the exit its /dev/shm, in "shm". */
+/* Where the host keeps a migrated job's "tmp" and "var/tmp", and after the exit its /dev/shm, in "shm". */
 static char storage[] = TMP_DIR "/mosey-migrated-XXXXXX";
 static int storage_fd = -1;
 
@@ -60,36 +60,58 @@ static const char *mount_tmpfs(const char *path) {
 
 /* Shows entries of the host's directory, which is covered by now. The job's own entries have precedence. */
 static const char *show_host_entries(const struct options *options, const struct strings *entries, const char *directory, int host_fd) {
-  bool is_tmp = strcmp(directory, TMP_DIR) == 0;
+  bool is_shm = strcmp(directory, SHM_DIR) == 0;
   EACH(entry, *entries) {
     struct stat file;
     const char *name = strrchr(*entry, '/') + 1;
-    if (!is_below(*entry, directory) || lstat(is_tmp ? *entry : format("%s/segments/%s", options->source, name), &file) == 0) continue;
+    if (!is_below(*entry, directory) || lstat(*entry, &file) == 0 || (is_shm && lstat(format("%s/segments/%s", options->source, name), &file) == 0)) continue;
     if (fstatat(host_fd, name, &file, 0) < 0) continue;
-    if (is_tmp) leftovers_add_internal(format("%s%s", storage, *entry));
-    if ((S_ISDIR(file.st_mode) ? mkdir(*entry, 0700) : mknod(*entry, S_IFREG | 0600, 0)) < 0 ||
-        mount(format("/proc/self/fd/%d/%s", host_fd, name), *entry, NULL, MS_BIND | MS_REC, NULL) < 0)
+    if (!is_shm) leftovers_add_internal(format("%s%s", storage, *entry));
+    if ((S_ISDIR(file.st_mode) ? mkdir(*entry, 0700) : mknod(*entry, S_IFREG | 0600, 0)) == 0 &&
+        mount(format("/proc/self/fd/%d/%s", host_fd, name), *entry, NULL, MS_BIND | MS_REC, NULL) == 0)
+      layout_show(*entry);
+    else if (errno != ENOENT || remove(*entry) < 0) /* Another program may just have deleted the entry. */
       return format("cannot bind-mount %s for the job: %s", *entry, strerror(errno));
-    layout_add_exception(*entry);
   }
   return NULL;
 }
 
+/* Moves the job's files in a directory on disk from the image to the storage. */
+static bool store_directory(const struct options *options, const char *directory, const char *name) {
+  char saved[PATH_MAX], own[sizeof storage + sizeof VAR_TMP_DIR];
+  if (!is_covered(directory)) return true;
+  snprintf(saved, sizeof saved, "%s/%s", options->source, name);
+  snprintf(own, sizeof own, "%s%s", storage, directory);
+  if (rename(saved, own) < 0 && !(make_temporary_directory(own) && copy_into(saved, own, NULL, options))) return false;
+  return chmod(own, 01777) == 0;
+}
+
+static const char *cover_directory(const char *directory) {
+  if (strcmp(directory, SHM_DIR) == 0) return mount_tmpfs(directory);
+  return bind_directory(format("/proc/self/fd/%d%s", storage_fd, directory), directory) ? NULL : format("cannot mount a private %s for the job", directory);
+}
+
 static const char *cover_host_directories(const struct options *options) {
-  char saved[PATH_MAX], own[sizeof storage + sizeof TMP_DIR];
+  int host_fds[SCRATCH_DIRECTORY_COUNT];
   if (!mkdtemp(storage) || (storage_fd = leftovers_claim_directory(storage)) < 0) return errno_message("cannot create a directory in " TMP_DIR, errno);
-  snprintf(saved, sizeof saved, "%s/tmp", options->source);
-  snprintf(own, sizeof own, "%s" TMP_DIR, storage);
-  if ((rename(saved, own) < 0 && !copy_into(saved, own, NULL, options)) || chmod(own, 01777) < 0)
+  if (!store_directory(options, TMP_DIR, "tmp") || !store_directory(options, VAR_TMP_DIR, "var-tmp"))
     return "cannot restore the job's files in " TMP_DIR "; it may be full";
   const struct strings *entries = host_files_visible(options);
-  int host_tmp = open(TMP_DIR, O_PATH | O_CLOEXEC), host_shm = open(SHM_DIR, O_PATH | O_CLOEXEC);
-  const char *reason = bind_directory(own, TMP_DIR) ? NULL : "cannot mount a private " TMP_DIR " for the job";
-  if (!reason) reason = show_host_entries(options, entries, TMP_DIR, host_tmp);
-  if (!reason) reason = mount_tmpfs(SHM_DIR);
-  if (!reason) reason = show_host_entries(options, entries, SHM_DIR, host_shm);
-  close(host_tmp);
-  close(host_shm);
+  /* Covering a directory can hide the image. */
+  int image = open(options->source, O_PATH | O_CLOEXEC);
+  const char *reason = NULL;
+  for (size_t i = 0; i < SCRATCH_DIRECTORY_COUNT; i++) {
+    host_fds[i] = is_covered(SCRATCH_DIRECTORIES[i]) ? open(SCRATCH_DIRECTORIES[i], O_PATH | O_CLOEXEC) : -1;
+    if (!reason && is_covered(SCRATCH_DIRECTORIES[i])) reason = cover_directory(SCRATCH_DIRECTORIES[i]);
+  }
+  char source[32];
+  snprintf(source, sizeof source, "/proc/self/fd/%d", image);
+  if (!reason) reason = copies_extract(source);
+  close(image);
+  for (size_t i = 0; i < SCRATCH_DIRECTORY_COUNT; i++) {
+    if (!reason && host_fds[i] >= 0) reason = show_host_entries(options, entries, SCRATCH_DIRECTORIES[i], host_fds[i]);
+    if (host_fds[i] >= 0) close(host_fds[i]);
+  }
   return reason;
 }
 
@@ -149,11 +171,14 @@ const char *namespace_set_up(const struct options *options, bool is_restore, con
   bool defers = layout.kind == PLAIN && !is_restore; /* most tasks end before their first checkpoint */
   /* The cache is opened first, because a private /dev/shm hides it. */
   int cache = defers ? -1 : open_criu_cache(options);
-  const char *reason = layout.kind == MIGRATED ? cover_host_directories(options) : NULL;
+  const char *reason = is_covered(TMP_DIR) || is_covered(VAR_TMP_DIR) ? cover_host_directories(options) : NULL;
   if (layout.kind == PLAIN && is_restore) reason = restore_task_directory(options);
   if (layout.kind == PLAIN && !reason) reason = segments_prepare();
   if (!reason) reason = mount_root(options, defers, cache);
   if (cache >= 0) close(cache);
+  if (!reason) reason = copies_watch_left_files();
+  if (is_restore || layout.kind == SANDBOX) mount_table_read();
+  if (!reason) watches_set_up(options);
   for (int i = 0; i < 3 && !reason; i++)
     if (!reopen_stream(streams[i], i == 0 && options->input_file)) reason = "cannot reopen the job's stdin, stdout or stderr";
   return reason;
@@ -177,7 +202,10 @@ static void note_discarded_files(void) {
   free(first);
 }
 
+static void discard_copy(const char *path) { leftovers_add_internal(format("%s%s", storage, is_below(path, SHM_DIR) ? path + strlen("/dev") : path)); }
+
 void namespace_finish(const struct options *options) {
+  copies_finish(discard_copy);
   if (layout.kind == SANDBOX) note_discarded_files();
   if (layout.kind == MIGRATED && !(fchdir(storage_fd) == 0 && copy_into(SHM_DIR, "shm", is_left_in_shm, options)))
     leftovers_add_note("cannot keep all files of the task's private " SHM_DIR "; " TMP_DIR " may be full");

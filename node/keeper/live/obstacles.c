@@ -1,8 +1,7 @@
 /* Decides whether a stopped job can be checkpointed without changing its result, and gives the reason if not. */
 #define _GNU_SOURCE
-#include "live.h"
+#include "local_files.h"
 #include "remote.h"
-#include "snapshot.h"
 
 #include <fcntl.h>
 #include <linux/futex.h>
@@ -23,7 +22,7 @@ static const char *obstacle;
 
 /* ---- permanent obstacles ---- */
 
-static bool is_sqlite_database(const struct descriptor *descriptor) {
+bool is_sqlite_database(const struct descriptor *descriptor) {
   static const char header[] = "SQLite format 3";
   if (!S_ISREG(descriptor->file.st_mode) || (descriptor->flags & O_ACCMODE) != O_RDWR || descriptor->is_deleted) return false;
   /* A new database stays empty until its first commit. */
@@ -58,10 +57,13 @@ static ino_t mount_namespace(pid_t pid) {
 }
 
 static int check_process(pid_t pid) {
-  if (obstacle || state_of(pid) == 'Z') return 0;
+  if (state_of(pid) == 'Z') return 0;
+  bool has_own_mounts = mount_namespace(pid) && mount_namespace(pid) != mount_namespace(getpid());
+  if (has_own_mounts) watches_distrust();
+  if (obstacle) return 0;
   if (getuid() && status_number(pid, "Seccomp", 10) == SECCOMP_FILTER) obstacle = "the job uses a seccomp filter";
   else if (status_number(pid, "TracerPid", 10)) obstacle = "the job is being traced by a debugger (ptrace)";
-  else if (mount_namespace(pid) && mount_namespace(pid) != mount_namespace(getpid())) obstacle = "the job has created its own namespaces";
+  else if (has_own_mounts) obstacle = "the job has created its own namespaces";
   return 0;
 }
 

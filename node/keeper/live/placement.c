@@ -15,10 +15,11 @@
 
 enum action {
   CARRY,   /* gives the process a carrier; the value is its offset in the window */
-  MOVE,    /* replaces a mapping with its part of the carrier */
+  MOVE,    /* replaces mappings with their part of the carrier; the value is the flags for a transplant, or 0 */
   COPY,    /* copies pages out of the carrier */
   PROTECT, /* the value is the argument of mprotect */
   ADVISE,  /* the value is the argument of madvise */
+  RESERVE, /* like PROTECT, for a mapping that has never been writable */
 };
 
 struct step {
@@ -28,7 +29,7 @@ struct step {
 };
 
 /* Copying a page lengthens the pause, but not sharing it costs memory for the rest of the run. */
-enum { COPIES_PER_SHARED_PAGE_MAX = 8, BATCH_BYTES = 64 * PAGE };
+enum { COPIES_PER_SHARED_PAGE_MAX = 8 };
 
 static LIST(struct step) steps;
 static LIST(struct carrier) carriers;
@@ -80,28 +81,67 @@ static const struct window *source_of(const struct region *region, uint64_t addr
   return source == moved || is_zero_in_both ? NULL : source;
 }
 
-static void plan_region(const struct region *region, const struct mapping *mapping) {
+static void plan_copies(const struct region *part, const struct window *moved) {
+  for (uint64_t address = part->from; address < part->to; address += PAGE) {
+    const struct window *source = source_of(part, address, moved);
+    if (source) add_copy(part->pid, source, address);
+  }
+}
+
+/* mappings.c protects the mappings that are no longer writable. */
+static void plan_attributes(struct region part, const struct window *moved, const struct mapping *mapping) {
+  bool is_writable = mapping->protection & PROT_WRITE, was_writable = mapping->is_accounted || mapping->has_private_pages;
+  part.from = mapping->from, part.to = mapping->to;
+  if (is_writable ? mapping->protection != (PROT_READ | PROT_WRITE) : !was_writable)
+    add_step(is_writable || mapping->is_unreserved ? PROTECT : RESERVE, &part, moved, (uint64_t)mapping->protection);
+  for (unsigned advice = 0; mapping->advice >> advice; advice++)
+    if (mapping->advice >> advice & 1) add_step(ADVISE, &part, moved, advice);
+}
+
+/* Plans adjacent mappings that Linux could join. */
+static void plan_part(struct region part, const struct mapping *first, const struct mapping *last) {
   uint64_t shared = 0, differing = 0;
-  for (uint64_t address = region->from; region->ancestor && address < region->to; address += PAGE) {
-    shared += (state_at(region->window, address) & PAGE_SHARED) != 0;
-    differing += source_of(region, address, region->ancestor) != NULL;
+  for (uint64_t address = part.from; part.ancestor && address < part.to; address += PAGE) {
+    shared += (state_at(part.window, address) & PAGE_SHARED) != 0;
+    differing += source_of(&part, address, part.ancestor) != NULL;
   }
+  if (shared) carry(&part, part.ancestor);
+  const struct window *moved = !first || first->is_special ? NULL : shared * COPIES_PER_SHARED_PAGE_MAX > differing ? part.ancestor : part.window;
+  if (moved) add_step(MOVE, &part, moved, MAP_PRIVATE | MAP_ANONYMOUS | (first->is_unreserved ? MAP_NORESERVE : 0));
+  if (shared || !moved) plan_copies(&part, moved);
+  for (const struct mapping *mapping = first; moved && mapping <= last; mapping++) plan_attributes(part, moved, mapping);
+}
+
+static bool continues_part(const struct mapping *last, const struct region *region, const struct mapping *end) {
+  const struct mapping *next = last + 1;
+  return next < end && next->pid == last->pid && next->from == last->to && next->to <= region->to && !last->is_special && !next->is_special &&
+         next->is_unreserved == last->is_unreserved;
+}
+
+static void plan_region(const struct region *region, const struct snapshot *snapshot) {
+  const struct mapping *end = snapshot->mappings.items + snapshot->mappings.count;
   carry(region, region->window);
-  if (shared) carry(region, region->ancestor);
-  bool can_move = mapping && mapping->from == region->from && mapping->to == region->to && !mapping->is_special;
-  const struct window *moved = !can_move ? NULL : shared * COPIES_PER_SHARED_PAGE_MAX > differing ? region->ancestor : region->window;
-  if (moved) add_step(MOVE, region, moved, 0);
-  for (uint64_t address = region->from; (shared || !moved) && address < region->to; address += PAGE) {
-    const struct window *source = source_of(region, address, moved);
-    if (source) add_copy(region->pid, source, address);
+  for (struct region part = *region; part.from < region->to; part.from = part.to) {
+    const struct mapping *first = mapping_at(snapshot, region->pid, part.from), *last = first;
+    if (first && (first->from != part.from || first->to > region->to)) first = NULL;
+    while (first && continues_part(last, region, end)) last++;
+    part.to = first ? last->to : region->to;
+    plan_part(part, first, last);
   }
-  if (moved && mapping->protection != (PROT_READ | PROT_WRITE)) add_step(PROTECT, region, moved, (uint64_t)mapping->protection);
-  for (unsigned advice = 0; moved && mapping->advice >> advice; advice++)
-    if (mapping->advice >> advice & 1) add_step(ADVISE, region, moved, advice);
+}
+
+/* A transplant would copy the pages that processes share. */
+static bool is_carried_by_several(uint32_t window) {
+  size_t count = 0;
+  EACH(carrier, carriers) count += carrier->window == window;
+  return count > 1;
 }
 
 bool placement_write(const char *images, const struct regions *regions, const struct snapshot *snapshot) {
-  EACH(region, *regions) plan_region(region, mapping_at(snapshot, region->pid, region->from));
+  EACH(region, *regions) plan_region(region, snapshot);
+  EACH(step, steps) {
+    if (step->action == MOVE && is_carried_by_several(step->window)) step->value = 0;
+  }
   EACH(carrier, carriers) *APPEND(steps) = (struct step){carrier->pid, CARRY, (uint16_t)carrier->window, carrier->from, carrier->to, carrier->offset};
   FILE *file = fopen(format("%s/" PLACEMENT_FILE, images), "we");
   bool ok = file && (!steps.count || fwrite(steps.items, sizeof *steps.items, steps.count, file) == steps.count);
@@ -151,24 +191,22 @@ bool placement_prepare(const char *images) {
   return ok;
 }
 
-static bool copy_pages(const struct step *step, uint64_t source, int memory) {
-  static uint8_t pages[BATCH_BYTES];
-  for (uint64_t address = step->from, size; address < step->to; address += size, source += size) {
-    size = step->to - address < sizeof pages ? step->to - address : sizeof pages;
-    if (!read_memory(step->pid, source, pages, size)) return false;
-    if (!write_memory(step->pid, address, pages, size) && pwrite(memory, pages, size, (off_t)address) != (ssize_t)size) return false;
-  }
-  return true;
-}
-
-static bool execute(const struct step *step, struct remote *remote, int memory) {
+static bool execute(const struct step *step, struct transplant *transplant) {
+  static enum transplant_result last_move;
+  struct remote *remote = transplant->remote;
   const struct carrier *carrier = find_carrier(step->pid, step->window);
   if (!carrier) return false;
   uint64_t source = carrier->address + (step->from - carrier->from);
-  long from = (long)step->from, size = (long)(step->to - step->from);
-  if (step->action == COPY) return copy_pages(step, source, memory);
-  if (step->action == MOVE) return REMOTE_CALL(remote, SYS_mremap, (long)source, size, size, MREMAP_MAYMOVE | MREMAP_FIXED, from) == from;
-  return REMOTE_CALL(remote, step->action == PROTECT ? SYS_mprotect : SYS_madvise, from, size, (long)step->value) == 0;
+  long from = (long)step->from, size = (long)(step->to - step->from), value = (long)step->value;
+  if (step->action == COPY) return copy_memory(step->pid, source, step->from, (uint64_t)size);
+  if (step->action == MOVE) {
+    last_move = value ? transplant_pages(transplant, source, step->from, step->to, (int)value) : NOT_TRANSPLANTED;
+    if (last_move != NOT_TRANSPLANTED) return last_move == TRANSPLANTED;
+    return REMOTE_CALL(remote, SYS_mremap, (long)source, size, size, MREMAP_MAYMOVE | MREMAP_FIXED, from) == from;
+  }
+  if (step->action == RESERVE && last_move == TRANSPLANTED)
+    return REMOTE_CALL(remote, SYS_mmap, from, size, value, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1) == from;
+  return REMOTE_CALL(remote, step->action == ADVISE ? SYS_madvise : SYS_mprotect, from, size, value) == 0;
 }
 
 /* Without the tag, this version of CRIU has created an empty mapping instead. */
@@ -182,12 +220,13 @@ static bool place_process(const struct carrier *first, const struct carrier *las
   for (const struct carrier *carrier = first; carrier <= last; carrier++)
     if (!has_tag(carrier)) return false;
   if (!rseq_unregister(first->pid) || !remote_begin(&remote, first->pid)) return false;
-  int memory = open(format("/proc/%d/mem", first->pid), O_RDWR | O_CLOEXEC);
-  bool ok = memory >= 0;
-  EACH(step, steps) ok = ok && (step->pid != first->pid || execute(step, &remote, memory));
+  struct transplant transplant;
+  bool ok = true;
+  transplant_begin(&transplant, &remote);
+  EACH(step, steps) ok = ok && (step->pid != first->pid || execute(step, &transplant));
+  transplant_end(&transplant);
   uint64_t from = first->address - HUGE_PAGE, to = last->address + (last->to - last->from);
   ok = ok && REMOTE_CALL(&remote, SYS_munmap, (long)from, (long)(to - from)) == 0;
-  if (memory >= 0) close(memory);
   remote_end(&remote);
   return rseq_register_again() && ok;
 }

@@ -137,7 +137,7 @@ static void copy_next_block(void) {
   bool is_present[BLOCK_PAGES];
   int pagemap = open_pagemap(region->pid);
   if (pagemap >= 0 && read_page_entries(pagemap, address, pages, entries)) {
-    for (size_t i = 0; i < pages; i++) is_present[i] = entries[i] & (PAGEMAP_PRESENT | PAGEMAP_SWAPPED);
+    for (size_t i = 0; i < pages; i++) is_present[i] = (entries[i] & (PAGEMAP_PRESENT | PAGEMAP_SWAPPED)) && !(entries[i] & PAGEMAP_GUARD);
     windows_copy_block(region, address, pages, is_present);
   }
   if (pagemap >= 0) close(pagemap);

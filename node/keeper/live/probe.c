@@ -45,7 +45,7 @@ static struct trial start_trial(const struct options *options, const char *image
     dup2(command_fd, COMMAND_FD);
     dup2(reply_fd, REPLY_FD);
     const char *option = memory_socket ? format("-r%s", memory_socket) : "--";
-    execl("/proc/self/exe", "mosd-live", "-c", options->criu, "-g", options->guard, option, images, "sleep", "60", (char *)NULL);
+    execl("/proc/self/exe", "mosd-live", "-c", options->criu, "-g", options->guard, "-x/", option, images, "sleep", "60", (char *)NULL);
     _exit(127);
   }
   close(commands[0]);

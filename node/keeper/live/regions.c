@@ -15,6 +15,7 @@ enum { REGION_BYTES_MIN = 128 << 10, PROCESS_KIB_MIN = 4 << 10, PAGE_WORDS = PAG
 
 /* A larger mapping is a sparse reservation, whose page table entries would take too long to read. */
 #define REGION_BYTES_MAX (1ULL << 40)
+#define INACCESSIBLE_BYTES_MAX (16ULL << 30)
 
 static struct regions found;
 static uint64_t largest_kib;
@@ -27,22 +28,34 @@ static int note_largest(pid_t pid) {
   return 0;
 }
 
-static bool is_region(const struct mapping *mapping) {
-  const char *path = mapping->path;
-  uint64_t size = mapping->to - mapping->from;
-  bool is_anonymous = !*path || strcmp(path, "[heap]") == 0 || strcmp(path, "[stack]") == 0 || starts_with(path, "[anon:");
-  return is_anonymous && !mapping->is_shared && (mapping->protection & PROT_READ) && size >= REGION_BYTES_MIN && size <= REGION_BYTES_MAX;
+static bool may_be_in_region(const struct mapping *mapping) {
+  return is_anonymous(mapping) && mapping->to - mapping->from <= (mapping->protection & PROT_READ ? REGION_BYTES_MAX : INACCESSIBLE_BYTES_MAX);
 }
 
+static void add_region(struct region run, bool is_readable) {
+  if (is_readable && run.to - run.from >= REGION_BYTES_MIN) *APPEND(found) = run;
+}
+
+/* Adjacent mappings can be parts of one, which Linux joins again only if they also stay together on the target. */
 static int add_regions(pid_t pid) {
   uint64_t kib = private_kib(pid);
   FILE *maps = kib >= PROCESS_KIB_MIN || kib >= largest_kib ? fopen(format("/proc/%d/maps", pid), "re") : NULL;
   char *line = NULL;
   size_t capacity = 0;
+  struct region run = {0};
+  bool is_readable = false;
   while (maps && getline(&line, &capacity, maps) > 0) {
     struct mapping mapping;
-    if (parse_mapping(line, &mapping) && is_region(&mapping)) *APPEND(found) = (struct region){.pid = pid, .from = mapping.from, .to = mapping.to};
+    if (!parse_mapping(line, &mapping) || !may_be_in_region(&mapping)) continue;
+    if (mapping.from != run.to || mapping.to - run.from > REGION_BYTES_MAX) {
+      add_region(run, is_readable);
+      run = (struct region){.pid = pid, .from = mapping.from};
+      is_readable = false;
+    }
+    run.to = mapping.to;
+    is_readable |= mapping.protection & PROT_READ;
   }
+  add_region(run, is_readable);
   if (maps) fclose(maps);
   free(line);
   return 0;

@@ -64,6 +64,19 @@ bool write_memory(pid_t thread, uint64_t address, const void *from, size_t size)
   return process_vm_writev(thread, &local, 1, &remote, 1, 0) == (ssize_t)size;
 }
 
+bool copy_memory(pid_t process, uint64_t from, uint64_t to, uint64_t size) {
+  static uint8_t pages[64 * PAGE];
+  int memory = open(format("/proc/%d/mem", process), O_RDWR | O_CLOEXEC);
+  bool ok = memory >= 0;
+  for (uint64_t done = 0, part; ok && done < size; done += part) {
+    part = size - done < sizeof pages ? size - done : sizeof pages;
+    ok = pread(memory, pages, part, (off_t)(from + done)) == (ssize_t)part &&
+         (write_memory(process, to + done, pages, part) || pwrite(memory, pages, part, (off_t)(to + done)) == (ssize_t)part);
+  }
+  if (memory >= 0) close(memory);
+  return ok;
+}
+
 static uint64_t find_syscall_instruction(pid_t thread) {
   static uint8_t code[VDSO_BYTES_MAX];
   uint64_t size = 0, vdso = find_mapping(thread, "[vdso]", &size);

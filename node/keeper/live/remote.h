@@ -33,6 +33,9 @@ bool rseq_register_again(void);
 bool read_memory(pid_t thread, uint64_t address, void *to, size_t size);
 bool write_memory(pid_t thread, uint64_t address, const void *from, size_t size);
 
+/* Copies within a process, also to and from memory that it has protected. */
+bool copy_memory(pid_t process, uint64_t from, uint64_t to, uint64_t size);
+
 bool remote_begin(struct remote *remote, pid_t thread);
 /* Returns the call's result, or a negative errno. Missing arguments are zero. */
 #define REMOTE_CALL(remote, number, ...) remote_call(remote, number, (long[6]){__VA_ARGS__})

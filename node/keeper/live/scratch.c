@@ -1,383 +1,312 @@
 /*
- * Finds files on the machine's own disks that a job has written and closed, and may open again. These stay on the machine.
- *
- * Without privileges, Linux does not show which process wrote a file. A file counts as the job's if it belongs to the job's user,
- * has changed since the job started, and either its path or name (names.c) is in the job's memory, or it is in a temporary directory
- * and its name has one of the job's process ids. The job then resumes only where that file is. The unchanged files that the search
- * finds are inputs, which go to host_files.c.
+ * Chooses the files in the host's /tmp, /var/tmp and /dev/shm that a checkpoint carries: each entry in which the job's user
+ * may have changed something, with all its contents. Most of them can belong to other programs, which costs only a copy.
  */
 #define _GNU_SOURCE
-#include "live.h"
-#include "remote.h"
-#include "snapshot.h"
+#include "local_files.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <limits.h>
-#include <mntent.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
-/* Bounds the downtime. Paths live in heaps and stacks, not in large arrays. */
-enum { MAPPING_BYTES_MAX = 16 << 20, SCANNED_BYTES_MAX = 64 << 20, CHUNK_PAGES = 64, LOOKUPS_MAX = 20000 };
+enum { CARRIED_MIB_MAX = 64, CARRIED_FILES_MAX = 10000 };
+/* For unchanged files, in one entry and in all. */
+enum { OLDER_ENTRY_BYTES_MAX = 1 << 20, OLDER_ENTRY_FILES_MAX = 100, OLDER_BYTES_MAX = 8 << 20, OLDER_FILES_MAX = 1000 };
 
-static const char *const SYSTEM_DIRECTORIES[] = {"/bin", "/etc", "/lib", "/lib64", "/proc", "/run", "/sbin", "/sys", "/usr"};
-/* FileSystemKindTest compares this with the types that may stall, which also include "fuse.*". */
-static const char *const NETWORK_TYPES[] = {
-    "9p", "acfs", "afs", "autofs", "beegfs", "ceph", "cifs", "coda", "davfs", "fuse", "gfs2", "glusterfs", "gpfs", "lustre",
-    "ncp", "ncpfs", "nfs", "nfs3", "nfs4", "ocfs2", "orangefs", "prl_fs", "pvfs2", "smb", "smb2", "smb3", "smbfs", "sshfs",
-    "vboxsf", "virtiofs"};
-static const char *const SESSION_VARIABLES[] = {"ICEAUTHORITY", "KRB5CCNAME", "XAUTHORITY"};
-static const uint64_t PRESENT_OR_SWAPPED = 3ull << 62;
+/* The directories of other tasks, of Mosey's daemons and commands, and the statistics of JVMs (deleted.c). */
+static const char *const FOREIGN_ENTRIES[] = {"mosey-task-*", "mosey-migrated-*", "mosey-mount-*", "mosey-*[0-9]", "mosd-live-*", "hsperfdata_*"};
+/* Kerberos tickets, grid proxies and tokens, and the keys of X11 and ssh-agent. */
+static const char *const CREDENTIALS[] = {"krb5cc*", "x509up_u*", "bt_u[0-9]*", "xauth[-_]*", ".xauth*", "*Xauthority", "serverauth.*", "ssh-??????*"};
+static const char *const CREDENTIAL_VARIABLES[] = {"BEARER_TOKEN_FILE", "ICEAUTHORITY", "KRB5CCNAME", "X509_USER_PROXY", "XAUTHORITY"};
 
-struct scratch_file {
-  char *path;
-  ino_t inode;
-  int64_t created_ns; /* 0: unknown. Inode numbers alone can be equal on two machines. */
-};
+static struct scratch found;
+static const struct strings *named_paths;
+static bool is_directory_used;
+static const struct snapshot *job;
+static int64_t older_bytes, older_bytes_max;
+static size_t older_files_max;
 
-static struct strings roots;   /* the entries of "/" under which a job may write */
-static struct strings ignored; /* directories that every host sees, or that belong to Mosey */
-static struct strings inherited; /* the paths in the job's first environment, which it need not ever use */
-static struct strings session_files; /* those of them that belong to a login on this machine */
-static LIST(struct scratch_file) found;
-static int64_t started_ns;
-static int lookups;
-
-static bool is_recent(const char *path, struct stat *file) {
-  return lstat(path, file) == 0 && file->st_uid == getuid() && nanos(file->st_ctim) >= started_ns;
-}
-
-static int64_t created_ns(const char *path) {
-  struct statx file;
-  if (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BTIME, &file) < 0 || !(file.stx_mask & STATX_BTIME)) return 0;
-  return file.stx_btime.tv_sec * NANOS_PER_SECOND + file.stx_btime.tv_nsec;
-}
-
-static bool is_ignored(const char *path) {
-  return is_below_any(path, &ignored) || is_private_path(path) || (is_below(path, "/dev") && !is_below(path, SHM_DIR)) ||
-         starts_with(path, "/tmp/hsperfdata_") || starts_with(path, "/tmp/mosey-mount-");
-}
-
-static void ignore(const char *directory) {
-  if (directory && *directory == '/' && directory[1]) *APPEND(ignored) = duplicate(directory);
-}
-
-static bool may_stall(const char *type) {
-  for (size_t i = 0; i < LENGTH(NETWORK_TYPES); i++)
-    if (strcmp(type, NETWORK_TYPES[i]) == 0) return true;
-  return starts_with(type, "fuse.");
-}
-
-/* The mount table identifies network file systems without an access, which could hang. */
-static void ignore_network_mounts(void) {
-  FILE *table = setmntent("/proc/self/mounts", "re");
-  for (struct mntent *entry; table && (entry = getmntent(table));)
-    if (may_stall(entry->mnt_type)) ignore(entry->mnt_dir);
-  if (table) endmntent(table);
-}
-
-static void list_roots(const struct options *options) {
-  for (size_t i = 0; i < LENGTH(SYSTEM_DIRECTORIES); i++) ignore(SYSTEM_DIRECTORIES[i]);
-  EACH(directory, options->portable_directories) ignore(*directory);
-  ignore(getenv("HOME"));
-  if (options->directory && strcmp(options->directory, TMP_DIR) != 0 && strcmp(options->directory, SHM_DIR) != 0) ignore(options->directory);
-  ignore(format(HOST_CACHE_DIR, options->host_user));
-  ignore_network_mounts();
-  strings_add(&roots, TMP_DIR "/");
-  strings_add(&roots, SHM_DIR "/");
-  DIR *entries = opendir("/");
-  for (struct dirent *entry; entries && (entry = readdir(entries));) {
-    const char *path = format("/%s/", entry->d_name);
-    if (*entry->d_name != '.' && !is_ignored(path)) strings_add(&roots, path);
-  }
-  if (entries) closedir(entries);
-}
-
-static bool contains_any(const char *directory, const struct strings *paths) {
-  EACH(path, *paths) {
-    if (is_below(*path, directory)) return true;
-  }
+static bool matches_any(const char *path, const char *const *patterns, size_t count) {
+  for (size_t i = 0; i < count; i++)
+    if (fnmatch(patterns[i], strrchr(path, '/') + 1, 0) == 0) return true;
   return false;
 }
 
-/* Such a directory changes whenever another program creates an entry in it. */
-static bool is_common_directory(const char *path) {
-  return contains_any(path, &ignored) || contains_any(path, &inherited) || !strchr(path + 1, '/') || strcmp(path, "/var/tmp") == 0 ||
-         strcmp(path, SHM_DIR) == 0;
-}
-
-static bool is_found(const char *path) {
-  EACH(known, found) {
-    if (strcmp(known->path, path) == 0) return true;
+/* Kerberos puts a type before the path. */
+static bool is_credential(const char *path) {
+  for (size_t i = 0; i < LENGTH(CREDENTIAL_VARIABLES); i++) {
+    const char *value = getenv(CREDENTIAL_VARIABLES[i]), *file = value ? strchr(value, '/') : NULL;
+    if (file && strcmp(path, file) == 0) return true;
   }
-  return false;
+  return matches_any(path, CREDENTIALS, LENGTH(CREDENTIALS)) || (session_directory() && strcmp(path, session_directory()) == 0);
 }
 
-static void add_found(const char *path, ino_t inode) {
-  if (found.count < NOTED_PATHS_MAX && !is_found(path)) *APPEND(found) = (struct scratch_file){duplicate(path), inode, created_ns(path)};
+/* A $TMPDIR that the job has inherited is shared with other programs, like /tmp itself. */
+static bool leads_to_temporary_directory(const char *path) { return getenv("TMPDIR") && is_below(getenv("TMPDIR"), path); }
+
+static bool is_foreign(const char *entry) {
+  return is_private_path(entry) || (matches_any(entry, FOREIGN_ENTRIES, LENGTH(FOREIGN_ENTRIES)) && !leads_to_temporary_directory(entry));
 }
 
-/* A migrated job gets an empty $TMPDIR, because the host's would have files named after other jobs' PIDs. */
-static bool leads_to_temporary_directory(const char *path) {
-  const char *entry = scratch_entry_of(path), *temporary = getenv("TMPDIR");
-  return entry && temporary && is_below(temporary, entry);
-}
-
-static void check_path(const char *path) {
-  char resolved[PATH_MAX];
-  struct stat file = {0};
-  if (is_ignored(path) || ++lookups > LOOKUPS_MAX) return;
-  bool has_changed = is_recent(path, &file);
-  if (!leads_to_temporary_directory(path)) host_files_add(path);
-  if (!file.st_mode || S_ISSOCK(file.st_mode) || !(has_changed || scratch_entry_of(path)) || !realpath(path, resolved) || is_ignored(resolved)) return;
-  if (!S_ISREG(file.st_mode) && is_common_directory(resolved)) return;
-  if (has_changed) add_found(path, file.st_ino);
-  if (has_changed) host_files_add(path);
-  else if (!contains_any(resolved, &session_files)) host_files_require(path);
-}
-
-/* Matches the shell's "{a,b}" and "{1..9}". */
-static bool is_brace_expansion(const char *brace) {
-  size_t size = strcspn(brace, "}");
-  return memchr(brace, ',', size) || memmem(brace, size, "..", 2);
-}
-
-/* A pattern stands for its directory, or in /tmp and /dev/shm for the entries that match more than a wildcard. */
-static void check_pattern(char *path, const char *wildcard) {
-  char *slash = memrchr(path, '/', (size_t)(wildcard - path)), *name = slash + 1;
-  *slash = 0;
-  name[strcspn(name, "/")] = 0;
-  /* A format string such as "/tmp/part{task}" is not a pattern: as one, it would match the files of other jobs. */
-  char *brace = strchr(name, '{');
-  if (brace && is_brace_expansion(brace)) brace[0] = '*', brace[1] = 0;
-  if (strcmp(path, TMP_DIR) != 0 && strcmp(path, SHM_DIR) != 0) {
-    if (*path) check_path(path);
-    return;
-  }
-  DIR *entries = name[strspn(name, "*?.")] ? opendir(path) : NULL;
-  for (struct dirent *entry; entries && (entry = readdir(entries));) {
-    char match[PATH_MAX];
-    if (fnmatch(name, entry->d_name, FNM_PERIOD) == 0 && snprintf(match, sizeof match, "%s/%s", path, entry->d_name) < PATH_MAX) check_path(match);
-  }
-  if (entries) closedir(entries);
-}
-
-static void check_candidate(const char *start, const char *end) {
-  char path[PATH_MAX];
-  size_t size = 0;
-  while (start + size < end && size < sizeof path - 1 && (unsigned char)start[size] > ' ' && !strchr("\"':;", start[size])) size++;
-  memcpy(path, start, size);
-  path[size] = 0;
-  check_path(path);
-  const char *wildcard = strpbrk(path, "*?[{");
-  if (wildcard && lookups < LOOKUPS_MAX) check_pattern(path, wildcard);
-}
-
-/* "/data/tmp/x" does not name "/tmp/x". free() overwrites the start of a string, and leaves the task directory's suffix. */
-static bool continues_path(const char *text, const char *slash) {
-  const char *start = slash, *suffix = layout.kind == SANDBOX ? layout.task_dir : layout.task_dir + strlen(TASK_DIR_PREFIX);
-  if ((size_t)(slash - text) >= strlen(suffix) && memcmp(slash - strlen(suffix), suffix, strlen(suffix)) == 0) return true;
-  while (start > text && is_name_byte(start[-1])) start--;
-  return start < slash && start > text && start[-1] == '/';
-}
-
-static void scan_text(const char *text, size_t size, size_t frame_bytes) {
-  const char *end = text + size;
-  names_scan(text, size, frame_bytes, check_path);
-  for (const char *cursor = text; (cursor = memchr(cursor, '/', (size_t)(end - cursor))) && cursor + 1 < end; cursor++) {
-    EACH(root, roots) {
-      if (cursor[1] == (*root)[1] && strlen(*root) < (size_t)(end - cursor) && memcmp(cursor, *root, strlen(*root)) == 0 && !continues_path(text, cursor))
-        check_candidate(cursor, end);
-    }
-  }
-}
-
-/* On the main stack, the frames lie below the arguments and the environment. Returns 0 for other mappings. */
-static uint64_t end_of_frames(const struct mapping *mapping) {
-  enum { ARG_START_FIELD = 48, NAME_FIELD = 2 };
-  char text[1024];
-  if (strcmp(mapping->path, "[stack]") != 0) return 0;
-  read_proc_file(mapping->pid, "stat", text, sizeof text);
-  const char *field = strrchr(text, ')');
-  for (int number = NAME_FIELD; field && number < ARG_START_FIELD; number++) field = strchr(field + 1, ' ');
-  return field ? strtoull(field, NULL, 10) : 0;
-}
-
-/* Reads only pages that are in use. Touching the others would add them to the image. */
-static size_t scan_mapping(const struct mapping *mapping, int pagemap) {
-  static char text[CHUNK_PAGES * PAGE];
-  uint64_t entries[CHUNK_PAGES], frames_end = end_of_frames(mapping);
-  size_t scanned = 0;
-  for (uint64_t chunk = mapping->from; chunk < mapping->to; chunk += sizeof text) {
-    size_t pages = mapping->to - chunk < sizeof text ? (mapping->to - chunk) / PAGE : CHUNK_PAGES;
-    if (pread(pagemap, entries, pages * sizeof *entries, (off_t)(chunk / PAGE * sizeof *entries)) != (ssize_t)(pages * sizeof *entries)) break;
-    for (size_t first = 0, last; first < pages; first = last + 1) {
-      for (last = first; last < pages && entries[last] & PRESENT_OR_SWAPPED;) last++;
-      size_t size = (last - first) * PAGE;
-      uint64_t start = chunk + first * PAGE;
-      if (size && read_memory(mapping->pid, start, text, size)) scan_text(text, size, frames_end > start ? frames_end - start : 0);
-      scanned += size;
-    }
-  }
-  return scanned;
-}
-
-/* A shell builds a name such as /tmp/part.$$ again for each command, so the path is not in its memory. */
-static bool is_named_after_process(const char *path, const struct snapshot *snapshot) {
-  char *rest;
-  for (const char *cursor = path; (cursor = strpbrk(cursor, "0123456789")); cursor = rest) {
-    long number = strtol(cursor, &rest, 10);
-    EACH(mapping, snapshot->mappings) {
-      if (mapping->pid == number) return true;
-    }
-  }
-  return false;
-}
-
-static void clear_found(void) {
-  EACH(file, found) free(file->path);
-  CLEAR(found);
-}
-
-/* Which entries of a directory names.c looks for. */
-enum search { NO_ENTRIES, RECENT_ENTRIES, ALL_ENTRIES, RELATIVE_PATHS };
-
-static void check_names(const char *parent, enum search search, const char *variable, const struct snapshot *snapshot) {
-  char path[PATH_MAX];
-  struct stat file;
-  DIR *entries = is_ignored(parent) ? NULL : opendir(parent);
-  int count = 0;
-  for (struct dirent *entry; entries && (entry = readdir(entries));) {
-    snprintf(path, sizeof path, "%s/%s", parent, entry->d_name);
-    if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 || starts_with(entry->d_name, "mosey-") || is_ignored(path)) continue;
-    if (is_named_after_process(entry->d_name, snapshot) && is_recent(path, &file)) check_path(path);
-    /* In a very large directory, only the names that match are looked up. */
-    if (search == NO_ENTRIES || (search == RECENT_ENTRIES && ++count <= LOOKUPS_MAX && !is_recent(path, &file))) continue;
-    names_add(path, search == RELATIVE_PATHS);
-    if (variable && count <= LOOKUPS_MAX) names_add_variable(variable, path);
-  }
-  if (entries) closedir(entries);
-}
-
-static void add_inherited_path(const char *variable, const char *path, const struct snapshot *snapshot) {
-  (void)snapshot;
-  strings_add(&inherited, path);
-  for (size_t i = 0; i < LENGTH(SESSION_VARIABLES); i++)
-    if (strcmp(variable, SESSION_VARIABLES[i]) == 0) strings_add(&session_files, path);
-}
-
-static void check_inherited_directory(const char *variable, const char *path, const struct snapshot *snapshot) {
-  struct stat file;
-  if (stat(path, &file) == 0 && nanos(file.st_ctim) >= started_ns) check_names(path, RECENT_ENTRIES, variable, snapshot);
-}
-
-/* The first process is the guard, whose environment never changes. */
-static void each_inherited_path(const struct snapshot *snapshot, void (*action)(const char *variable, const char *path, const struct snapshot *)) {
-  char *variable = NULL, resolved[PATH_MAX];
-  size_t capacity = 0;
-  FILE *file = snapshot->mappings.count ? fopen(format("/proc/%d/environ", snapshot->mappings.items->pid), "re") : NULL;
-  while (file && getdelim(&variable, &capacity, 0, file) > 0) {
-    for (char *rest = variable, *path; (path = strsep(&rest, "=:,; "));)
-      if (*path == '/' && !is_ignored(path) && realpath(path, resolved)) action(variable, resolved, snapshot);
-  }
-  if (file) fclose(file);
-  free(variable);
-}
-
-/* files.c compares open files, but two machines' /dev/shm can easily have the same inode number. */
-static void check_open_file(const char *path, ino_t inode, bool is_writable) {
-  if (layout.kind == SANDBOX || !scratch_entry_of(path)) return;
-  host_files_add(path);
-  if (is_writable && !is_ignored(path)) add_found(path, inode);
-}
-
-static void check_open_files(const struct snapshot *snapshot) {
-  struct strings directories = {0};
-  EACH(descriptor, snapshot->descriptors) {
-    if (!descriptor->is_deleted) check_open_file(descriptor->path, descriptor->file.st_ino, (descriptor->flags & O_ACCMODE) != O_RDONLY);
-  }
-  EACH(mapping, snapshot->mappings) {
-    if (!mapping->is_deleted) check_open_file(mapping->path, mapping->inode, mapping->is_shared && mapping->may_write);
-    if (mapping != snapshot->mappings.items && mapping[-1].pid == mapping->pid) continue;
-    char current[PATH_MAX] = "";
-    if (readlink(format("/proc/%d/cwd", mapping->pid), current, sizeof current - 1) > 0) strings_add(&directories, current);
-  }
-  EACH(current, directories) {
-    host_files_add(*current);
-    if (layout.kind == PLAIN && (strcmp(*current, TMP_DIR) == 0 || strcmp(*current, SHM_DIR) == 0)) check_names(*current, RELATIVE_PATHS, NULL, snapshot);
-  }
-  strings_clear(&directories);
-}
-
-void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t job_started_ns, const struct options *options) {
-  started_ns = job_started_ns;
-  lookups = 0;
-  list_roots(options);
-  each_inherited_path(snapshot, add_inherited_path);
-  check_open_files(snapshot);
-  check_names(TMP_DIR, NO_ENTRIES, NULL, snapshot);
-  check_names("/var/tmp", NO_ENTRIES, NULL, snapshot);
-  check_names(SHM_DIR, ALL_ENTRIES, NULL, snapshot);
-  each_inherited_path(snapshot, check_inherited_directory);
-  size_t scanned = 0;
-  EACH(mapping, snapshot->mappings) {
-    bool is_small = mapping->to - mapping->from <= MAPPING_BYTES_MAX || strcmp(mapping->path, "[heap]") == 0;
-    if (scanned > SCANNED_BYTES_MAX || !is_small || mapping->is_shared || !(mapping->protection & PROT_WRITE)) continue;
-    struct mapping start = *mapping;
-    if (start.to - start.from > MAPPING_BYTES_MAX) start.to = start.from + MAPPING_BYTES_MAX;
-    int pagemap = open(format("/proc/%d/pagemap", mapping->pid), O_RDONLY | O_CLOEXEC);
-    if (pagemap < 0) continue;
-    scanned += scan_mapping(&start, pagemap);
-    close(pagemap);
-  }
-  EACH(file, found) {
-    fprintf(notes, "scratch %lu", file->inode);
-    write_word(notes, file->path, strlen(file->path));
-    fprintf(notes, "\nscratch-created-ns %ld\n", file->created_ns);
-  }
-  host_files_write_notes(notes, is_found);
-  clear_found();
-  names_clear();
-  strings_clear(&roots);
-  strings_clear(&ignored);
-  strings_clear(&inherited);
-  strings_clear(&session_files);
-}
-
-void scratch_read_creation_time(const char *words) {
-  if (found.count) found.items[found.count - 1].created_ns = atoll(words);
-}
-
-bool scratch_read_note(char *words) {
-  ino_t inode;
-  int path_offset = 0;
-  if (sscanf(words, "%lu %n", &inode, &path_offset) < 1) return false;
-  decode_word(words + path_offset);
-  *APPEND(found) = (struct scratch_file){duplicate(words + path_offset), inode, 0};
+static bool refuse(const char *path, const char *problem) {
+  if (found.obstacle) return true;
+  found.obstacle = duplicate(format("the job may need %s on %s, %s; delete other programs' files there, and keep the job's in $MOSEY_TMPDIR", path, node_name(), problem));
+  found.obstacle_path = duplicate(path);
   return true;
 }
 
-/* A login can set $TMPDIR without the user's knowledge, as pam_tmpdir does. */
-static const char *temporary_file_hint(const char *path) {
-  const char *temporary = getenv("TMPDIR");
-  if (temporary && *temporary && is_below(path, temporary))
-    return "it inherited $TMPDIR, so submit it with 'env -u TMPDIR' to give it one that migrates";
-  return "only files in $MOSEY_TMPDIR (the default $TMPDIR) migrate with the job";
+static void add_file(const char *path, const struct stat *file) {
+  *APPEND(found.bundle) = (struct bundled_file){duplicate(path), *file, data_bytes(path, file), NULL};
 }
 
-const char *scratch_check(void) {
-  const char *reason = NULL;
-  EACH(expected, found) {
-    struct stat file;
-    int64_t created = expected->created_ns ? created_ns(expected->path) : 0;
-    if (!reason && (lstat(expected->path, &file) < 0 || file.st_ino != expected->inode || (created && created != expected->created_ns)))
-      reason = format("the job may need %s, which was written on its previous host; %s", expected->path,
-                      temporary_file_hint(expected->path));
+/* Returns true if the files cannot be carried. A socket is useless without its server, and CRIU creates the job's own. */
+static bool add_tree(char *path, const struct stat *file) {
+  if (S_ISSOCK(file->st_mode) || is_credential(path) || (!may_write(path, file) && S_ISREG(file->st_mode) && access(path, R_OK) < 0)) return false;
+  if (found.bundle.count >= CARRIED_FILES_MAX)
+    return refuse(scratch_entry_of(path), format("and more than %d changed scratch files cannot migrate", CARRIED_FILES_MAX));
+  if (S_ISDIR(file->st_mode) && is_changed(path, file) && access(path, R_OK) < 0) return refuse(path, "which it cannot list");
+  if (S_ISDIR(file->st_mode) && any_child(path, add_tree)) return true;
+  add_file(path, file);
+  return false;
+}
+
+static void truncate_bundle(struct bundle *bundle, size_t count) {
+  while (bundle->count > count) free(bundle->items[--bundle->count].path);
+  if (!count) CLEAR(*bundle);
+}
+
+/* Returns true if the tree is too large, or is not just the user's data. */
+static bool add_older_tree(char *path, const struct stat *file) {
+  if (file->st_uid != getuid() || S_ISSOCK(file->st_mode) || S_ISFIFO(file->st_mode) || is_credential(path)) return true;
+  if ((!S_ISLNK(file->st_mode) && access(path, R_OK) < 0) || (S_ISDIR(file->st_mode) && any_child(path, add_older_tree))) return true;
+  *APPEND(found.older) = (struct bundled_file){.path = duplicate(path), .file = *file};
+  older_bytes += S_ISREG(file->st_mode) ? file->st_size : 0;
+  return older_bytes > older_bytes_max || found.older.count > older_files_max;
+}
+
+/* Another program may use such an entry too, so files.c must find the same one on the target. */
+static bool is_open_to_change(const char *entry) {
+  EACH(descriptor, job->descriptors) {
+    if ((descriptor->flags & O_ACCMODE) != O_RDONLY && is_below(descriptor->path, entry)) return true;
   }
-  clear_found();
-  return reason;
+  EACH(mapping, job->mappings) {
+    if (mapping->is_shared && is_below(mapping->path, entry)) return true;
+  }
+  return false;
+}
+
+static void add_older_entry(char *path, const struct stat *file) {
+  size_t count = found.older.count;
+  int64_t bytes = older_bytes;
+  host_files_add_older(path, file);
+  if (layout.kind != PLAIN || is_below(path, VAR_TMP_DIR) || !is_directory_used || is_open_to_change(path)) return;
+  older_bytes_max = bytes + OLDER_ENTRY_BYTES_MAX < OLDER_BYTES_MAX ? bytes + OLDER_ENTRY_BYTES_MAX : OLDER_BYTES_MAX;
+  older_files_max = count + OLDER_ENTRY_FILES_MAX < OLDER_FILES_MAX ? count + OLDER_ENTRY_FILES_MAX : OLDER_FILES_MAX;
+  if (!add_older_tree(path, file)) return;
+  truncate_bundle(&found.older, count);
+  older_bytes = bytes;
+}
+
+static bool survey_temporary_entry(char *path, const struct stat *file) {
+  if (!S_ISDIR(file->st_mode) || !leads_to_temporary_directory(path)) return !is_foreign(path) && has_changes(path, file) && add_tree(path, file);
+  size_t count = found.bundle.count;
+  bool has_failed = any_child(path, survey_temporary_entry);
+  if (found.bundle.count > count) add_file(path, file);
+  return has_failed;
+}
+
+static bool survey_entry(char *path, const struct stat *file) {
+  size_t count = found.bundle.count;
+  if (is_foreign(path)) return false;
+  if (is_credential(path)) {
+    host_files_add(path);
+  } else if (contains_portable(path) || has_mounts_below(path)) {
+    /* The job needs the target's own entry, so a copy cannot take its place. */
+    host_files_add(path);
+    if (is_directory_used) disks_examine_tree(path, file);
+  } else if (S_ISDIR(file->st_mode) && leads_to_temporary_directory(path)) {
+    if (is_directory_used) survey_temporary_entry(path, file);
+  } else if (is_directory_used && has_changes(path, file)) {
+    add_tree(path, file);
+  } else {
+    add_older_entry(path, file);
+  }
+  if (changes_exceed_limit()) refuse(path, "which has too many files to check");
+  if (found.bundle.count > count || (found.obstacle && has_changes(path, file))) *APPEND(found.entries) = duplicate(path);
+  return false;
+}
+
+static bool names_change_in(const char *directory) {
+  EACH(path, *named_paths) {
+    struct stat file;
+    if (is_below(*path, directory) && lstat(*path, &file) == 0 && is_changed(*path, &file)) return true;
+  }
+  return false;
+}
+
+/* A covered directory is private, but it can show entries of the host's. */
+static void survey_directory(const char *directory) {
+  char path[PATH_MAX];
+  struct stat file;
+  if (lstat(strcpy(path, directory), &file) < 0 || !S_ISDIR(file.st_mode) || (!is_covered(directory) && is_portable(directory))) return;
+  is_directory_used = !is_certainly_unused(directory) || names_change_in(directory);
+  if (any_child(path, survey_entry)) refuse(directory, "which has too many files to check");
+}
+
+/* ---- obstacles to carrying ---- */
+
+static bool is_open(const struct stat *file, const struct snapshot *snapshot) {
+  EACH(descriptor, snapshot->descriptors) {
+    if (descriptor->file.st_ino == file->st_ino && descriptor->file.st_dev == file->st_dev) return true;
+  }
+  EACH(mapping, snapshot->mappings) {
+    if (mapping->inode == file->st_ino) return true;
+  }
+  return false;
+}
+
+static bool is_named(const char *path) {
+  EACH(name, *named_paths) {
+    if (is_below(path, *name)) return true;
+  }
+  return false;
+}
+
+/* An older file may have had this size before, unless another program is still using it. */
+static bool has_other_writer(const struct bundled_file *copy, const struct snapshot *snapshot, struct written written) {
+  int64_t written_bytes = mount_of(copy->path)->counts_writes ? written.to_disks : written.in_all;
+  if (copy->bytes <= written_bytes || is_open(&copy->file, snapshot) || is_named(copy->path)) return false;
+  struct stat at_birth = copy->file;
+  int64_t created_ns = identity_of(copy->path, &copy->file).created_ns;
+  at_birth.st_ctim = (struct timespec){created_ns / NANOS_PER_SECOND, created_ns % NANOS_PER_SECOND};
+  return is_changed(copy->path, &at_birth) || is_file_in_use(copy->path);
+}
+
+static int compare_sizes(const void *one, const void *other) {
+  int64_t first = (*(struct bundled_file *const *)one)->bytes, second = (*(struct bundled_file *const *)other)->bytes;
+  return (first < second) - (first > second);
+}
+
+/* Above the limit, a file stays behind if it is larger than all that the job has written. copies.c watches its place. */
+static void limit_size(struct bundled_file **files, const struct snapshot *snapshot, struct written written) {
+  int64_t excess = -((int64_t)CARRIED_MIB_MAX << 20);
+  const struct bundled_file *largest = NULL;
+  EACH(file, found.bundle) excess += file->bytes;
+  qsort(files, found.bundle.count, sizeof *files, compare_sizes);
+  for (size_t i = 0; excess > 0 && i < found.bundle.count; i++) {
+    if (has_other_writer(files[i], snapshot, written)) {
+      files[i]->link_to = layout.left_file;
+      excess -= files[i]->bytes;
+      if (!found.first_left) found.first_left = duplicate(files[i]->path);
+    } else if (!largest) {
+      largest = files[i];
+    }
+  }
+  if (excess > 0) refuse(largest->path, format("and more than %d MiB of changed scratch files cannot migrate", CARRIED_MIB_MAX));
+}
+
+static int compare_inodes(const void *one, const void *other) {
+  const struct stat *first = &(*(struct bundled_file *const *)one)->file, *second = &(*(struct bundled_file *const *)other)->file;
+  if (first->st_dev != second->st_dev) return first->st_dev < second->st_dev ? -1 : 1;
+  return (first->st_ino > second->st_ino) - (first->st_ino < second->st_ino);
+}
+
+static void check_hard_links(struct bundled_file **files) {
+  qsort(files, found.bundle.count, sizeof *files, compare_inodes);
+  for (size_t start = 0, end; start < found.bundle.count; start = end) {
+    for (end = start + 1; end < found.bundle.count && compare_inodes(&files[start], &files[end]) == 0;) end++;
+    bool may_change = S_ISREG(files[start]->file.st_mode) && (files[start]->file.st_mode & S_IWUSR);
+    if (may_change && !files[start]->link_to && end - start < files[start]->file.st_nlink)
+      refuse(files[start]->path, "which has a hard link elsewhere");
+  }
+}
+
+static void check_open_files(const struct snapshot *snapshot) {
+  struct file_numbers numbers = {0};
+  EACH(descriptor, snapshot->descriptors) {
+    if (descriptor->is_deleted || S_ISDIR(descriptor->file.st_mode) || !is_below_any(descriptor->path, &found.entries)) continue;
+    if (is_sqlite_database(descriptor)) refuse(descriptor->path, "and SQLite stops writing to a database that was copied");
+    *APPEND(numbers) = (struct file_number){descriptor->path, descriptor->file.st_dev, mount_of(descriptor->path)->device, descriptor->file.st_ino};
+  }
+  EACH(mapping, snapshot->mappings) {
+    if (mapping->is_shared && !mapping->is_deleted && is_below_any(mapping->path, &found.entries)) *APPEND(numbers) = number_of(mapping);
+  }
+  const char *path = NULL;
+  pid_t user = found.obstacle ? 0 : find_outside_user(&numbers, &path);
+  if (user) refuse(path, user > 0 ? format("which process %d outside the job is using too", user) : "and the search for its other users timed out");
+  CLEAR(numbers);
+}
+
+/* The job sees the target's entries for the older files that it has open, and files.c compares them. */
+static void show_open_entries(const struct snapshot *snapshot) {
+  EACH(descriptor, snapshot->descriptors) {
+    if (!descriptor->is_deleted) host_files_add(descriptor->path);
+  }
+  EACH(mapping, snapshot->mappings) {
+    char current[PATH_MAX] = "";
+    if (!mapping->is_deleted) host_files_add(mapping->path);
+    bool is_first = mapping == snapshot->mappings.items || mapping[-1].pid != mapping->pid;
+    if (is_first && readlink(format("/proc/%d/cwd", mapping->pid), current, sizeof current - 1) > 0) host_files_add(current);
+  }
+}
+
+static bool is_bundled(const char *path) {
+  EACH(file, found.bundle) {
+    if (strcmp(file->path, path) == 0) return true;
+  }
+  return false;
+}
+
+static void require_named_files(void) {
+  EACH(path, *named_paths) {
+    struct stat file;
+    if (!scratch_entry_of(*path) || is_credential(*path) || is_bundled(*path) || lstat(*path, &file) < 0) continue;
+    host_files_add(*path);
+    if (!is_changed(*path, &file)) host_files_require(*path);
+    else if (!is_below_any(*path, &found.entries)) pins_add(*path, NULL);
+  }
+}
+
+struct scratch scratch_survey(const struct snapshot *snapshot, const struct strings *named, struct written written) {
+  found = (struct scratch){0};
+  named_paths = named;
+  job = snapshot;
+  older_bytes = 0;
+  for (size_t i = 0; i < SCRATCH_DIRECTORY_COUNT; i++) survey_directory(SCRATCH_DIRECTORIES[i]);
+  struct bundled_file **files = allocate(found.bundle.count * sizeof *files);
+  for (size_t i = 0; i < found.bundle.count; i++) files[i] = &found.bundle.items[i];
+  limit_size(files, snapshot, written);
+  check_hard_links(files);
+  free(files);
+  check_open_files(snapshot);
+  show_open_entries(snapshot);
+  require_named_files();
+  if (found.obstacle) {
+    truncate_bundle(&found.bundle, 0);
+    truncate_bundle(&found.older, 0);
+    free(found.first_left);
+    found.first_left = NULL;
+  }
+  return found;
+}
+
+void scratch_free(struct scratch *scratch) {
+  truncate_bundle(&scratch->bundle, 0);
+  truncate_bundle(&scratch->older, 0);
+  strings_clear(&scratch->entries);
+  free(scratch->obstacle);
+  free(scratch->obstacle_path);
+  free(scratch->first_left);
+  *scratch = (struct scratch){0};
+}
+
+static bool is_changed_entry(char *path, const struct stat *file) { return !is_foreign(path) && !is_credential(path) && has_changes(path, file); }
+
+bool scratch_has_changes(void) {
+  char path[PATH_MAX];
+  for (size_t i = 0; i < SCRATCH_DIRECTORY_COUNT; i++)
+    if (!is_portable(strcpy(path, SCRATCH_DIRECTORIES[i])) && any_child(path, is_changed_entry)) return true;
+  return false;
 }

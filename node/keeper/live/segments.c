@@ -12,8 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { ANSWER_TIMEOUT_MS = 5000 };
-
 struct saved_segment {
   char *path;
   ino_t inode;
@@ -21,7 +19,6 @@ struct saved_segment {
 
 static LIST(ino_t) older_inodes; /* A tmpfs has no creation times before Linux 5.18. */
 static LIST(struct saved_segment) saved;
-static struct strings segments;
 
 static void list_older_entries(void) {
   DIR *entries = opendir(SHM_DIR);
@@ -50,16 +47,14 @@ static bool belongs_to_job(const char *name, const struct stat *file, const stru
 
 void segments_find(const struct snapshot *snapshot) {
   if (layout.kind != PLAIN) return;
-  strings_clear(&segments);
-  layout_clear_exceptions();
+  strings_clear(&adopted_entries);
   DIR *entries = opendir(SHM_DIR);
   for (struct dirent *entry; entries && (entry = readdir(entries));) {
     struct stat file;
     if (lstat(format(SHM_DIR "/%s", entry->d_name), &file) == 0 && belongs_to_job(entry->d_name, &file, snapshot) && !is_older(file.st_ino))
-      strings_add(&segments, format(SHM_DIR "/%s", entry->d_name));
+      strings_add(&adopted_entries, format(SHM_DIR "/%s", entry->d_name));
   }
   if (entries) closedir(entries);
-  EACH(path, segments) layout_add_exception(*path);
 }
 
 /* Every program maps some system files read-only, which an upgrade then deletes. Copying those changes nothing. */
@@ -69,38 +64,21 @@ static bool would_be_separated(const struct mapping *mapping) {
   return can_change && (mapping->is_deleted || is_private_path(mapping->path));
 }
 
-/* From inside a user namespace, the mappings of outside processes are unreadable, so the daemon looks for them. */
 const char *segments_obstacle(const struct snapshot *snapshot) {
-  static unsigned serial;
-  char *files = NULL, answer[COMMAND_LINE_BYTES];
-  size_t size = 0;
-  FILE *text = open_memstream(&files, &size);
-  if (!text) abort();
+  struct file_numbers files = {0};
+  const char *path = NULL;
   EACH(mapping, snapshot->mappings) {
-    if (layout.kind == PLAIN && would_be_separated(mapping)) fprintf(text, " %lu:%lu", mapping->device, mapping->inode);
+    if (layout.kind == PLAIN && would_be_separated(mapping)) *APPEND(files) = number_of(mapping);
   }
-  fclose(text);
-  if (size) reply_in_full(format("segments %u", ++serial), files);
-  free(files);
-  if (!size) return NULL;
-  unsigned answered = 0;
-  pid_t user = 0;
-  dev_t device = 0;
-  ino_t inode = 0;
-  while (answered != serial) {
-    if (!next_command(answer, ANSWER_TIMEOUT_MS)) return "timed out checking whether other programs use the job's shared memory";
-    sscanf(answer, "user %u %d %lu:%lu", &answered, &user, &device, &inode);
-  }
-  const char *name = "a segment";
-  EACH(mapping, snapshot->mappings) {
-    if (mapping->device == device && mapping->inode == inode) name = mapping->path;
-  }
-  return user ? format("the job shares memory (%s) with process %d, which is outside the job", name, user) : NULL;
+  pid_t user = find_outside_user(&files, &path);
+  CLEAR(files);
+  if (user < 0) return "timed out checking whether other programs use the job's shared memory";
+  return user ? format("the job shares memory (%s) with process %d, which is outside the job", path, user) : NULL;
 }
 
 void segments_write_notes(FILE *notes) {
   struct stat file;
-  EACH(path, segments) {
+  EACH(path, adopted_entries) {
     fprintf(notes, "segment %lu", lstat(*path, &file) == 0 ? file.st_ino : 0);
     write_word(notes, *path, strlen(*path));
     fputc('\n', notes);
@@ -108,7 +86,7 @@ void segments_write_notes(FILE *notes) {
 }
 
 void segments_record(void) {
-  if (layout.kind == PLAIN) leftovers_set_segments(&segments);
+  if (layout.kind == PLAIN) leftovers_set_segments(&adopted_entries);
 }
 
 bool segments_read_note(char *words) {
@@ -117,6 +95,7 @@ bool segments_read_note(char *words) {
   if (*path++ != ' ') return false;
   decode_word(path);
   *APPEND(saved) = (struct saved_segment){duplicate(path), inode};
+  strings_add(&adopted_entries, path);
   return starts_with(path, SHM_DIR "/");
 }
 
@@ -127,10 +106,7 @@ const char *segments_prepare(void) {
       return format("cannot restore the job's shared memory, because another file now has the name %s", segment->path);
     if (is_file_in_use(segment->path)) return format("cannot restore the job's shared memory, because another program now uses %s", segment->path);
   }
-  EACH(segment, saved) {
-    remove_tree(segment->path);
-    strings_add(&segments, segment->path);
-  }
+  EACH(segment, saved) remove_tree(segment->path);
   list_older_entries();
   return NULL;
 }

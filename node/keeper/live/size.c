@@ -37,7 +37,10 @@ struct image_size size_estimate(const struct options *options) {
   private_kib = shared_kib = 0;
   each_process(add_process);
   int64_t files = tree_bytes(layout.root) + (options->private_dir ? tree_bytes(layout.private_dir) : 0);
-  if (layout.kind != SANDBOX) files += tree_bytes(TMP_DIR) + tree_bytes(SHM_DIR);
+  /* Listing a directory of the host's would count as a use by the job. */
+  for (size_t i = 0; i < SCRATCH_DIRECTORY_COUNT; i++)
+    if (is_covered(SCRATCH_DIRECTORIES[i])) files += tree_bytes(SCRATCH_DIRECTORIES[i]);
+  if (layout.kind == PLAIN) files += tree_bytes(layout.task_dir);
   /* Shared memory is usually among the files. */
   return (struct image_size){private_kib << 10, files > shared_kib << 10 ? files : shared_kib << 10};
 }

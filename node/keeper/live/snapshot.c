@@ -1,7 +1,7 @@
 #define _GNU_SOURCE
 #include "snapshot.h"
 
-#include "live.h"
+#include "local_files.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -11,6 +11,9 @@
 #include <sys/mman.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+
+/* The entries of VmFlags that a restore keeps, that CRIU or obstacles.c refuses, or that a program cannot notice. */
+static const char KNOWN_FLAGS[] = " rd wr ex sh mr mw me ms gd pf dw lo lf io sr rr dc de ac nr ht wf dd sd mm hg nh mg um uw ui ss sl dp gu";
 
 static struct snapshot *current;
 
@@ -57,7 +60,7 @@ bool parse_mapping(char *line, struct mapping *mapping) {
     return false;
   mapping->protection = (mode[0] == 'r' ? PROT_READ : 0) | (mode[1] == 'w' ? PROT_WRITE : 0) | (mode[2] == 'x' ? PROT_EXEC : 0);
   mapping->is_shared = mode[3] == 's';
-  mapping->device = makedev(major, minor);
+  mapping->device = mapping->listed_device = makedev(major, minor);
   mapping->path = line + path_offset;
   mapping->path[strcspn(mapping->path, "\n")] = 0;
   return true;
@@ -68,9 +71,50 @@ static void parse_flags(const char *line, struct mapping *mapping) {
                                        [MADV_HUGEPAGE] = " hg", [MADV_NOHUGEPAGE] = " nh", [MADV_DONTDUMP] = " dd"};
   mapping->may_write = strstr(line, " mw");
   mapping->wipes_on_fork = strstr(line, " wf");
-  mapping->is_special = strstr(line, " lo") || strstr(line, " sl") || strstr(line, " dp") || strstr(line, " gd") || strstr(line, " ss");
+  mapping->is_droppable = strstr(line, " dp");
+  mapping->is_special = mapping->is_droppable || strstr(line, " gd") || strstr(line, " ss");
+  mapping->is_locked = strstr(line, " lo");
+  mapping->locks_on_fault = strstr(line, " lf");
+  mapping->is_sealed = strstr(line, " sl");
+  mapping->is_accounted = strstr(line, " ac");
+  mapping->is_unreserved = strstr(line, " nr");
+  for (const char *flag = strchr(line, ' '); flag && flag[1] > ' ' && flag[2]; flag = strchr(flag + 1, ' '))
+    if (!memmem(KNOWN_FLAGS, sizeof KNOWN_FLAGS, flag, 3)) memcpy(mapping->unknown_flag, flag + 1, 2);
   for (size_t i = 0; i < LENGTH(advice); i++)
     if (advice[i] && strstr(line, advice[i])) mapping->advice |= 1U << i;
+}
+
+struct file_number number_of(const struct mapping *mapping) {
+  return (struct file_number){mapping->path, mapping->device, mapping->listed_device, mapping->inode};
+}
+
+bool is_anonymous(const struct mapping *mapping) {
+  const char *path = mapping->path;
+  return !mapping->is_shared && (!*path || strcmp(path, "[heap]") == 0 || strcmp(path, "[stack]") == 0 || starts_with(path, "[anon:"));
+}
+
+bool is_plain_memory(const struct mapping *mapping) { return is_anonymous(mapping) && !mapping->is_special; }
+
+/*
+ * /proc/PID/maps names the whole file system, while stat gives each Btrfs subvolume its own device, and an overlay its
+ * layer's. Inode numbers repeat among those, so mappings are compared with files by the numbers of stat.
+ */
+static void identify_like_stat(struct mapping *mapping) {
+  char directory[PATH_MAX];
+  struct stat file;
+  if (*mapping->path != '/' || major(mapping->device) != 0 || !(mapping->is_shared || mapping->is_deleted)) return;
+  EACH(descriptor, current->descriptors) {
+    if (descriptor->file.st_ino != mapping->inode || strcmp(descriptor->path, mapping->path) != 0) continue;
+    mapping->device = descriptor->file.st_dev;
+    return;
+  }
+  const struct mount_entry *mount = mount_of(mapping->path);
+  if (!mount->is_btrfs || mount->device != mapping->device) return;
+  /* A file is in the subvolume of its directory, which may have been deleted too. */
+  snprintf(directory, sizeof directory, "%s", mapping->path);
+  do *strrchr(directory, '/') = 0;
+  while (stat(*directory ? directory : "/", &file) < 0 && *directory);
+  mapping->device = file.st_dev;
 }
 
 static void add_mappings(pid_t pid) {
@@ -113,7 +157,9 @@ static int add_process(pid_t pid) {
 void snapshot_take(struct snapshot *snapshot) {
   snapshot_free(snapshot);
   current = snapshot;
+  mount_table_read();
   each_process(add_process);
+  EACH(mapping, snapshot->mappings) identify_like_stat(mapping);
   current = NULL;
 }
 

@@ -22,13 +22,17 @@ struct mapping {
   int protection;
   bool is_shared;
   bool may_write; /* mprotect could make it writable */
-  dev_t device;
+  dev_t device;        /* as stat reports it, if the mapping is shared or its file is deleted */
+  dev_t listed_device; /* as /proc/PID/maps shows it, which differs on Btrfs and overlays */
   ino_t inode;
   char *path; /* "" for anonymous memory; without " (deleted)" */
   bool is_deleted;
   bool has_private_pages; /* pages of a private file mapping that differ from the file */
   bool wipes_on_fork;
-  bool is_special; /* locked, sealed, droppable, or a stack that the kernel manages */
+  bool is_special; /* droppable, or a stack that the kernel manages */
+  bool is_locked, locks_on_fault, is_sealed, is_droppable;
+  bool is_accounted, is_unreserved; /* it counts against the machine's memory, or never will (MAP_NORESERVE) */
+  char unknown_flag[3];
   uint32_t advice; /* one bit for each lasting value of madvise */
 };
 
@@ -38,9 +42,26 @@ struct snapshot {
   pid_t unreadable;              /* a process that hides its descriptors, or 0 */
 };
 
+/* A file as both stat and /proc/PID/maps identify it. */
+struct file_number {
+  const char *path;
+  dev_t device, listed_device;
+  ino_t inode;
+};
+
+struct file_numbers {
+  struct file_number *items;
+  size_t count;
+};
+
 /* Replaces the contents of the snapshot, which must be zeroed or filled. */
 void snapshot_take(struct snapshot *snapshot);
 void snapshot_free(struct snapshot *snapshot);
+
+struct file_number number_of(const struct mapping *mapping);
+/* Whether a mapping is private and has no file. Plain memory also excludes the special kinds. */
+bool is_anonymous(const struct mapping *mapping);
+bool is_plain_memory(const struct mapping *mapping);
 
 /* Parses the line that starts an entry of maps or smaps. The path points into the line. */
 bool parse_mapping(char *line, struct mapping *mapping);

@@ -27,7 +27,7 @@
  *              for SIGSTOP.
  *
  * If stdin is a pipe, the supervisor sends "input" once the job is stopped, and the daemon answers "all" when no more
- * input is in flight. For a plain job with shared memory, it sends "segments SERIAL DEVICE:INODE...", and the daemon
+ * input is in flight. For files that the job may share, it sends "segments SERIAL DEVICE:INODE...", and the daemon
  * answers "user SERIAL PID DEVICE:INODE" if a process outside the job uses one, and otherwise "user SERIAL 0".
  *
  * If save or keep is refused, the reply is "unable REASON" and the job continues unaffected.
@@ -35,8 +35,7 @@
 #define _GNU_SOURCE
 #include "../src/kill_stopped.h"
 #include "../src/task_pid.h"
-#include "live.h"
-#include "snapshot.h"
+#include "local_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -74,6 +73,7 @@ static int streams[3];
 static char stream_names[3][64];
 static pid_t guard_pid; /* the root of the dumped process tree */
 static int64_t started_ns;
+static int images_disk; /* unlike a path, a descriptor does not pass through the watches of local_files.h */
 
 static void report(struct message message) {
   while (send(outer_fd, &message, sizeof message, MSG_NOSIGNAL) < 0 && errno == EINTR) continue;
@@ -141,8 +141,10 @@ static int start_job(void) {
   char **argv = calloc((size_t)count + 4, sizeof *argv);
   argv[0] = (char *)layout.guard, argv[1] = number, argv[2] = file;
   memcpy(argv + 3, options->argv, (size_t)count * sizeof *argv);
+  watches_arm();
   guard_pid = fork();
   if (guard_pid == 0) {
+    limits_apply();
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     setsid(); /* CRIU requires the root of the dumped tree to lead a session */
     for (int fd = 0; fd < 3; fd++) dup2(streams[fd], fd);
@@ -166,7 +168,7 @@ static int start_job(void) {
 /* The daemon checks the disk of its store, and the job's directory can be on another one. */
 static int64_t disk_limit(void) {
   struct statvfs disk;
-  return statvfs(options->images, &disk) < 0 || disk.f_blocks == 0 ? INT64_MAX : (int64_t)(disk.f_bavail * disk.f_frsize / 2);
+  return fstatvfs(images_disk, &disk) < 0 || disk.f_blocks == 0 ? INT64_MAX : (int64_t)(disk.f_bavail * disk.f_frsize / 2);
 }
 
 static void refuse_size(int64_t bytes, bool is_limited_by_disk) {
@@ -227,6 +229,7 @@ static const char *restore_job(struct image *image) {
   if (!reason) reason = locks_adopt(options, &image->is_stale);
   if (reason) return reason;
   image_delete(options);
+  watches_arm();
   resume_all(&image->stopped);
   return NULL;
 }
@@ -323,9 +326,10 @@ static void checkpoint_job(struct image_request request, struct conditions condi
     await_replies_read();
   }
   if (request.includes_locks) mount_command(options->export, "stay");
-  resume_all(&image.stopped);
   if (has_dumped) precopy_cancel(NULL);
   if (request.is_partial) remove_tree(format("%s/commit", options->images));
+  watches_arm();
+  resume_all(&image.stopped);
 }
 
 static void signal_program(int number) {
@@ -355,9 +359,7 @@ static void handle_commands(void) {
                                     .includes_locks = saves && includes_locks,
                                     .base_image = command[4] == ' ' ? command + 5 : NULL,
                                     .is_chained = keeps};
-    const char *reason = namespace_prepare_checkpoint(options);
-    if (reason) reply("unable %s", reason);
-    else checkpoint_job(request, conditions);
+    checkpoint_job(request, conditions);
     conditions = (struct conditions){.bytes_max = INT64_MAX};
     includes_libraries = includes_locks = false;
   }
@@ -404,6 +406,11 @@ static _Noreturn void finish(int status) {
   if (WIFEXITED(status)) remap_links_remove(); /* a killed job may resume from its checkpoint */
   for (int waited = 0; lingers && has_children() && (waited < EXIT_GRACE_MS || (waited < EXIT_GRACE_MS_MAX && each_thread(is_busy))); waited++)
     usleep(1000);
+  watches_read();
+  if (copies_missed_file()) {
+    leftovers_add_note(copies_missed_file());
+    status = STATUS_FAILED << 8;
+  }
   namespace_finish(options);
   prctl(PR_SET_PDEATHSIG, 0);
   bool leaves_processes = layout.kind != SANDBOX && has_children() && (!lingers || each_process(is_left_behind));
@@ -433,6 +440,10 @@ _Noreturn void supervisor_run(const struct options *job_options, int socket_fd) 
     if (size < 0 || strncmp(stream_names[i], "pipe:", 5) != 0) *stream_names[i] = 0;
   }
   struct image image = {.started_ns = now_ns(CLOCK_REALTIME_COARSE)};
+  images_disk = open(format("%.*s.", (int)(basename(options->images) - options->images), options->images), O_PATH | O_CLOEXEC);
+  mount_table_read();
+  changes_set_up(options);
+  copies_set_up();
   if (options->memory_socket) share_streams();
   const char *reason = options->memory_socket ? arrival_receive(options) : NULL;
   bool is_restore = image_exists(options->source);

@@ -5,6 +5,7 @@
 #define _GNU_SOURCE
 #include "direct.h"
 #include "live.h"
+#include "page_scan.h"
 #include "remote.h"
 
 #include <fcntl.h>
@@ -15,21 +16,7 @@
 #include <unistd.h>
 
 /* Headers older than Linux 6.7 lack these definitions. */
-enum { USER_MODE_ONLY = 1, FEATURE_WP_UNPOPULATED = 1 << 13, FEATURE_WP_ASYNC = 1 << 15 };
-enum { SCAN_PROTECTS = 1, SCAN_NEEDS_TRACKING = 2 };
-enum { IS_WRITTEN = 2, IS_PRESENT = 8, IS_SWAPPED = 16 };
-
-struct scan {
-  uint64_t size, flags, start, end, walk_end, runs, runs_max, pages_max, inverted, all_of, any_of, returned;
-};
-
-struct scanned_run {
-  uint64_t from, to, categories;
-};
-
-#define SCAN_REQUEST _IOWR('f', 16, struct scan)
-
-enum { RUNS_MAX = 1024 };
+enum { FEATURE_WP_UNPOPULATED = 1 << 13, FEATURE_WP_ASYNC = 1 << 15 };
 
 enum method { SCAN, SOFT_DIRTY, HASHES };
 
@@ -51,7 +38,7 @@ static bool enable_tracking(int userfault) {
 static int create_userfault(pid_t pid) {
   struct remote remote;
   if (status_number(pid, "Seccomp", 10) || !remote_begin(&remote, pid)) return -1;
-  long own = REMOTE_CALL(&remote, SYS_userfaultfd, O_CLOEXEC | USER_MODE_ONLY);
+  long own = REMOTE_CALL(&remote, SYS_userfaultfd, O_CLOEXEC | USERFAULT_USER_MODE_ONLY);
   int userfault = own < 0 ? -1 : borrow_descriptor(pid, (int)own);
   if (own >= 0) REMOTE_CALL(&remote, SYS_close, own);
   remote_end(&remote);
@@ -97,21 +84,12 @@ static void mark_written(const struct region *region, uint64_t from, uint64_t to
 
 /* Absent pages stay unprotected, because CRIU would take their markers for swapped pages. */
 static bool scan_region(const struct process *process, const struct region *region, bool protects) {
-  static struct scanned_run runs[RUNS_MAX];
-  struct scan scan = {.size = sizeof scan,
-                      .flags = SCAN_NEEDS_TRACKING | (protects ? SCAN_PROTECTS : 0),
-                      .end = region->to,
-                      .runs = (uint64_t)runs,
-                      .runs_max = RUNS_MAX,
-                      .all_of = IS_WRITTEN,
-                      .any_of = IS_PRESENT | IS_SWAPPED,
-                      .returned = IS_WRITTEN};
-  for (scan.start = region->from; scan.start < region->to; scan.start = scan.walk_end) {
-    int count = ioctl(process->pagemap, SCAN_REQUEST, &scan);
-    if (count < 0 || scan.walk_end <= scan.start) return false;
-    for (int i = 0; i < count; i++) mark_written(region, runs[i].from, runs[i].to);
-  }
-  return true;
+  struct scanned_runs runs = {0};
+  struct scan_filter written = {SCAN_NEEDS_TRACKING | (protects ? SCAN_PROTECTS : 0), .all_of = IS_WRITTEN, .any_of = IS_PRESENT | IS_SWAPPED, .returned = IS_WRITTEN};
+  bool is_scanned = page_scan(process->pagemap, region->from, region->to, written, &runs);
+  EACH(run, runs) mark_written(region, run->from, run->to);
+  CLEAR(runs);
+  return is_scanned;
 }
 
 /* A page that was dropped and then read is the kernel's zero page, which is not soft-dirty. It is not exclusive either. */

@@ -4,7 +4,8 @@
 
 #include <stdint.h>
 
-enum { TRANSFER_VERSION = 1, WINDOWS_MAX = 4096, HUGE_PAGE = 2 << 20 };
+/* Version 2 has more steps in the partial image (placement.c). A target also accepts the earlier version. */
+enum { TRANSFER_VERSION = 2, WINDOWS_MAX = 4096, HUGE_PAGE = 2 << 20 };
 
 /* Starts the stream. The target answers with one byte once CRIU can receive records. */
 struct greeting {

@@ -23,6 +23,7 @@
 enum { WORDS = 7, XATTR_BYTES_MAX = 64 << 10 };
 
 struct link {
+  dev_t device;
   ino_t inode;
   char path[];
 };
@@ -36,42 +37,67 @@ struct tree_entry {
 };
 
 struct walk {
-  FILE *manifest;
-  void *links; /* a search tree of the files that have several names */
+  struct manifest manifest;
   size_t root_size;
   char path[PATH_MAX];
 };
 
 static int compare_links(const void *one, const void *other) {
-  ino_t first = ((const struct link *)one)->inode, second = ((const struct link *)other)->inode;
-  return (first > second) - (first < second);
+  const struct link *first = one, *second = other;
+  if (first->device != second->device) return first->device < second->device ? -1 : 1;
+  return (first->inode > second->inode) - (first->inode < second->inode);
 }
 
 /* Returns the name under which this file was listed before, or NULL. */
-static const char *earlier_name(struct walk *walk, ino_t inode, const char *name) {
+static const char *earlier_name(struct manifest *manifest, const struct stat *file, const char *name) {
   struct link *link = allocate(sizeof *link + strlen(name) + 1);
-  link->inode = inode;
+  link->device = file->st_dev;
+  link->inode = file->st_ino;
   strcpy(link->path, name);
-  struct link **known = tsearch(link, &walk->links, compare_links);
+  struct link **known = tsearch(link, &manifest->links, compare_links);
   if (!known) abort();
   if (*known == link) return NULL;
   free(link);
   return (*known)->path;
 }
 
-static void write_extended_attributes(const struct walk *walk, const char *name) {
+static void write_extended_attributes(FILE *manifest, const char *path, const char *name) {
   static char names[XATTR_BYTES_MAX], value[XATTR_BYTES_MAX];
-  ssize_t size = llistxattr(walk->path, names, sizeof names);
+  ssize_t size = llistxattr(path, names, sizeof names);
   for (const char *attribute = names; size > 0 && attribute < names + size; attribute += strlen(attribute) + 1) {
     /* Security labels belong to the machine. */
-    ssize_t value_size = starts_with(attribute, "security.") ? -1 : lgetxattr(walk->path, attribute, value, sizeof value);
+    ssize_t value_size = starts_with(attribute, "security.") ? -1 : lgetxattr(path, attribute, value, sizeof value);
     if (value_size < 0) continue;
-    fputs("x 0 0 0", walk->manifest);
-    write_word(walk->manifest, name, strlen(name));
-    write_word(walk->manifest, attribute, strlen(attribute));
-    write_word(walk->manifest, value, (size_t)value_size);
-    fputc('\n', walk->manifest);
+    fputs("x 0 0 0", manifest);
+    write_word(manifest, name, strlen(name));
+    write_word(manifest, attribute, strlen(attribute));
+    write_word(manifest, value, (size_t)value_size);
+    fputc('\n', manifest);
   }
+}
+
+bool manifest_add(struct manifest *manifest, const char *path, const char *name, const struct stat *file, const char *link_to) {
+  static char target[PATH_MAX];
+  mode_t mode = file->st_mode;
+  const char *other = !S_ISDIR(mode) && file->st_nlink > 1 ? earlier_name(manifest, file, name) : NULL;
+  char kind = other ? 'h' : S_ISDIR(mode) ? 'd' : S_ISLNK(mode) ? 'l' : S_ISFIFO(mode) ? 'p' : S_ISSOCK(mode) ? 's' : 'f';
+  if (kind == 'l') {
+    ssize_t size = link_to ? 0 : readlink(path, target, sizeof target - 1);
+    if (size < 0) return false;
+    target[size] = 0;
+    other = link_to ? link_to : target;
+  }
+  if (kind == 'f' || kind == 'd') write_extended_attributes(manifest->file, path, name);
+  fprintf(manifest->file, "%c %o %ld %ld", kind, mode & 07777, nanos(file->st_atim), nanos(file->st_mtim));
+  write_word(manifest->file, name, strlen(name));
+  if (other) write_word(manifest->file, other, strlen(other));
+  fputc('\n', manifest->file);
+  return true;
+}
+
+bool manifest_close(struct manifest *manifest) {
+  tdestroy(manifest->links, free);
+  return !(ferror(manifest->file) | fclose(manifest->file));
 }
 
 static bool list_entry(struct walk *walk);
@@ -92,34 +118,18 @@ static bool list_children(struct walk *walk) {
 }
 
 static bool list_entry(struct walk *walk) {
-  static char target[PATH_MAX];
   struct stat file;
   if (lstat(walk->path, &file) < 0 || (S_ISDIR(file.st_mode) && !list_children(walk))) return false;
-  const char *name = walk->path[walk->root_size] ? walk->path + walk->root_size + 1 : ".";
-  const char *other = !S_ISDIR(file.st_mode) && file.st_nlink > 1 ? earlier_name(walk, file.st_ino, name) : NULL;
-  char kind = other ? 'h' : S_ISDIR(file.st_mode) ? 'd' : S_ISLNK(file.st_mode) ? 'l' : S_ISFIFO(file.st_mode) ? 'p' : S_ISSOCK(file.st_mode) ? 's' : 'f';
-  if (kind == 'l') {
-    ssize_t size = readlink(walk->path, target, sizeof target - 1);
-    if (size < 0) return false;
-    target[size] = 0;
-    other = target;
-  }
-  if (kind == 'f' || kind == 'd') write_extended_attributes(walk, name);
-  fprintf(walk->manifest, "%c %o %ld %ld", kind, file.st_mode & 07777, nanos(file.st_atim), nanos(file.st_mtim));
-  write_word(walk->manifest, name, strlen(name));
-  if (other) write_word(walk->manifest, other, strlen(other));
-  fputc('\n', walk->manifest);
-  return true;
+  return manifest_add(&walk->manifest, walk->path, walk->path[walk->root_size] ? walk->path + walk->root_size + 1 : ".", &file, NULL);
 }
 
 const char *tree_write_manifest(const char *root, const char *manifest) {
-  struct walk walk = {.manifest = fopen(manifest, "we"), .root_size = strlen(root)};
-  if (!walk.manifest) return errno_message("cannot write the checkpoint", errno);
+  struct walk walk = {.manifest.file = fopen(manifest, "we"), .root_size = strlen(root)};
+  if (!walk.manifest.file) return errno_message("cannot write the checkpoint", errno);
   snprintf(walk.path, sizeof walk.path, "%s", root);
   bool is_listed = is_private_path(root) ? list_entry(&walk) : list_children(&walk);
   const char *reason = is_listed ? NULL : format("cannot read %s: %s", walk.path, strerror(errno));
-  if ((ferror(walk.manifest) | fclose(walk.manifest)) && !reason) reason = errno_message("cannot write the checkpoint", errno);
-  tdestroy(walk.links, free);
+  if (!manifest_close(&walk.manifest) && !reason) reason = errno_message("cannot write the checkpoint", errno);
   return reason;
 }
 
@@ -176,6 +186,14 @@ static bool rebuild(const char *root, const char *path, const struct tree_entry 
   if ((entry->kind == 'p' || entry->kind == 's') && mknod(path, entry->kind == 'p' ? S_IFIFO : S_IFSOCK, 0) < 0) return false;
   return (entry->kind == 'l' || chmod(path, entry->mode) == 0) && utimensat(AT_FDCWD, path, entry->times, AT_SYMLINK_NOFOLLOW) == 0;
 }
+
+static bool exists(const char *root, const char *path, const struct tree_entry *entry) {
+  struct stat file;
+  (void)root, (void)entry;
+  return lstat(path, &file) == 0;
+}
+
+bool tree_exists(const char *root, const char *manifest) { return !each_entry(root, manifest, exists); }
 
 const char *tree_rebuild(const char *root, const char *manifest) {
   const char *failed = each_entry(root, manifest, rebuild);

@@ -64,12 +64,19 @@ bool starts_with(const char *text, const char *prefix) { return strncmp(text, pr
 
 bool is_below(const char *path, const char *directory) {
   size_t size = strlen(directory);
-  return strncmp(path, directory, size) == 0 && (path[size] == 0 || path[size] == '/');
+  return strncmp(path, directory, size) == 0 && (path[size] == 0 || path[size] == '/' || strcmp(directory, "/") == 0);
 }
 
 bool is_below_any(const char *path, const struct strings *directories) {
   EACH(directory, *directories) {
     if (is_below(path, *directory)) return true;
+  }
+  return false;
+}
+
+bool contains_any(const char *directory, const struct strings *paths) {
+  EACH(path, *paths) {
+    if (is_below(*path, directory)) return true;
   }
   return false;
 }
@@ -108,6 +115,17 @@ size_t decode_word(char *word) {
   }
   word[size] = 0;
   return size;
+}
+
+void write_note(FILE *file, const char *start, const char *text) {
+  fputs(start, file);
+  write_word(file, text, strlen(text));
+  fputc('\n', file);
+}
+
+char *read_word(char *word) {
+  decode_word(word);
+  return duplicate(word);
 }
 
 bool copy_file(const char *from, const char *to) {

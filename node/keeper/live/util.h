@@ -64,6 +64,7 @@ bool starts_with(const char *text, const char *prefix);
 /* Whether the path is the directory or is inside it. */
 bool is_below(const char *path, const char *directory);
 bool is_below_any(const char *path, const struct strings *directories);
+bool contains_any(const char *directory, const struct strings *paths);
 /* Whether the path is in /proc or /sys. */
 bool is_kernel_path(const char *path);
 int64_t nanos(struct timespec time);
@@ -82,5 +83,9 @@ void remove_contents(const char *path);
 void write_word(FILE *file, const char *bytes, size_t size);
 /* Decodes such a word in place and returns its size. */
 size_t decode_word(char *word);
+/* Writes a line that ends with the text as one word. */
+void write_note(FILE *file, const char *start, const char *text);
+/* Returns a decoded copy. */
+char *read_word(char *word);
 
 #endif

@@ -24,7 +24,8 @@ class Host:
     def __init__(self, name, *options):
         self.images = Path(name).absolute()
         self.images.mkdir(exist_ok=True)
-        command = [PROGRAMS / "mosd-live", "-g", PROGRAMS / "mosd-guard", *options]
+        command = [PROGRAMS / "mosd-live", "-g", PROGRAMS / "mosd-guard", "-x", Path.cwd()]
+        command += options
         command += ["-c", CRIU if CRIU.exists() else "criu", self.images, *sys.argv[3:]]
         self.process = subprocess.Popen(
             ["sh", "-c", 'exec "$@" 3<&0 4>&1 </dev/null >&2', "sh", *command],

@@ -10,6 +10,8 @@
 set -u
 cd /tmp || exit
 live=(/share/mosd-live -g /share/mosd-guard)
+# /tmp stands for a directory that all machines share, except for the plain job.
+[[ $1 == save-plain || $1 == resume ]] || live+=(-x /tmp)
 rm -rf go images replies
 
 # save NAME CONDITION SCRIPT: prints the last reply.

@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Finds a process outside a live job that maps or has opened the job's shared memory. {@code
- * mosd-live} asks before a checkpoint, because its user namespace hides other processes' files.
+ * Finds a process outside a live job that maps or has opened the job's shared memory or scratch
+ * files. {@code mosd-live} asks before a checkpoint, because its user namespace hides other
+ * processes' files.
  */
 public final class SegmentUsers {
   /** Captures the major and minor device number and the inode in {@code /proc/PID/maps}. */
@@ -25,7 +26,7 @@ public final class SegmentUsers {
       Pattern.compile("(?m)^\\S+ ...s \\S+ (\\p{XDigit}+):(\\p{XDigit}+) (\\d+)");
 
   /** A file elsewhere could be on a network file system, where {@code stat} can hang. */
-  private static final Pattern LOCAL_FILE = Pattern.compile("/(dev/shm/|tmp/|memfd:)");
+  private static final Pattern LOCAL_FILE = Pattern.compile("/(dev/shm/|tmp/|var/tmp/|memfd:)");
 
   private SegmentUsers() {}
 

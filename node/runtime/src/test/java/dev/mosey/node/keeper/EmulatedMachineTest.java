@@ -153,6 +153,17 @@ class EmulatedMachineTest {
     }
   }
 
+  @Test
+  void linux61ShowsWhetherAJobHasUsedADirectory() throws IOException {
+    try (VirtualMachine machine = VirtualMachine.inQemu(Kernel.LINUX_6_1, "Nehalem")) {
+      machine.run("mkdir -m 777 /used /other; while sleep 0.5; do : >/other/f; done >&- 2>&- &");
+      assertThat(machine.save("watched", "( (cd /used; : >f); registers plain)"))
+          .isEqualTo("saved");
+      assertThat(machine.run("grep '^scratch ' /tmp/image-watched/live | cut -d ' ' -f 3"))
+          .isEqualTo("/used");
+    }
+  }
+
   /** Boots with a CPU model and saves an image there, without privileges. */
   private final class Host implements AutoCloseable {
     private final VirtualMachine machine;

@@ -269,6 +269,9 @@ public final class CriuCheckpointer extends Checkpointer {
       // A restored job has its first host's environment, so the tools read this in /proc/1/cmdline.
       command.addAll(List.of("-x", request.visiblePath(Path.of(keys)).toString()));
     }
+    for (Path directory : nodeDirectories()) {
+      command.addAll(List.of("-o", directory.toString()));
+    }
     if (request.files() != null) {
       command.addAll(List.of("-m", request.files().mount().anyExport()));
     }
@@ -279,6 +282,20 @@ public final class CriuCheckpointer extends Checkpointer {
             request.visiblePath(checkpoints.path()).toString()));
     command.addAll(program);
     return command;
+  }
+
+  /** The node's data change all the time, and so does the home directory of a desktop's owner. */
+  private List<Path> nodeDirectories() throws IOException {
+    Path data = services.files().commonDirectory().toRealPath();
+    // mosixd keeps its nodes' logs next to their data directories.
+    if (data.getParent().endsWith("mosey")) {
+      data = data.getParent();
+    }
+    Path home = Path.of(System.getProperty("user.home"));
+    boolean isJobsHome = home.toString().equals(request.environment().get("HOME"));
+    return isJobsHome || !Files.isDirectory(home)
+        ? List.of(data)
+        : List.of(data, home.toRealPath());
   }
 
   @Override

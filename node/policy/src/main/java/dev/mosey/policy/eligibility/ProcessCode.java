@@ -18,7 +18,10 @@ public record ProcessCode(
    * The entry of {@code GLIBC_TUNABLES} that keeps glibc's string functions from using AVX-512 and
    * RTM. libm does not use either, and libmvec selects by AVX512DQ, so no result changes.
    */
-  public static final String MASK = "glibc.cpu.hwcaps=-AVX512F,-AVX512VL,-RTM";
+  public static final String MASK = ProcessCode.EARLIER_MASK + ",-Prefer_No_VZEROUPPER";
+
+  /** The entry of version 0.4, which is as safe, but selects SSE2 on Intel CPUs with RTM. */
+  public static final String EARLIER_MASK = "glibc.cpu.hwcaps=-AVX512F,-AVX512VL,-RTM";
 
   private static final Set<String> GLIBC =
       Set.of("libc.so.6", "libm.so.6", "libmvec.so.1", "libpthread.so.0", "ld-linux-x86-64.so.2");

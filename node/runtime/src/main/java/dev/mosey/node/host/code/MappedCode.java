@@ -128,8 +128,9 @@ record MappedCode(Set<File> files, boolean hasGeneratedCode, boolean isMasked) {
     return variable >= 0
         && entry > variable
         && EARLIER_TUNABLES.matcher(environment).region(variable + 1, entry).matches()
-        && (environment.startsWith(ProcessCode.MASK + "\0", entry)
-            || environment.startsWith(ProcessCode.MASK + ":", entry))
+        && Stream.of(ProcessCode.MASK, ProcessCode.EARLIER_MASK)
+            .flatMap(mask -> Stream.of(mask + "\0", mask + ":"))
+            .anyMatch(mask -> environment.startsWith(mask, entry))
         && !isSetuid(process);
   }
 

@@ -32,7 +32,7 @@ configure_owner() {
 remove_nodes() {
   chapter "pc1 shuts down with a guest, and pc3 is removed"
   types admin@pc0 'sudo mosctl block pc0 && sudo mosctl block pc2'
-  submit_counter bob@pc0 evacuee --move live --not pc3
+  submit_counter bob@pc0 evacuee --move transparent --not pc3
   types admin@pc0 'sudo mosctl noblock pc0 && sudo mosctl noblock pc2'
   types admin@pc1 'sudo systemctl poweroff'
   await as bob@pc0 "mosq show evacuee -o json | grep '\"host\":\"pc[02]\"'"

@@ -10,7 +10,7 @@ laptop_leaves() {
   chapter "Dee submits five jobs and leaves with her laptop"
   for name in steady brief unwanted; do submit_counter dee@pc2 "$name" --on pc1; done
   submit_counter dee@pc2 writer --on pc1 --env COPY=copy.txt
-  submit_counter dee@pc2 movable --on pc1 --move live
+  submit_counter dee@pc2 movable --on pc1 --move transparent
   disconnect pc2
   left_at=$SECONDS
   # This job finishes while its home is unreachable.

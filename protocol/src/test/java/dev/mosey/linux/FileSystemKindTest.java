@@ -54,7 +54,8 @@ class FileSystemKindTest {
   @Test
   void liveMigrationListsTypesThatMayStall() throws IOException {
     String source =
-        Files.readString(Path.of(System.getProperty("mosey.root"), "node/keeper/live/scratch.c"));
+        Files.readString(
+            Path.of(System.getProperty("mosey.root"), "node/keeper/live/mount_table.c"));
     Matcher list = Pattern.compile("NETWORK_TYPES\\[] = \\{([^}]*)}").matcher(source);
     assertThat(list.find()).isTrue();
     assertThat(list.group(1).replaceAll("[\\s\"]", "").split(","))

@@ -68,7 +68,7 @@ final class BenchCluster implements AutoCloseable {
 
   /** Returns the value of {@code --move} that makes a job live, or null if the tune does. */
   String liveMode() {
-    return isLiveByDefault ? null : "live";
+    return isLiveByDefault ? null : "transparent";
   }
 
   /** Returns a temporary directory that is deleted with the cluster. */

@@ -28,7 +28,7 @@ final class IncrementBench {
                 "mosq",
                 "submit",
                 "--move",
-                "live",
+                "transparent",
                 "--on",
                 "beta",
                 "-A",

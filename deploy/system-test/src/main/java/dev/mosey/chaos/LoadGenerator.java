@@ -334,7 +334,7 @@ final class LoadGenerator implements Runnable {
         command.addAll(0, List.of("env", "LIVE=yes"));
         // The other jobs are live through the recommended tune.
         if (submission.key.hashCode() % 3 == 0) {
-          request.put("move", "live");
+          request.put("move", "transparent");
         }
         request.put("checkpoint_seconds", isDriven ? 5 : 1);
       }

@@ -75,7 +75,8 @@ final class NodeSubcommands {
             .toList();
     if (unsupportedHosts.isEmpty()) {
       context.printNote(
-          "live migration is available; submit jobs with 'mosq submit --move live' to use it");
+          "live migration is available; submit jobs with 'mosq submit --move transparent' to use"
+              + " it");
     } else {
       context.printNote(
           "live migration is not available on "

@@ -115,7 +115,8 @@ final class CheckpointedRun {
   int start(RunRequest request) {
     JsonValue.Members body = request.buildCheckedBody(context.arguments().operands());
     body.entries().keySet().removeAll(List.of("attached", "node_loss"));
-    body.put("move", "live").put("checkpoint_seconds", intervalSeconds());
+    body.put("move", "transparent".equals(request.chosenMoveMode()) ? "transparent" : "live");
+    body.put("checkpoint_seconds", intervalSeconds());
     body.put("stdin", isStdinFile() ? new SubmitFiles(context).upload("-") : null);
     installSignalHandler();
     if (!context.arguments().has(CHECKPOINT_FILE)) {

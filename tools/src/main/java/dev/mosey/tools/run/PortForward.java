@@ -82,9 +82,10 @@ final class PortForward implements AutoCloseable {
       return forwards;
     }
     RunOptions.requireSingleAttachedProgram(context, FORWARD);
-    if ("live".equals(context.arguments().text(MOVE))) {
+    if (RunRequest.isLive(context.arguments().text(MOVE))) {
       throw Failure.usage(
-          "--forward cannot be combined with --move live", "open connections cannot migrate");
+          "--forward cannot be combined with --move " + context.arguments().text(MOVE),
+          "open connections cannot migrate");
     }
     // After --attach, the program itself may be using the port.
     if (!context.arguments().has(ATTACH)) {

@@ -62,9 +62,10 @@ final class RunOptions {
       Option.value(
               "--move",
               "HOW",
-              "Set the migration mode: live migrates the running program along with its streams,"
-                  + " unless it has a terminal (default: $MOSEY_MOVE, or the tune move).")
-          .of(Values.words("live", "never"));
+              "Set the migration mode: transparent migrates the running program along with its"
+                  + " streams, unless it has a terminal; live also isolates it from the start"
+                  + " (default: $MOSEY_MOVE, or the tune move).")
+          .of(Values.words("transparent", "live", "never"));
   static final Option FORWARD =
       Option.value(
               "--forward",

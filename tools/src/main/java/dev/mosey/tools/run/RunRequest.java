@@ -125,7 +125,7 @@ final class RunRequest {
     }
     JsonValue.Members terminal = terminal();
     String moveMode = moveMode(terminal != null);
-    boolean isMigratable = moveMode.equals("live");
+    boolean isMigratable = isLive(moveMode);
     body.put("move", moveMode);
     body.put("node_loss", "fail");
     body.put("lock", isLocked() ? true : null);
@@ -162,23 +162,31 @@ final class RunRequest {
     return terminal == null ? Map.of() : Map.of("TERM", terminal);
   }
 
+  static boolean isLive(String mode) {
+    return "transparent".equals(mode) || "live".equals(mode);
+  }
+
+  /** Returns the mode that the user has chosen, or null. */
+  String chosenMoveMode() {
+    return arguments.has(MOVE)
+        ? arguments.text(MOVE)
+        : context.caller().variable(SubmitOptions.MOVE_VARIABLE);
+  }
+
   private String moveMode(boolean hasTerminal) {
-    String mode =
-        arguments.has(MOVE)
-            ? arguments.text(MOVE)
-            : context.caller().variable(SubmitOptions.MOVE_VARIABLE);
+    String mode = chosenMoveMode();
     if (isLocked() || arguments.has(RunOptions.FORWARD)) {
       return "never";
     }
     if (mode == null || mode.isEmpty() || mode.equals("auto")) {
       return "auto";
     }
-    if (mode.equals("live") && hasTerminal && !arguments.has(BESIDE)) {
+    if (isLive(mode) && hasTerminal && !arguments.has(BESIDE)) {
       context.printNote(
           "the program has a terminal, so it cannot migrate; use --no-terminal or redirect its"
               + " input");
     }
-    return mode.equals("live") && !hasTerminal ? "live" : "never";
+    return isLive(mode) && !hasTerminal ? mode : "never";
   }
 
   /**

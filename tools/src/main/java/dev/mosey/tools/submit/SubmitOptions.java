@@ -186,11 +186,12 @@ public final class SubmitOptions {
       Option.value(
               "--move",
               "MODE",
-              "Choose how the job migrates: live (checkpoint the unmodified program), checkpoint"
-                  + " (the program saves its own state), restart (start over on the new node) or"
-                  + " never. The default, auto, means live for --jar, the mode that a script"
+              "Choose how the job migrates: transparent (checkpoint the unmodified program),"
+                  + " checkpoint (the program saves its own state), restart (start over on the new"
+                  + " node) or never. live is like transparent, but isolates the job from the"
+                  + " start. The default, auto, means live for --jar, the mode that a script"
                   + " declares, and otherwise the tune move.")
-          .of(Values.words("auto", "live", "never", "restart", "checkpoint"));
+          .of(Values.words("auto", "transparent", "live", "never", "restart", "checkpoint"));
   static final Option NODE_LOSS =
       Option.value(
               "--node-loss",

@@ -9,7 +9,7 @@ import java.util.Locale;
 public enum StayReason {
   NO_CANDIDATE("no task on this node can migrate"),
   /** The job was submitted with {@code --move never}. */
-  CANNOT_MOVE("migration is off for this job; submit it with '--move live'"),
+  CANNOT_MOVE("migration is off for this job; submit it with '--move transparent'"),
   LOCKED("the job is locked to this node (--lock)"),
   NOT_SETTLED("the task is still starting or is already migrating"),
   /** The task is suspended for the node's owner, and migrates for no other reason meanwhile. */

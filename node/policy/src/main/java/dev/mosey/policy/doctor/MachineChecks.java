@@ -211,7 +211,8 @@ final class MachineChecks {
                         id + " was not saved before the last sleep: " + reason,
                         "run 'mosq why "
                             + id
-                            + "'; only jobs with --move live or checkpoint keep their progress")));
+                            + "'; only jobs with --move transparent or checkpoint keep their"
+                            + " progress")));
   }
 
   private static void systemDefaults(NodeSurvey node, List<Finding> findings) {

@@ -119,8 +119,8 @@ final class FreezeOrders {
               + ": its --move mode has no checkpoints",
           Objects.requireNonNullElse(
               LiveDefault.obstacle(job.spec()),
-              "submit the job with '--move live', or with '--move checkpoint' if the program saves"
-                  + " its own state"));
+              "submit the job with '--move transparent', or with '--move checkpoint' if the program"
+                  + " saves its own state"));
     }
     int count = HomeCommands.placedTasks(job, command.tasks()).size();
     return count == 0

@@ -84,7 +84,7 @@ public enum Tune {
       10,
       2,
       86_400,
-      "lease duration for Java programs, and for --move live while a recent checkpoint exists"),
+      "lease duration for Java programs, and for live commands while a recent checkpoint exists"),
   LEASE_CHECKPOINT(
       "lease.checkpoint", "s", 10, 2, 86_400, "lease duration for tasks with --move checkpoint"),
   LEASE_RESTART(
@@ -96,7 +96,7 @@ public enum Tune {
       600,
       2,
       604_800,
-      "lease duration for --move never, and for --move live without a recent checkpoint"),
+      "lease duration for --move never, and for live commands without a recent checkpoint"),
   LEASE_EXPIRY(
       "lease.expiry",
       "name",

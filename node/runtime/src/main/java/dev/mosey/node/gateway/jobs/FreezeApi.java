@@ -124,7 +124,7 @@ final class FreezeApi {
                   + ": "
                   + Objects.requireNonNullElse(
                       LiveDefault.obstacle(request.initialJob()),
-                      "it was not submitted with --move live or --move checkpoint"),
+                      "it was not submitted with --move transparent or --move checkpoint"),
               "run 'migrate " + request.idText() + " freeze' to suspend it on its host");
         }
         yield freeze(request, jobNumber);

@@ -257,8 +257,8 @@ public final class MigrateApi {
             + idText
             + ": on another node it would restart from the beginning"
             + describeLostWork(job),
-        "submit it with --move live to migrate it while it runs; --move checkpoint is for programs"
-            + " that save their own state, and --move restart starts it over");
+        "submit it with --move transparent to migrate it while it runs; --move checkpoint is for"
+            + " programs that save their own state, and --move restart starts it over");
   }
 
   /** Returns a message suffix with the run time that a restart would lose. */

@@ -56,6 +56,10 @@ public record SubmitRules(
     Tunes tunes) {
 
   private static final int TERMINAL_SIZE_MAX = 65_535;
+
+  /** The mode of the tune {@code move=live}. A job's view shows it as "live". */
+  private static final String TRANSPARENT = "transparent";
+
   private static final int RETRY_MEMORY_MAX = 100;
 
   /**
@@ -130,7 +134,7 @@ public record SubmitRules(
             expiryAction(request, leaseMode),
             /* submittedAtMillis= */ null,
             validateOptions(request.options(), request.array() != null || entries != null));
-    return withCheckpointLease(request, withLiveDefault(request, spec));
+    return withCheckpointLease(request, withLiveDefault(request, withPlainStart(request, spec)));
   }
 
   /** An exclusive job gets its node's GPUs without requesting any. */
@@ -141,10 +145,22 @@ public record SubmitRules(
         : spec;
   }
 
+  /** Only {@code --move live} and {@code commands-move} select the sandbox. */
+  private JobSpec withPlainStart(SubmitRequest request, JobSpec spec) {
+    boolean isLiveByTune =
+        isUnspecified(request) && isLiveByDefault() && defaultMoveMode != MoveMode.LIVE;
+    return spec.movesAsItIs() && (isLiveByTune || TRANSPARENT.equalsIgnoreCase(request.move()))
+        ? spec.toBuilder().options(spec.options().withPlainStart()).build()
+        : spec;
+  }
+
+  private static boolean isUnspecified(SubmitRequest request) {
+    return request.move() == null || request.move().equalsIgnoreCase("auto");
+  }
+
   /** A node's own {@code commands-move} takes precedence over the tune for batch jobs. */
   private JobSpec withLiveDefault(SubmitRequest request, JobSpec spec) {
-    boolean isUnspecified = request.move() == null || request.move().equalsIgnoreCase("auto");
-    return isUnspecified
+    return isUnspecified(request)
             && spec.move() == MoveMode.NEVER
             && (isLiveByDefault() || defaultMoveMode == MoveMode.LIVE)
         ? LiveDefault.atSubmission(spec, "local".equals(request.files()))
@@ -291,7 +307,7 @@ public record SubmitRules(
     Attached.Terminal terminal = request.attached().terminal();
     if (moveMode.moves() && (moveMode != MoveMode.LIVE || terminal != null)) {
       throw ApiException.refused(
-          "an attached job can migrate only with --move live and without a terminal",
+          "an attached job can migrate only with --move transparent and without a terminal",
           "change the migration mode, or submit a batch job and follow its output with 'mosq logs"
               + " -f'");
     }
@@ -305,8 +321,8 @@ public record SubmitRules(
   private static long checkpointIntervalMillis(Double seconds, MoveMode moveMode) {
     if (seconds != null && moveMode != MoveMode.CHECKPOINT && moveMode != MoveMode.LIVE) {
       throw ApiException.refused(
-          "periodic checkpoints require --move live or --move checkpoint",
-          "use --move live, or --move checkpoint if the program saves its own state");
+          "periodic checkpoints require --move transparent or --move checkpoint",
+          "use --move transparent, or --move checkpoint if the program saves its own state");
     }
     return toMillis(seconds, Duration.ZERO, "checkpoint_seconds", 1);
   }
@@ -392,11 +408,11 @@ public record SubmitRules(
         }
         yield MoveMode.CHECKPOINT;
       }
-      case "live" -> MoveMode.LIVE;
+      case "live", TRANSPARENT -> MoveMode.LIVE;
       default ->
           throw ApiException.refused(
               "unknown migration mode '" + request.move() + "'",
-              "use auto, never, restart, checkpoint or live");
+              "use auto, transparent, never, restart, checkpoint or live");
     };
   }
 

@@ -35,8 +35,8 @@ public final class LiveVariables {
     if (!requiresWholeCpu(environment) && !tunables.contains("glibc.cpu.hwcaps=")) {
       environment.put(TUNABLES, (tunables.isEmpty() ? "" : tunables + ":") + ProcessCode.MASK);
     }
-    // These break MPI_Comm_spawn, so the user must have asked for migration.
-    if (!spec.options().liveIfPossible()) {
+    // These break MPI_Comm_spawn, so only the sandbox of --move live sets them.
+    if (!spec.options().liveIfPossible() && !spec.options().startsPlain()) {
       OPEN_MPI.forEach(environment::putIfAbsent);
     }
   }
@@ -50,9 +50,11 @@ public final class LiveVariables {
     }
     submitted.remove("MOSEY_STEP_LIVE");
     String tunables = submitted.getOrDefault(TUNABLES, "");
-    if (submitted.containsKey(LIBUV) && tunables.endsWith(ProcessCode.MASK)) {
-      int end = tunables.length() - ProcessCode.MASK.length() - 1;
-      submitted.compute(TUNABLES, (_, _) -> end <= 0 ? null : tunables.substring(0, end));
+    for (String mask : List.of(ProcessCode.MASK, ProcessCode.EARLIER_MASK)) {
+      if (submitted.containsKey(LIBUV) && tunables.endsWith(mask)) {
+        int end = tunables.length() - mask.length() - 1;
+        submitted.compute(TUNABLES, (_, _) -> end <= 0 ? null : tunables.substring(0, end));
+      }
     }
     if (submitted.containsKey("MOSEY_ID")
         && submitted.entrySet().containsAll(OPEN_MPI.entrySet())) {

@@ -156,7 +156,7 @@ class SubmitRulesTest {
         "{'command':['x'],'cwd':'/','move':'live','attached':{'terminal':{}}} | without a terminal",
         "{'command':['x'],'cwd':'/','move':'sideways'} | sideways",
         "{'command':['x'],'cwd':'/','move':'restart','attached':{}} | can migrate only with --move"
-            + " live",
+            + " transparent",
         "{'command':['x'],'cwd':'/','node_loss':'cry'} | cry",
         "{'command':['x'],'cwd':'/','resources':{'cores':-1}} | cores",
         "{'command':['x'],'cwd':'/','resources':{'GPU!':1}} | GPU!",

@@ -7,6 +7,7 @@ import dev.mosey.machines.Machine;
 import dev.mosey.machines.SeparateMachines;
 import dev.mosey.machines.Testbed;
 import dev.mosey.machines.VirtualNetwork;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -128,6 +129,27 @@ class DirectMigrationIT {
         finish
         """;
     assertThat(run(script)).contains(NO_CHECKPOINT).endsWith("the counts are correct\n");
+  }
+
+  /** Before Linux 6.8, the moved mappings keep MAP_NORESERVE. */
+  @Test
+  void randomMemoryCallsGiveTheResultsOfAnUndisturbedRun() throws IOException {
+    Prerequisites.assumeKernel(6, 8);
+    awaitBeta();
+    Path home = testbed.machines().file("alpha", SeparateMachines.HOME);
+    try (InputStream source = getClass().getResourceAsStream("random-mappings.c")) {
+      Files.copy(source, home.resolve("random-mappings.c"));
+    }
+    Files.writeString(home.resolve("seeds"), RandomMappings.START + ": >started; wait");
+    String script =
+        """
+        gcc -o program random-mappings.c
+        start -A 1h -- sh seeds
+        migrate last beta
+        : >go; finish
+        """;
+    assertThat(run(script)).contains(NO_CHECKPOINT);
+    assertThat(run(RandomMappings.COMPARE)).isEqualTo(RandomMappings.NO_DIFFERENCES);
   }
 
   @Test

@@ -115,7 +115,8 @@ class DiskTroubleIT {
         $m = q(x); $m x= 190 << 20; print qq(ready\\n); sleep 1 until -e q(checked);
         $SIG{CHLD} = q(IGNORE); kill 9, $child
         """;
-    String id = shell("mosq submit --move live --on alpha -A 2s -- perl -e '" + program + "'");
+    String id =
+        shell("mosq submit --move transparent --on alpha -A 2s -- perl -e '" + program + "'");
     mosey.await(
         "two refusals",
         () -> shell("mosq why -o json " + id),

@@ -216,7 +216,7 @@ class EverydayNeedsIT {
         List.of("mosq why pinned", "migrate pinned alpha", "migrate pinned checkpoint")) {
       assertThat(run(command + " 2>&1 || true"))
           .contains("--forward")
-          .doesNotContain("--move live");
+          .doesNotContain("--move transparent");
     }
     run("mosq cancel pinned");
   }

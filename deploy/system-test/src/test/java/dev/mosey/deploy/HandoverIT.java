@@ -291,7 +291,8 @@ class HandoverIT {
     String script =
         """
         echo old >input; mosctl block beta >&2
-        mosq submit --home beta --move live -A 1h --lease 4s --lock -- sh -ec 'echo start >>log
+        mosq submit --home beta --move transparent -A 1h --lease 4s --lock -- sh -ec '
+          echo start >>log
           echo ready; until [ -e /tmp/change-$MOSEY_JOB ]; do sleep 0.1; done
           cat input >>log; mv input used; echo changed
           until [ -e /tmp/end-$MOSEY_JOB ]; do sleep 0.1; done'
@@ -415,8 +416,8 @@ class HandoverIT {
     mosey.assumeLiveMigration();
     String id =
         onLaptop(
-                "mosq submit --home beta --move live -- sh -c 'exec 3>>log; flock 3; echo start"
-                    + " >&3; echo up; until [ -e stop ]; do sleep 0.1; done; echo end >&3'")
+                "mosq submit --home beta --move transparent -- sh -c 'exec 3>>log; flock 3; echo"
+                    + " start >&3; echo up; until [ -e stop ]; do sleep 0.1; done; echo end >&3'")
             .ok()
             .line();
     mosey.await("the start", () -> onLaptop("mosq logs " + id).out(), "up\n"::equals);

@@ -192,7 +192,7 @@ class HandoverMissesIT {
     mosey.assumeLiveMigration();
     String id =
         onLaptop(
-                "mosq submit --move live -- bash -ec 'PATH=$(echo $PATH | tr : \"\\n"
+                "mosq submit --move transparent -- bash -ec 'PATH=$(echo $PATH | tr : \"\\n"
                     + "\" | grep ^/home/ | tr \"\\n"
                     + "\" :)/usr/bin; mosq --version; until [ -e /tmp/go-$MOSEY_JOB ]; do sleep"
                     + " 0.1; done; mosq submit --wait touch step'")

@@ -199,8 +199,8 @@ class HomeFilesIT {
         """);
     String id =
         runInProject(
-                "cp /usr/bin/python3 .; echo in >in; mosq submit --move live --lock --stdin in --"
-                    + " ./python3 count.py")
+                "cp /usr/bin/python3 .; echo in >in; mosq submit --move transparent --lock --stdin"
+                    + " in -- ./python3 count.py")
             .ok()
             .line();
     awaitFile("mapped");
@@ -243,7 +243,9 @@ class HomeFilesIT {
         """);
     mosey.run("mosctl", "block", "alpha").ok();
     String id =
-        runInProject("mosq submit --move live --lease 2m --lock -- python3 hold.py").ok().line();
+        runInProject("mosq submit --move transparent --lease 2m --lock -- python3 hold.py")
+            .ok()
+            .line();
     try {
       awaitFile("held");
     } finally {
@@ -285,7 +287,7 @@ class HomeFilesIT {
     Prerequisites.assumeInstalled("python3");
     mosey.assumeLiveMigration();
     Files.writeString(file("change.py"), CHANGE_EVERYTHING);
-    String submit = "mosq submit --move live -A 1h --lease 4s --lock --on beta,gamma -- ";
+    String submit = "mosq submit --move transparent -A 1h --lease 4s --lock --on beta,gamma -- ";
     mosey.run("mosctl", "block", "gamma").ok();
     String soleWriterId = runInProject(submit + "python3 change.py").ok().line();
     String sharedFileScript =
@@ -499,7 +501,7 @@ class HomeFilesIT {
         """);
     String script =
         """
-        id=$(PYTHONPATH=%s/share/python mosq submit --move live --on beta python3 job.py)
+        id=$(PYTHONPATH=%s/share/python mosq submit --move transparent --on beta python3 job.py)
         until [ -e ready ] && migrate $id gamma; do sleep 0.2; done
         mosq wait $id; mosq logs $id
         """

@@ -171,7 +171,7 @@ class HomeSystemIT {
         install -m 644 /opt/own /opt/data/denied
         mosrun -r beta true
         mosq submit --name array --hold -a 1-8 cat /opt/version
-        mosq submit --name live --move live --on alpha -- sh -c \\
+        mosq submit --name live --move transparent --on alpha -- sh -c \\
           'echo start; touch up; until [ -e end ]; do sleep 0.1; done; cat /opt/version; hostname'
         until [ -e up ]; do sleep 0.1; done
         migrate live freeze
@@ -234,8 +234,8 @@ class HomeSystemIT {
   void liveJobPassesItsSnapshotToTheJobsThatItSubmits() {
     assertThat(
             run(
-                "mosrun --move live -r beta env -u MOSEY_SYSTEM mosq submit --follow --on beta"
-                    + " tool"))
+                "mosrun --move transparent -r beta env -u MOSEY_SYSTEM mosq submit --follow --on"
+                    + " beta tool"))
         .isEqualTo("tool-alpha\n");
   }
 
@@ -244,7 +244,7 @@ class HomeSystemIT {
     run(
         """
         mosrun -r beta true
-        mosq submit -J driver --move live --on alpha -- sh -c \\
+        mosq submit -J driver --move transparent --on alpha -- sh -c \\
           'touch driving; until [ -e moved ]; do sleep 0.1; done; mosq submit --follow tool'
         until [ -e driving ]; do sleep 0.1; done
         migrate driver beta; touch moved; mosq wait driver

@@ -81,7 +81,10 @@ class LiveByDefaultIT {
 
   @Test
   void drainFailsAndKeepsProcessThatTargetsRefuse() throws IOException {
-    String id = start("mosq submit --not alpha", "exec 3>/tmp/part.$$; ready; echo finished");
+    String id =
+        start(
+            "mosq submit --not alpha",
+            "head -c 70M /dev/zero >/tmp/part.$$; ready; rm /tmp/part.$$; echo finished");
     String host = mosey.host(id);
     try {
       Installation.CommandResult drain = mosey.run("mosctl", "drain", host, "--deadline", "10s");
@@ -222,11 +225,9 @@ class LiveByDefaultIT {
   }
 
   @Test
-  void refusalNamesInheritedTemporaryDirectory() throws IOException {
+  void filesInInheritedTemporaryDirectoryMigrate() throws IOException {
     String id = start("mosq submit --lock", "f=$(mktemp); echo kept >$f; ready; cat $f; rm $f");
-
-    assertThat(mosey.run("migrate", id, "gamma").err())
-        .contains("the job may need /tmp/user/", "env -u TMPDIR");
+    mosey.run("migrate", id, "gamma").ok();
     assertThat(finish(id)).isEqualTo("kept\n");
   }
 
@@ -275,6 +276,17 @@ class LiveByDefaultIT {
   void appliesUnlessUserChooses(String command, String mode) {
     run(command).ok();
     assertThat(mosey.json("mosq", "show", "last").path("move").asText()).isEqualTo(mode);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "mosrun --move transparent, /tmp/mosey-task-",
+    "MOSEY_MOVE=transparent mosq submit --follow, /tmp/mosey-task-",
+    "mosq submit --follow -A 1h, /tmp/mosey-task-",
+    "mosq submit --follow --move live, /dev/shm/job/"
+  })
+  void onlyTheValueLiveSelectsTheSandbox(String launcher, String prefix) {
+    assertThat(run(launcher + " printenv MOSEY_TMPDIR").ok().line()).startsWith(prefix);
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.mosey.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -28,8 +29,12 @@ class LiveFilesIT {
     job.close();
   }
 
-  @Test
-  void copiesPrivateDirectoriesExactly() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void copiesPrivateDirectoriesExactly(boolean isSandboxed) throws IOException {
+    if (isSandboxed) {
+      job.sandboxed();
+    }
     job.start(
         """
         list() { find $TMPDIR /dev/shm/d -printf '%p %y %m %n %T@ %l\\n' | sort; }
@@ -113,10 +118,12 @@ class LiveFilesIT {
             """,
             "robust mutex in %s/f,"),
         Arguments.of(
-            "import sqlite3; c = sqlite3.connect('/dev/shm/r'); c.execute('create table t(i)')",
-            "SQLite database /dev/shm/r open"),
+            "import sqlite3; c = sqlite3.connect(os.environ['TMPDIR'] + '/r'); c.execute('create"
+                + " table t(i)')",
+            "/tmp/r open, and SQLite"),
         Arguments.of(
-            "d = os.scandir('/dev/shm/job'); next(d)", "reading the directory /dev/shm/job,"),
+            "d = os.scandir(os.environ['TMPDIR'] + '/..'); next(d)",
+            "reading the directory /tmp/mosey-task-"),
         Arguments.of(
             "os.mkfifo('f'); f = os.open('f', os.O_RDONLY | os.O_NONBLOCK)", "named pipe %s/f,"),
         Arguments.of(
@@ -254,6 +261,37 @@ class LiveFilesIT {
     assertThat(job.runOn("alpha", "ls d; cat d/*").ok().out()).isEqualTo("kept\ntext\n");
   }
 
+  /** Btrfs gives a file one device number in stat, and another in the list of mappings. */
+  @Test
+  void mappingOnBtrfsStaysConnectedToItsDeletedFile() throws IOException {
+    Prerequisites.assumeRoot();
+    Prerequisites.assumeInstalled("mkfs.btrfs");
+    String mount =
+        """
+        cd "$0"; mkdir disk; truncate -s 200M image; mkfs.btrfs -q image; mount -o loop image disk
+        btrfs subvolume create disk/one; btrfs subvolume create disk/two; chmod 777 disk/*
+        """;
+    try (Installation host = new Installation()) {
+      host.run("sh", "-ec", mount, job.folder().toString()).ok();
+      try {
+        job.start(
+            """
+            py '
+            import mmap, tempfile
+            files = [tempfile.TemporaryFile(dir="disk/" + name) for name in ("one", "two")]
+            for file in files: file.truncate(3)
+            maps = [mmap.mmap(file.fileno(), 3) for file in files]
+            ready()
+            maps[0][:], maps[1][:] = b"one", b"two"
+            print(*[os.pread(file.fileno(), 3, 0).decode() for file in files])'
+            """);
+        assertThat(job.checkpoint().migrate("beta").finish()).isEqualTo("one two\n");
+      } finally {
+        host.run("umount", "--lazy", job.folder().resolve("disk").toString());
+      }
+    }
+  }
+
   @Test
   void readsInputAppendedWhileJobWasFrozen() throws IOException {
     job.start("printf '1\\n2\\n' >in; exec 5<in 6<in; read a <&5; ready; cat <&5; cat <&6")
@@ -316,27 +354,6 @@ class LiveFilesIT {
   }
 
   @Test
-  void jobWithFileInTmpResumesOnlyOnSameMachine() throws IOException {
-    job.start("f=$(mktemp /tmp/part.XXXXXX); echo 1 >>$f; ready; echo 2 >>$f; cat $f")
-        .checkpointAndExit();
-
-    assertThat(job.restore("beta"))
-        .startsWith("lost the job may need /tmp/part.")
-        .contains("$TMPDIR");
-    assertThat(job.restore("alpha")).isEqualTo("up");
-    assertThat(job.finish()).isEqualTo("1\n2\n");
-  }
-
-  @Test
-  void tmpFileNamedAfterJobPidPinsJobToMachine() throws IOException {
-    job.start("(echo 1 >/tmp/chunk$$.1); ready; cat /tmp/chunk$$.*").checkpointAndExit();
-
-    assertThat(job.restore("beta")).startsWith("lost the job may need /tmp/chunk");
-    assertThat(job.restore("alpha")).isEqualTo("up");
-    assertThat(job.finish()).isEqualTo("1\n");
-  }
-
-  @Test
   void unsharedWorkingDirectoryPinsJobToMachine() throws IOException {
     job.runOn("alpha", "mkdir ~/entered; echo alpha >~/entered/data").ok();
     job.runOn("beta", "mkdir ~/entered; echo beta >~/entered/data").ok();
@@ -348,24 +365,25 @@ class LiveFilesIT {
     assertThat(job.finish()).isEqualTo("alpha\n");
   }
 
-  @Test
-  void unrelatedFilesInTmpDoNotBlockMigration() throws IOException {
-    job.start("ready");
-    job.runOn("alpha", "echo x >/tmp/unrelated").ok();
-
-    assertThat(job.migrate("beta").finish()).isEmpty();
-  }
-
   /** The released program is built from the repository's history. */
-  @Test
-  void restoresCheckpointFromPreviousRelease() throws IOException {
-    restoresCheckpointFromRelease("aaef8472");
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void restoresCheckpointFromPreviousRelease(boolean isSandboxed) throws IOException {
+    if (isSandboxed) {
+      job.sandboxed();
+    }
+    assertRestoresCheckpointOf("aaef8472");
   }
 
   @ParameterizedTest
   @Tag("long")
   @ValueSource(strings = {"9886756d", "2f1f9cf2", "d06fa9c3"})
   void restoresCheckpointFromRelease(String release) throws IOException {
+    job.sandboxed().withoutLeftovers();
+    assertRestoresCheckpointOf(release);
+  }
+
+  private void assertRestoresCheckpointOf(String release) throws IOException {
     try (Installation build = new Installation()) {
       String script =
           "git -C \"$0\" archive $1 node/keeper | tar x && make -s -C node/keeper"

@@ -97,7 +97,7 @@ class LiveIT {
   }
 
   private static String submit(String... arguments) {
-    List<String> command = new ArrayList<>(List.of("mosq", "submit", "--move", "live"));
+    List<String> command = new ArrayList<>(List.of("mosq", "submit", "--move", "transparent"));
     command.addAll(List.of(arguments));
     return awaitRunning(mosey.run(command.toArray(String[]::new)).ok().line());
   }
@@ -184,7 +184,7 @@ class LiveIT {
             "-c",
             "{ "
                 + feed
-                + " | mosrun --move live sh -c '"
+                + " | mosrun --move transparent sh -c '"
                 + program
                 + "; exit 7' "
                 + gate
@@ -255,7 +255,7 @@ class LiveIT {
     migrateAlong(id, List.of("beta", "gamma"));
     mosey.run("mosq", "wait", id).ok();
     assertThat(mosey.run("mosq", "logs", id).out())
-        .startsWith("/dev/shm/job/work\n1\n2\n3\n4\n5\n/dev/shm/job/tmp/");
+        .matches("(/tmp/mosey-task-\\w+)/private/job/work\n1\n2\n3\n4\n5\n\\1/tmp/.*\n");
     assertThat(mosey.folder().resolve("made")).hasContent("5\n4\n3\n2\n1\n");
   }
 
@@ -425,7 +425,8 @@ class LiveIT {
     String id =
         submitReady(
             folder,
-            "f=$(mktemp /tmp/part.XXXXXX); echo 1 >$f; echo ready; after go; cat $f; rm $f");
+            "f=$(mktemp /tmp/part.XXXXXX); { echo 1; head -c 70M /dev/zero; } >$f; echo ready;"
+                + " after go; head -1 $f; rm $f");
     String host = host(id);
 
     Installation.CommandResult result = mosey.run("migrate", id, "out");
@@ -472,7 +473,7 @@ class LiveIT {
     String error = mosey.run("migrate", id, "out").err();
     mosey.run("mosq", "cancel", id).ok();
 
-    assertThat(error).contains("hint: submit it with --move live");
+    assertThat(error).contains("hint: submit it with --move transparent");
   }
 
   /**

@@ -48,8 +48,9 @@ final class LiveProcess implements AutoCloseable {
   private final Path image;
   private final List<String> environment = new ArrayList<>();
   private boolean runsAsCaller;
-  private boolean startsPlain;
-  private boolean listsLeftovers;
+  private boolean startsPlain = true;
+  private boolean listsLeftovers = true;
+  private List<String> launcher = List.of();
   private String host;
   private String script;
   private Path criuWrapper;
@@ -93,15 +94,21 @@ final class LiveProcess implements AutoCloseable {
     return this;
   }
 
-  /** Starts the job as one that is live through the tune. */
-  LiveProcess plain() {
-    startsPlain = true;
-    listsLeftovers = true;
+  /** Runs {@code mosd-live} through a command that executes its arguments. */
+  LiveProcess through(String... command) {
+    launcher = List.of(command);
     return this;
   }
 
+  /** Starts the job as with {@code --move live}, instead of in the recommended mode. */
   LiveProcess sandboxed() {
     startsPlain = false;
+    return this;
+  }
+
+  /** Omits the option that releases before 0.3 lack. */
+  LiveProcess withoutLeftovers() {
+    listsLeftovers = false;
     return this;
   }
 
@@ -226,6 +233,11 @@ final class LiveProcess implements AutoCloseable {
     return output().substring(output().indexOf("ready\n") + "ready\n".length());
   }
 
+  int finishWithStatus() throws IOException {
+    Files.writeString(folder.resolve("go"), "");
+    return process.onExit().join().exitValue();
+  }
+
   /** The process of {@code mosd-live}, whose descendants are the job. */
   ProcessHandle handle() {
     return process.toHandle();
@@ -257,6 +269,7 @@ final class LiveProcess implements AutoCloseable {
     }
     List<String> command = new ArrayList<>(List.of("env"));
     command.addAll(environment);
+    command.addAll(launcher);
     String criu = criuWrapper == null ? criu() : criuWrapper.toString();
     command.addAll(List.of("sh", "-c", REDIRECT, "sh", sharedDirectory + "/mosd-live", "-c", criu));
     command.addAll(startsPlain ? List.of("-n", machine) : List.of());

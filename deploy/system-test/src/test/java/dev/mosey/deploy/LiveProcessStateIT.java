@@ -50,6 +50,38 @@ class LiveProcessStateIT {
     job.finish();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void randomMemoryCallsGiveTheResultsOfAnUndisturbedRun(boolean migrates) throws IOException {
+    job.compile("random-mappings.c").start(RandomMappings.START + "ready; wait").checkpoint();
+    (migrates ? job.migrate("beta").migrate("gamma") : job).finish();
+    assertThat(job.runOn("alpha", RandomMappings.COMPARE).ok().out())
+        .isEqualTo(RandomMappings.NO_DIFFERENCES);
+  }
+
+  @Test
+  void limitsOfTheJobDoNotApplyToItsCheckpoints() throws IOException {
+    job.through("sh", "-c", "ulimit -S -f 100; ulimit -S -n 20; exec \"$@\"", "sh");
+    job.start("ready; ulimit -f; ulimit -n");
+    assertThat(job.checkpoint().migrate("beta").finish()).isEqualTo("100\n20\n");
+  }
+
+  @Test
+  void startsWithoutPermissionToWriteFiles() throws IOException {
+    job.through("sh", "-c", "ulimit -S -f 0; exec \"$@\"", "sh");
+    job.start("was=$(ulimit -f); ulimit -S -f 100; ready; echo $was");
+    assertThat(job.migrate("beta").finish()).isEqualTo("0\n");
+  }
+
+  @Test
+  void criuIgnoresTheConfigurationOfOtherUses() throws IOException {
+    job.aroundDump(
+        "export HOME=${0%/*}; mkdir -p ~/.criu; echo leave-running >~/.criu/default.conf; echo"
+            + " no-such-option >>~/.criu/default.conf",
+        "");
+    assertThat(job.start("ready; echo end").migrate("beta").finish()).isEqualTo("end\n");
+  }
+
   /** With no_new_privs, the supervisor makes a system call in the program before each dump. */
   @Test
   void interruptedRestartableSequenceIsAborted() throws IOException {

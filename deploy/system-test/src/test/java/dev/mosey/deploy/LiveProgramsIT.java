@@ -292,9 +292,7 @@ class LiveProgramsIT {
   }
 
   private static String submit(Path directory, String script, String... options) {
-    // The machines' logins set TMPDIR, but only the default one migrates.
-    List<String> command =
-        new ArrayList<>(List.of("env", "-u", "TMPDIR", "mosq", "submit", "--move", "live"));
+    List<String> command = new ArrayList<>(List.of("mosq", "submit", "--move", "transparent"));
     command.addAll(List.of(options));
     command.addAll(List.of("--cwd", directory.toString(), "--", "bash", "-c", script));
     String id = mosey.run(command.toArray(String[]::new)).ok().line();

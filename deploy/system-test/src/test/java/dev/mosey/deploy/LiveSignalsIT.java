@@ -28,7 +28,7 @@ class LiveSignalsIT {
       set -e
       name=signals-$$ lines=1
       : >out
-      mosrun --no-stdin --move live -r alpha -J $name perl program.pl >>out &
+      mosrun --no-stdin --move transparent -r alpha -J $name perl program.pl >>out &
       client=$!
       trap 'mosq cancel $name >&2' EXIT
       await() { timeout 40 sh -c "until [ \\$(wc -l <out) = $lines ]; do sleep 0.01; done"; }
@@ -75,7 +75,7 @@ class LiveSignalsIT {
         """
         cd %s
         gcc -O2 -pthread -o ticking ticking.c
-        id=$(mosq submit --move live --lock --on alpha -- ./ticking 8 %d)
+        id=$(mosq submit --move transparent --lock --on alpha -- ./ticking 8 %d)
         trap 'mosq logs $id; mosq cancel $id >&2 || true' EXIT
         until [ -e started ]; do sleep 0.05; done
         for node in beta gamma alpha; do migrate $id $node >&2; done

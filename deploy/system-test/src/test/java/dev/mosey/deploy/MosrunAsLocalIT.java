@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ResourceLock(TestMachines.SHARED_MACHINES_LOCK)
 class MosrunAsLocalIT {
   private static final String MOSRUN = "mosrun -r beta --move never";
-  private static final String LIVE = "mosrun -r beta --move live";
+  private static final String LIVE = "mosrun -r beta --move transparent";
   private static final String SRUN = "srun -w beta";
   private static final String WITHOUT_SERVER = "env MOSEY_NO_SERVER=1 mosrun -r beta";
 
@@ -177,7 +177,7 @@ class MosrunAsLocalIT {
     String script =
         """
         mkfifo in; exec 3<>in
-        mosrun -J $name --move live sh -c 'while read word; do
+        mosrun -J $name --move transparent sh -c 'while read word; do
           for i in $(seq 200); do echo 1; echo 2 >&2; done; echo $word; done' <in >out 2>&1 &
         for host in beta gamma beta; do
           echo step$((++step)) >&3; await 'cat out' step$step

@@ -86,7 +86,7 @@ class PackageIT {
         mount -o remount,bind,ro there && ! touch there/file 2>/dev/null
         PATH=$(echo $PWD/there/mosey-*/bin):$PATH
         mosixd start && mosq submit --wait -- true && mosixd restart && mosq list
-        mosq submit --move live -- sleep 5 && migrate last checkpoint && mosixd stop
+        mosq submit --move transparent -- sleep 5 && migrate last checkpoint && mosixd stop
         """
             .formatted(findArtifact("mosey-*.tar.xz"));
     mosey.run(Duration.ofMinutes(5), "unshare", "-m", "sh", "-ec", line).ok();

@@ -22,7 +22,7 @@ class PlainJobIT {
       counter = mmap.mmap(fd, 1); counter[0] += 1
       """;
 
-  private final LiveProcess job = new LiveProcess().plain();
+  private final LiveProcess job = new LiveProcess();
 
   @AfterEach
   void stop() {
@@ -199,13 +199,6 @@ class PlainJobIT {
       delimiter = '|',
       textBlock =
           """
-          echo x >/tmp/x.$$; ready                         | /tmp/x.
-          echo x >/dev/shm/x.$$; ready                     | /dev/shm/x.
-          cd /tmp; echo x >relative; echo ready; sleep 300 | /tmp/relative
-          echo x >$SCRATCH/state; ready                    | /var/tmp/shared/state
-          i=7; sh -c "echo >$SCRATCH/part$i"; ready        | /var/tmp/shared/part7
-          split -l1 $CONF $SCRATCH/; ready; ls $SCRATCH    | /var/tmp/shared/a
-          split -l1 $CONF $SCRATCH/; ready; wc ${SCRATCH}/* | /var/tmp/shared/a
           ready; cat /dev/shm/index                        | /dev/shm/index
           ready; cat /tmp/inputs/one                       | /tmp/inputs/one
           ready; cat /tmp/inputs/*                         | /tmp/inputs
@@ -213,11 +206,9 @@ class PlainJobIT {
           ready; cat /tmp/inputs/{one,two}                 | /tmp/inputs
           ready; cat /tmp/in{puts,dex}/one                 | /tmp/inputs
           exec 5<>/dev/shm/index; ready                    | /dev/shm/index
-          ready; : shm_open /index                         | /dev/shm/index
           """)
-  void staysWithLocalFilesThatItUses(String script, String file) throws IOException {
+  void staysWithOlderFilesThatItNames(String script, String file) throws IOException {
     stageInputs("alpha");
-    job.withEnvironment("SCRATCH", "/var/tmp/shared").withEnvironment("CONF", "/etc/hosts");
     job.start(script).checkpointAndExit();
 
     assertThat(job.restore("beta")).startsWith("lost").contains(file);
@@ -246,23 +237,26 @@ class PlainJobIT {
     assertThat(scratchFiles("alpha")).isEmpty();
   }
 
-  /** The pause makes the files older than the job, even on the kernel's coarse clock. */
+  /**
+   * The pause makes the files older than the job, even on the kernel's coarse clock. They are too
+   * large to be carried.
+   */
   private void stageInputs(String machine) {
     on(
         machine,
-        "mkdir /tmp/inputs /var/tmp/shared; echo in | tee /dev/shm/index /tmp/inputs/one; sleep"
-            + " 0.05");
+        "mkdir /tmp/inputs; echo in | tee /dev/shm/index /tmp/inputs/one; truncate -s 2M"
+            + " /dev/shm/index /tmp/inputs/one; touch -d 2020-01-01 /tmp/inputs/one; sleep 0.05");
   }
 
   @Test
   void seesInputsThatAreStagedOnEveryNode() throws IOException {
     TestMachines.NODES.forEach(this::stageInputs);
-    job.start("exec 5</tmp/inputs/one; ready; cat /dev/shm/index - <&5");
+    job.start("exec 5</tmp/inputs/one; ready; cd /dev; head -qn1 shm/index - <&5");
 
     assertThat(job.migrate("beta").migrate("gamma").finish()).isEqualTo("in\nin\n");
     assertThat(job.keepLeftovers()).isEmpty();
-    assertThat(on("beta", "cat /dev/shm/index /tmp/inputs/one")).isEqualTo("in\nin\n");
-    assertThat(on("gamma", "cat /dev/shm/index /tmp/inputs/one")).isEqualTo("in\nin\n");
+    assertThat(on("beta", "head -qn1 /dev/shm/index /tmp/inputs/one")).isEqualTo("in\nin\n");
+    assertThat(on("gamma", "head -qn1 /dev/shm/index /tmp/inputs/one")).isEqualTo("in\nin\n");
   }
 
   @ParameterizedTest

@@ -221,7 +221,7 @@ class RunAsIT {
   @Test
   void warnsOfFileThatMayLoseItsGroup() {
     outputAs(ANN, "mkdir lab; touch lab/data; chgrp -R " + GROUP + " lab");
-    String edit = "mosrun --move live -r alpha cat lab/data 2>&1";
+    String edit = "mosrun --move transparent -r alpha cat lab/data 2>&1";
     assertThat(outputAs(ANN, edit)).contains("lab/data may lose its group");
     assertThat(outputAs(ANN, "chmod g+s lab; " + edit)).doesNotContain("group");
   }
@@ -333,7 +333,7 @@ class RunAsIT {
   void programKeepsUserAfterMigration() {
     String script =
         "for i in 1 2 3; do id -un; touch step$i; until [ -e go$i ]; do sleep 0.1; done; done";
-    String id = outputAs(ANN, "mosq submit --move live -- sh -c '" + script + "'").strip();
+    String id = outputAs(ANN, "mosq submit --move transparent -- sh -c '" + script + "'").strip();
     for (int i = 1; i < 3; i++) {
       awaitFile(home(ANN).resolve("step" + i));
       String source = mosey.json("mosq", "show", id).path("host").asText();
@@ -352,7 +352,7 @@ class RunAsIT {
   void largeProgramMigratesDirectlyAsItsUser() {
     String submit =
         """
-        mosq submit --move live -A 1h --lock --on alpha -- perl -e '
+        mosq submit --move transparent -A 1h --lock --on alpha -- perl -e '
           $x = "x"; $x x= 99e6; sleep 1 until -e "end-large"; print $x =~ tr/x//, `id -un`'
         """;
     String id = outputAs(ANN, submit).strip();

@@ -372,7 +372,8 @@ class SharingIT {
 
   @Test
   void machineOwnerCanBlockNodeButNotCancelJobsOfOthers() {
-    String id = runAs(BOB, "mosq", "submit", "--move", "live", "--", "sleep", "600").ok().line();
+    String id =
+        runAs(BOB, "mosq", "submit", "--move", "transparent", "--", "sleep", "600").ok().line();
     runAs(ANN, "mosctl", "block", node).ok();
     runAs(ANN, "mosctl", "noblock", node).ok();
     assertThat(runAs(ANN, "mosq", "cancel", id).err()).contains(id + " belongs to " + BOB);

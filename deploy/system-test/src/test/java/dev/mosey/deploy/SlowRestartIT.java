@@ -41,7 +41,7 @@ class SlowRestartIT {
           lab,
           "alpha",
           """
-          mosq submit -J saved --on beta --move live -A 3s -- %1$s
+          mosq submit -J saved --on beta --move transparent -A 3s -- %1$s
           mosq submit -J short --on beta --move restart -- %1$s
           until mosq why saved | grep -q 'checkpoint within 1[0-9]'; do sleep 0.5; done
           """

@@ -81,7 +81,7 @@ class WorkingDirectoryIT {
 
   @Test
   void jobInUnsharedDirectoryDoesNotMigrate() {
-    String id = runInProject("mosq submit --move live -- sleep 600").ok().line();
+    String id = runInProject("mosq submit --move transparent -- sleep 600").ok().line();
     mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
 
     CommandResult toBeta = mosey.run("migrate", id, "beta");
@@ -132,7 +132,7 @@ class WorkingDirectoryIT {
   @Test
   void warningForNamedNodesExplainsConsequences() {
     String dryRun = "mosq submit --dry-run --on ";
-    assertThat(runInProject(dryRun + "alpha,beta --move live -- true").ok().err())
+    assertThat(runInProject(dryRun + "alpha,beta --move transparent -- true").ok().err())
         .contains("not shared with beta", "sees different files after a migration");
     assertThat(runInProject(dryRun + "alpha,beta --move never -- true").ok().err())
         .contains("not shared with beta")

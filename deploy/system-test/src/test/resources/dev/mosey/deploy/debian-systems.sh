@@ -114,7 +114,7 @@ with_systemd() {
   inside dpkg --force-unsafe-io -i /srv/mosey.deb || fail "can't be installed"
   inside mosctl status || fail "the service is not ready after the installation"
   [ "$(as_mosey 'mosq submit --wait -- sh -c "id -un" >/dev/null && mosq logs last')" = mosey ] || fail "a job is not the service's user"
-  as_mosey 'mosq submit --move live -- sh -c "echo started; until [ -e resumed ]; do sleep 0.1; done; rm resumed"'
+  as_mosey 'mosq submit --move transparent -- sh -c "echo started; until [ -e resumed ]; do sleep 0.1; done; rm resumed"'
   await as_mosey 'mosq logs last | grep -q started'
   as_mosey 'migrate last freeze && migrate last continue && touch resumed && mosq wait last' || fail "live migration does not work"
   # Another account's own nodes beside the service.

@@ -23,7 +23,8 @@ with tempfile.TemporaryDirectory() as here:
     answers = os.open("answers", os.O_RDWR)
     live = subprocess.Popen(
         ["sh", "-c", 'exec "$@" 3<&0 4>answers </dev/null >>out 2>&1', "sh"]
-        + [programs + "/mosd-live", "-c", criu, "-g", programs + "/mosd-guard", here + "/images"]
+        + [programs + "/mosd-live", "-c", criu, "-g", programs + "/mosd-guard"]
+        + ["-x", here, here + "/images"]
         + ["perl", "-e", "$| = 1; while (1) { print 1; select undef, undef, undef, 0.005 }"],
         stdin=subprocess.PIPE,
         bufsize=0,

@@ -162,12 +162,15 @@ public final class SeparateMachines implements AutoCloseable {
     return ProcessHandle.allProcesses().filter(process -> runsOn(name, process)).toList();
   }
 
-  /** Unlike /tmp, a machine's /var/tmp is also that of the jobs that have migrated to it. */
+  /**
+   * A migrated job has scratch directories of its own, but its machine's are mounted below them.
+   */
   private boolean runsOn(String name, ProcessHandle process) {
+    String shmMount = "/" + shmDirectory.getFileName() + "/" + name + " /dev/shm ";
     try {
-      return Files.isSameFile(
-          Path.of("/proc", Long.toString(process.pid()), "root/var/tmp"),
-          file(name, Path.of("/var/tmp")));
+      return Files.readString(
+              Path.of("/proc/" + process.pid() + "/mountinfo"), StandardCharsets.ISO_8859_1)
+          .contains(shmMount);
     } catch (IOException exitedOrForeign) {
       return false;
     }

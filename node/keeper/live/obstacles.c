@@ -3,15 +3,17 @@
 #include "local_files.h"
 #include "remote.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/futex.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/sysmacros.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
-enum { MEMORY_DEVICES = 1, SECCOMP_FILTER = 2 };
+enum { MEMORY_DEVICES = 1, SECCOMP_FILTER = 2, FIRST_REAL_TIME_SIGNAL = 32 };
 
 static const char TERMINAL[] = "the job uses a terminal";
 static const char SHARED_MEMORY[] = "the job uses System V shared memory";
@@ -172,6 +174,22 @@ static int check_copying(pid_t pid) {
   return 0;
 }
 
+/* CRIU makes a zombie exit again, but drops the top bit of an exit code and the flag for a core dump, and aborts instead of raising a real-time signal. */
+static bool is_restorable_status(int status) { return WIFEXITED(status) ? WEXITSTATUS(status) < 128 : !WCOREDUMP(status) && WTERMSIG(status) < FIRST_REAL_TIME_SIGNAL; }
+
+/* The status is the last field of stat. It reads as 0 without the permission that the link exe also needs. */
+static int check_zombie(pid_t pid) {
+  char text[2048], name[32];
+  if (obstacle || state_of(pid) != 'Z') return 0;
+  bool is_hidden = readlink(format("/proc/%d/exe", pid), text, sizeof text) < 0 && errno == EACCES;
+  read_proc_file(pid, "stat", text, sizeof text);
+  const char *status = strrchr(text, ' ');
+  if (!is_hidden && status && is_restorable_status(atoi(status))) return 0;
+  read_proc_file(pid, "comm", name, sizeof name);
+  obstacle = format("the job has not yet waited for its child %.*s, whose exit status CRIU cannot restore", (int)strcspn(name, "\n"), name);
+  return 0;
+}
+
 const char *transient_obstacle(const struct snapshot *snapshot) {
   job = snapshot;
   obstacle = deleted_files_obstacle(snapshot);
@@ -180,6 +198,7 @@ const char *transient_obstacle(const struct snapshot *snapshot) {
   }
   each_thread(check_robust_mutexes);
   each_process(check_copying);
+  each_process(check_zombie);
   job = NULL;
   return obstacle;
 }

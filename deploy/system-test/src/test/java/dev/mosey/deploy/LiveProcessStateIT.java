@@ -59,6 +59,44 @@ class LiveProcessStateIT {
         .isEqualTo(RandomMappings.NO_DIFFERENCES);
   }
 
+  /** Runs one child for each Python statement, and waits for them only after {@code ready}. */
+  private void startZombies(String statements) throws IOException {
+    job.start(
+        """
+        py '
+        import resource, signal
+        resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+        for number in signal.SIGINT, signal.SIGPIPE, signal.SIGXFSZ:
+            signal.signal(number, signal.SIG_DFL)
+        ended = {}
+        for statement in %s:
+            child = os.fork()
+            if not child:
+                exec(statement)
+                os._exit(0)
+            ended[child] = os.waitid(os.P_PID, child, os.WEXITED | os.WNOWAIT)
+        ready()
+        print([was for child, was in ended.items() if os.waitid(os.P_PID, child, os.WEXITED) != was])'
+        """
+            .formatted(statements));
+  }
+
+  @Test
+  void zombiesKeepTheirStatuses() throws IOException {
+    startZombies(
+        "[f\"os._exit({n})\" for n in range(128)] + [f\"os.kill(os.getpid(), {n})\" for n in"
+            + " range(1, 32) if not 18 < n < 23]");
+    assertThat(job.migrate("beta").finish()).isEqualTo("[]\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"os._exit(128)", "os._exit(255)", "os.kill(os.getpid(), 40)"})
+  void zombieWhoseStatusWouldChangePreventsCheckpoints(String statement) throws IOException {
+    startZombies("[\"" + statement + "\"]");
+    assertThat(job.sendCommand("save")).startsWith("unable ").contains("not yet waited");
+    assertThat(job.finish()).isEqualTo("[]\n");
+  }
+
   @Test
   void limitsOfTheJobDoNotApplyToItsCheckpoints() throws IOException {
     job.through("sh", "-c", "ulimit -S -f 100; ulimit -S -n 20; exec \"$@\"", "sh");

@@ -1,4 +1,4 @@
-# Builds mosd-keeper, mosd-session, mosd-view, mosd-step, mosd-pmix, mosd-live, mosd-guard and mosd-receiver.so: `make OUT=DIR` (default: target).
+# Builds mosd-keeper, mosd-session, mosd-view, mosd-step, mosd-pmix, mosd-spread, mosd-live, mosd-guard and mosd-receiver.so: `make OUT=DIR` (default: target).
 # Links statically if a static C library is installed, and dynamically otherwise.
 CC ?= cc
 CFLAGS ?= -O2
@@ -9,8 +9,8 @@ WARNINGS = -std=gnu11 -Wall -Wextra
 STATIC := $(shell echo 'int main(void) { return 0; }' | $(CC) -static -x c - -o /dev/null 2>/dev/null && echo -static)
 SOURCES = $(wildcard src/*.c)
 LIVE = $(filter-out live/guard.c live/receiver.c,$(wildcard live/*.c)) view/ssh_config.c view/temporary.c
-# Live migration manipulates CPU registers and supports only x86-64.
-PROGRAMS = mosd-keeper mosd-session mosd-view mosd-step mosd-pmix $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard mosd-receiver.so)
+# Live migration and mosd-spread manipulate CPU registers and support only x86-64.
+PROGRAMS = mosd-keeper mosd-session mosd-view mosd-step mosd-pmix $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard mosd-receiver.so mosd-spread)
 
 # Keeps the dynamically linked programs loadable on glibc 2.17, where libdl and libpthread must precede libc.
 HAS_GLIBC := $(shell getconf GNU_LIBC_VERSION 2>/dev/null)
@@ -46,6 +46,10 @@ $(OUT)/mosd-step: $(STEP) step/step.h view/command.h src/keeper.h src/kill_stopp
 PMIX = step/mosd-pmix.c step/message.c step/util.c
 $(OUT)/mosd-pmix: $(PMIX) old-glibc.c step/step.h $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(PMIX) $(OLD_GLIBC) -ldl -pthread
+
+# Always linked dynamically, because it loads the machine's OpenSSL.
+$(OUT)/mosd-spread: $(wildcard spread/*) old-glibc.c $(SETTINGS)
+	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(wildcard spread/*.c) $(OLD_GLIBC) -ldl -pthread
 
 $(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h view/command.h src/kill_stopped.h src/task_pid.h $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(LIVE)

@@ -3,6 +3,7 @@
  * its newest version; the Makefile redirects the functions below (ld --wrap), and this file calls their first version.
  * NativeProgramsTest fails if a program needs a function that is missing here.
  */
+#include <pthread.h>
 #include <semaphore.h>
 
 #ifdef __x86_64__
@@ -24,6 +25,9 @@ REDIRECT(__libc_start_main, __libc_start_main, int, (void *entry, int count, cha
 REDIRECT(dlopen, dlopen, void *, (const char *file, int flags), (file, flags))
 REDIRECT(dlsym, dlsym, void *, (void *library, const char *name), (library, name))
 REDIRECT(dlerror, dlerror, char *, (void), ())
+REDIRECT(pthread_create, pthread_create, int, (pthread_t *thread, const pthread_attr_t *attributes, void *(*start)(void *), void *argument),
+         (thread, attributes, start, argument))
+REDIRECT(pthread_detach, pthread_detach, int, (pthread_t thread), (thread))
 REDIRECT(sem_init, sem_init, int, (sem_t *semaphore, int is_shared, unsigned value), (semaphore, is_shared, value))
 REDIRECT(sem_post, sem_post, int, (sem_t *semaphore), (semaphore))
 REDIRECT(sem_wait, sem_wait, int, (sem_t *semaphore), (semaphore))

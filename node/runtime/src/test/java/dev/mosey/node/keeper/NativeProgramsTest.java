@@ -15,7 +15,9 @@ class NativeProgramsTest {
 
   @Test
   void dynamicallyLinkedProgramsNeedAtMostGlibc217() throws IOException {
-    for (String name : List.of("mosd-session", "mosd-pmix")) {
+    boolean hasSpread = Files.exists(Path.of("target/native/mosd-spread"));
+    for (String name :
+        List.of("mosd-session", "mosd-pmix", hasSpread ? "mosd-spread" : "mosd-pmix")) {
       String binary = Files.readString(Path.of("target/native", name), StandardCharsets.ISO_8859_1);
       assertThat(
               SYMBOL_VERSION

@@ -84,6 +84,9 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** The name of {@link OptionKey#INPUTS}. */
   public static final String INPUTS = "inputs";
 
+  /** The key that marks the slots of {@code mosrun --spread}. */
+  public static final String SPREAD_SLOTS = "spread_slots";
+
   /** A job without such options. */
   public static final JobOptions NONE = new JobOptions(Map.of());
 
@@ -257,6 +260,11 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** Returns a copy with {@link #setsThreads}, which only nodes set. */
   public JobOptions withThreads(boolean isSet) {
     return with(OptionKey.THREADS, isSet);
+  }
+
+  /** True if the job's tasks are the slots of {@code mosrun --spread}. */
+  public boolean isSpread() {
+    return has(OptionKey.SPREAD_SLOTS);
   }
 
   /** Returns a copy with this {@link #INPUT}. */

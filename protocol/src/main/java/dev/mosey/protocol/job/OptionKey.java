@@ -219,6 +219,17 @@ public final class OptionKey<T> {
           Audience.OWNER,
           Version.ANY);
 
+  /**
+   * Set if the tasks lend their cores to {@code mosrun --spread}, instead of running the command.
+   */
+  public static final OptionKey<Boolean> SPREAD_SLOTS =
+      declare(
+          JobOptions.SPREAD_SLOTS,
+          OptionType.flag("true"),
+          Setter.SUBMITTER,
+          Audience.EVERYONE,
+          Version.V0_5);
+
   /** The number of nodes of each task. */
   public static final OptionKey<NodeCountRange> NODES =
       declare(

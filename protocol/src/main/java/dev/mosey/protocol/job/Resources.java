@@ -68,6 +68,12 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
   /** Marks possible targets of a direct migration. Works like a label, but is not displayed. */
   public static final String RECEIVES_MEMORY = "node:direct";
 
+  /**
+   * Marks nodes that can run the slots of {@code mosrun --spread}. Works like a label, but is not
+   * displayed.
+   */
+  public static final String RUNS_SLOTS = "node:spread";
+
   private static final String GPU_TYPE_PREFIX = GPU + ":";
 
   /** Names that users choose never contain a colon. */

@@ -219,6 +219,9 @@ public final class Eligibility {
     for (Map.Entry<String, Double> amount : request.amounts().entrySet()) {
       String resource = amount.getKey();
       if (isChecked.test(resource) && amount.getValue() > node.totalAmount(resource)) {
+        if (resource.equals(Resources.RUNS_SLOTS)) {
+          return NodeReasons.NO_SLOTS;
+        }
         String label = Resources.labelIn(resource);
         if (label != null) {
           return NodeReasons.missingLabel(label);

@@ -72,6 +72,7 @@ final class HomeCommands {
       case BooksCommand.Release release ->
           ifUnfinished(release.job(), job -> Holds.release(job, release.tasks(), now));
       case BooksCommand.Update update -> update(update);
+      case BooksCommand.SetSlots request -> new SlotRequests(books, links, now).decide(request);
       case BooksCommand.SingletonClaims answer ->
           new SingletonResolver(books, links).decide(answer);
       case BooksCommand.Prioritise(long jobNumber, int priority) ->

@@ -181,6 +181,11 @@ public record Guest(
         || Reason.causeOf(why) == Cause.CANCELLED_ON_HOST;
   }
 
+  /** True for a slot of {@code mosrun --spread}. */
+  boolean isSlot() {
+    return spec != null && spec.options().isSpread();
+  }
+
   /** The lifecycle phase of a guest on its host. {@code GuestLifeCycle} lists the transitions. */
   public enum Phase {
     /**

@@ -3,6 +3,7 @@ package dev.mosey.policy.host;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 
 /**
@@ -12,6 +13,7 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
  */
 final class GuestFreezing {
   private static final long RETRY_MILLIS = 1_000;
+  private static final int SIGTERM = 15;
 
   private final HostTransition transition;
 
@@ -21,8 +23,13 @@ final class GuestFreezing {
 
   /**
    * Freezes a guest on the host's initiative, if it is running, unlocked and supports checkpoints.
+   * Ends a slot.
    */
   void freezeByHost(Guest guest, FrozenBy frozenBy) {
+    if (guest != null && guest.isSlot()) {
+      endSlot(guest);
+      return;
+    }
     if (frozenBy == FrozenBy.SLEEP) {
       // The guest cannot keep running here, so its lock and any migration are overridden.
       if (guest != null
@@ -42,6 +49,15 @@ final class GuestFreezing {
             && !transition.table.isHandingOver;
     if (canFreeze) {
       freeze(guest, frozenBy);
+    }
+  }
+
+  /** A slot exits normally once it has sent its process home. The request may be repeated. */
+  private void endSlot(Guest guest) {
+    if (guest.phase() == Guest.Phase.RUNNING) {
+      transition.addEffect(
+          new HostEffect.SignalWorkload(
+              guest.id(), guest.incarnation(), SIGTERM, SignalTarget.ALL, /* step= */ null));
     }
   }
 
@@ -76,7 +92,11 @@ final class GuestFreezing {
       if (isLocal || isAlreadyFrozen || guest.phase().isTerminal()) {
         continue;
       }
-      if (guest.bodyThere()) {
+      if (guest.bodyThere() && guest.isSlot()) {
+        if (isOwnerActive) {
+          endSlot(guest);
+        }
+      } else if (guest.bodyThere()) {
         transition.addEffect(
             new HostEffect.SuspendWorkload(guest.id(), guest.incarnation(), isOwnerActive));
         transition.scheduleReport(guest.id().home());

@@ -99,9 +99,12 @@ final class GuestTable {
     return isOpen() && (mode == HostInput.Mode.OPEN || home.equals(self.node()));
   }
 
-  /** True if the guest must be suspended because the machine's owner is active. */
+  /**
+   * True if the guest must be suspended because the machine's owner is active. A slot ends instead,
+   * and must run to send its process home.
+   */
   boolean isSuspendedForOwner(Guest guest) {
-    return isOwnerActive && !guest.id().home().equals(self.node());
+    return isOwnerActive && !guest.id().home().equals(self.node()) && !guest.isSlot();
   }
 
   GuestTable(HostId self, HostPolicySettings settings, SafetyRules rules) {

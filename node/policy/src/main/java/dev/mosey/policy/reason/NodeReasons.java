@@ -40,6 +40,8 @@ public final class NodeReasons {
 
   public static final Reason NO_COPIES =
       new Reason(Cause.NODE_UNSUITABLE, "needs a newer Mosey for --home");
+  public static final Reason NO_SLOTS =
+      new Reason(Cause.NODE_UNSUITABLE, "needs x86-64 and a newer Mosey for mosrun --spread");
   public static final Reason HANDED_OVER =
       new Reason(Cause.NODE_EXCLUDED, "has handed the job over with --home");
 

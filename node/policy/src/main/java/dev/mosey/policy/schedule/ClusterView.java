@@ -158,7 +158,14 @@ public final class ClusterView {
 
   /** Returns the checks for a job of the given home. */
   public Eligibility eligibility(NodeName home, JobSpec spec) {
-    return Eligibility.of(spec).withPartnerRules(host -> denialReason(home, host));
+    // A slot's host can make the home run any code as the user.
+    return Eligibility.of(spec)
+        .withPartnerRules(
+            host ->
+                spec.options().isSpread()
+                        && !partners.clusterOf(home).equals(partners.clusterOf(host))
+                    ? host + " belongs to a partner cluster, which gets no slots of mosrun --spread"
+                    : denialReason(home, host));
   }
 
   /** True if the home's jobs may run on the host. */

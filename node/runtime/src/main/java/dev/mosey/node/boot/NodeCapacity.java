@@ -3,12 +3,14 @@ package dev.mosey.node.boot;
 import dev.mosey.node.config.LocalShare;
 import dev.mosey.node.config.MachineSettings;
 import dev.mosey.node.config.NodeSettings;
+import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.load.CpuTopology;
 import dev.mosey.node.load.LinuxMachine;
 import dev.mosey.node.load.MachineProbe;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.load.SpeedCurve;
 import dev.mosey.protocol.job.Resources;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
@@ -53,6 +55,10 @@ final class NodeCapacity {
         .machine()
         .withResources(curve.toResources())
         .withResources(hasOwner ? Map.of(Resources.HAS_OWNER, Resources.PLENTY) : Map.of())
+        .withResources(
+            Files.isExecutable(Keepers.slotProgram())
+                ? Map.of(Resources.RUNS_SLOTS, Resources.PLENTY)
+                : Map.of())
         .withResources(
             Map.of(
                 Resources.EXCLUSIVE,

@@ -52,6 +52,13 @@ public final class Keepers {
   }
 
   /**
+   * Returns the program that runs a slot of {@code mosrun --spread}, which exists only on x86-64.
+   */
+  public static Path slotProgram() {
+    return nativeDirectory().resolve("mosd-spread");
+  }
+
+  /**
    * Returns a command line that runs a command as the given user, in the given directory or, if the
    * user cannot enter it, in /. The caller must supply that user's environment.
    */

@@ -87,7 +87,10 @@ final class EvacuationProgress {
                 guest -> guest.phase() == GuestActivity.ARRIVING && taskFilter.test(guest.id()));
     boolean awaitsTarget =
         plan.stays().values().stream().anyMatch(stay -> !PERMANENT_REASONS.contains(stay.reason()));
-    boolean shouldRetry = nowMillis < deadlineMillis && (awaitsArrival || awaitsTarget);
+    boolean awaitsSlot =
+        localTasks.stream().anyMatch(id -> migrations.guest(id).spec().options().isSpread());
+    boolean shouldRetry =
+        nowMillis < deadlineMillis && (awaitsArrival || awaitsTarget || awaitsSlot);
     boolean isOver = migrations.migratingTasks().isEmpty() && !shouldRetry;
     if (!hasReplied && (isOver || nowMillis >= replyAtMillis)) {
       hasReplied = true;

@@ -26,6 +26,7 @@ import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
 import dev.mosey.protocol.load.TuneSet;
@@ -489,6 +490,7 @@ public final class Scheduler {
         placement.scheduleOffers(); // Do not make pending tasks wait for the periodic resend.
       }
     }
+    endSlots();
     for (ProcessId id : migrations.auditor().takeTasksToPoll(now.bootMillis())) {
       context.pipeToSelf(
           dependencies.outcomeLookup().apply(id),
@@ -502,6 +504,13 @@ public final class Scheduler {
         this::startEviction,
         now.bootMillis());
     advanceEvacuations();
+  }
+
+  private void endSlots() {
+    boolean isOpen = effectiveMode() == Mode.OPEN && evacuations.isEmpty();
+    for (ProcessId id : SlotEviction.select(migrations.guestViews(), cluster, isOpen, now())) {
+      dependencies.host().accept(new ProcessHost.Freeze(id, FrozenBy.OWNER));
+    }
   }
 
   private BalanceDecision planEvacuation(List<ProcessId> ids, String reason) {

@@ -195,7 +195,7 @@ public final class Books {
       case BooksEvent.DependencyMet e ->
           updateJob(e.job(), job -> job.markDependencyMet(e.dependency(), e.tasks()));
       case BooksEvent.Retried e -> updateJob(e.job(), job -> applyRetried(job, e));
-      case BooksEvent.Updated e -> updateJob(e.job(), job -> index.replaceSpec(job, e.spec()));
+      case BooksEvent.Updated e -> updateJob(e.job(), job -> applyUpdated(job, e.spec()));
       case BooksEvent.SingletonChecked e ->
           updateJob(
               e.job(), job -> job.setSingletonCheck(new BooksSnapshot.SingletonPart(e.blocker())));
@@ -311,6 +311,13 @@ public final class Books {
 
       finishedJobs.add(job.number());
       evictFinishedJobs();
+    }
+  }
+
+  private void applyUpdated(Job job, JobSpec spec) {
+    index.replaceSpec(job, spec);
+    if (!job.isEnded()) {
+      finishedJobs.remove(job.number());
     }
   }
 

@@ -224,7 +224,9 @@ public final class Job implements ListSortKey {
     return replacedSpecs == null ? List.of() : replacedSpecs.byPlacedTask().values();
   }
 
-  /** Replaces the specification. Dependencies that remain stay satisfied. */
+  /**
+   * Replaces the specification, whose array may be longer. Dependencies that remain stay satisfied.
+   */
   void update(JobSpec newSpec) {
     if (replacedSpecs == null) {
       replacedSpecs = new ReplacedSpecs(spec);
@@ -252,6 +254,9 @@ public final class Job implements ListSortKey {
     if (!newSpec.name().equals(spec.name())
         || !Objects.equals(newSpec.singleton(), spec.singleton())) {
       singletonCheck = null;
+    }
+    if (newSpec.tasks() > size()) {
+      waiting.add(new Run(size(), newSpec.tasks() - 1));
     }
     spec = newSpec;
     refreshReady();

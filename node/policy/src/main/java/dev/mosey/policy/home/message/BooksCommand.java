@@ -92,6 +92,15 @@ public sealed interface BooksCommand {
       implements BooksCommand {}
 
   /**
+   * Sets the number of unfinished slots of {@code mosrun --spread}, also for a finished job.
+   *
+   * @param memoryMb the memory of each slot that has yet to start
+   * @param excluded the nodes on which those must not run
+   */
+  record SetSlots(long job, int count, double memoryMb, List<NodeName> excluded)
+      implements BooksCommand {}
+
+  /**
    * Answers {@link HomeEffect.CheckSingleton}.
    *
    * @param name the job name that was searched for

@@ -109,6 +109,7 @@ public final class JobControlApi {
 
   void register(Api api) {
     steps.register(api);
+    new SlotsApi(jobs, this).register(api);
     Route.Handler cancel =
         jobs.hostFallback().cancel(jobs.routeToHome(this::cancel), JobControlApi::filterOnHosts);
     api.add(Route.delete("jobs/{id}", OWNER, cancel).response(ControlReplies.SCHEMA));

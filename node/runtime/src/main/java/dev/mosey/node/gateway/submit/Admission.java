@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 public final class Admission {
   /** The steps that complete a job, in order. */
   private enum Step {
+    /** Fixes the properties of the slots of {@code mosrun --spread}. */
+    SLOTS,
     /** Gives the job the fewest nodes that it accepts. */
     FEWEST_NODES,
     /** Applies the tune {@code system}. */
@@ -173,6 +175,7 @@ public final class Admission {
     private boolean applies(Step step) {
       return switch (step) {
         case FEWEST_NODES, SYSTEM, STABLE_TREES, MPI -> draft.isNew();
+        case SLOTS -> draft.spec().options().isSpread();
         case COPY -> CopyAdmission.concerns(draft);
         case DIRECTORY -> draft.isNew() && draft.handover() == null && !isInCopy();
         case NODE_COUNT, CHARGE -> draft.setsPlacement();
@@ -189,7 +192,8 @@ public final class Admission {
     }
 
     private boolean applies(Check check) {
-      if (isInCopy() && CHECKS_OF_OWN_FILES.contains(check)) {
+      if ((isInCopy() || draft.spec().options().isSpread())
+          && CHECKS_OF_OWN_FILES.contains(check)) {
         return false;
       }
       return switch (check) {
@@ -230,6 +234,7 @@ public final class Admission {
 
     private JobSpec complete(Step step, JobSpec spec) {
       return switch (step) {
+        case SLOTS -> SlotAdmission.complete(spec);
         case FEWEST_NODES -> nodeCounts.withFewestNodes(spec);
         case SYSTEM -> SoftwareChoice.withDefault(spec, inputs.environment(), tunes);
         case COPY -> copies.complete(draft, inputs, tunes.partners());

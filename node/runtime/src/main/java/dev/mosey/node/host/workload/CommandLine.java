@@ -1,5 +1,6 @@
 package dev.mosey.node.host.workload;
 
+import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.user.Account;
@@ -62,6 +63,9 @@ public final class CommandLine {
 
   /** Returns the command, with {@code {}} replaced by the task's entry if it has one. */
   public static List<String> of(WorkloadRequest request) {
+    if (request.spec().options().isSpread()) {
+      return List.of(Keepers.slotProgram().toString(), "slot");
+    }
     List<String> command = request.spec().command();
     String entry = request.entry();
     if (entry == null) {
@@ -99,6 +103,10 @@ public final class CommandLine {
         JobSoftware.HOST_KEYS_VARIABLE, (_, keys) -> request.visiblePath(Path.of(keys)).toString());
     environment.put(
         "MOSEY_CORES", Long.toString((long) Math.ceil(request.spec().resources().cores())));
+    if (request.spec().options().isSpread()) {
+      environment.put(
+          "MOSEY_SPREAD_MEMORY_MB", Long.toString((long) request.spec().resources().memoryMb()));
+    }
     environment.put("MOSEY_INCARNATION", Integer.toString(request.incarnation()));
     if (checkpointDirectory != null) {
       environment.put("MOSEY_CHECKPOINT_DIR", request.visiblePath(checkpointDirectory).toString());

@@ -46,7 +46,7 @@
                 <taskdef file="${compile-c.task}"/>
                 <compile-c>
                   <arg line="gcc -std=c11 -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -static-libasan -static-libubsan"/>
-                  <arg line="-o target/native/sanitized-front src/main/c/front.c ../node/keeper/sanitizer-options.c"/>
+                  <arg line="-o target/native/sanitized-front src/main/c/front.c src/main/c/spread.c ../node/keeper/sanitizer-options.c"/>
                 </compile-c>
               </target>
             </configuration>

@@ -36,6 +36,8 @@
  * (12 bits each), and the signal number (7 bits).
  */
 #define _GNU_SOURCE
+#include "spread.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -700,6 +702,7 @@ int main(int argc, char **argv) {
     char *end = strrchr(install_dir, '/');
     if (end) *end = 0;
   }
+  if (strcmp(tool, "mosrun") == 0) run_if_spread(install_dir, argc, argv);
   if (has_job_server(argc, argv)) {
     execl("/bin/sh", "/bin/sh", argv[1], argv[2], (char *)NULL);
     return 126;

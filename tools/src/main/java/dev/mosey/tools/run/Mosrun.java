@@ -77,6 +77,9 @@ public final class Mosrun {
             "When the program runs on another machine, mosrun consumes stdin as ssh does, including"
                 + " input that the program never reads. In a loop that reads lines, use --no-stdin"
                 + " or redirect stdin from /dev/null.",
+            "With --spread, the program runs on your machine, with its files, connections and"
+                + " signals. While more of its processes are busy than there are cores, some of"
+                + " them compute on other nodes. Only -P, -r, -j, -J and -c can be added.",
             "With -A or -C, the program survives the failure of its node: it is queued as a job"
                 + " with live migration and checkpoints, and mosrun follows its output. The program"
                 + " has no terminal, and can read stdin only if that is a file. A signal cancels"
@@ -126,6 +129,7 @@ public final class Mosrun {
         .examples(
             name + " gzip -9 <data >data.gz",
             name + " -m 2G ./simulate --steps 1000",
+            "mosrun --spread -P 32 python3 search.py",
             "tar c . | " + name + " xz | ssh backup 'cat >home.tar.xz'",
             "make SHELL=" + name,
             name + " --need gpu --forward auto jupyter lab --no-browser",
@@ -205,6 +209,9 @@ public final class Mosrun {
   }
 
   private static int run(CommandContext context, boolean queued) {
+    if (context.arguments().has(SPREAD)) {
+      return SpreadOptions.run(context);
+    }
     printIgnoredOptions(context);
     RunOptions.requireSingleAttachedProgram(context, DIE_BY_SIGNAL);
     List<PortForward> forwards = PortForward.requested(context);

@@ -40,7 +40,13 @@ final class RunOptions {
       Option.value(
           "-P, --parallel",
           "N",
-          "Request N cores, for a program that runs N processes in parallel.");
+          "Request N cores, for a program that runs N processes in parallel. With --spread, let the"
+              + " program see N cores.");
+  static final Option SPREAD =
+      Option.flag(
+          "--spread",
+          "Run on this machine, and let the program's busy processes borrow the cores of other"
+              + " nodes.");
   static final Option JOB = Option.value("-J, --job", "NAME", "Set the job name shown by mosq.");
   static final Option MEMORY =
       Option.value(
@@ -189,6 +195,7 @@ final class RunOptions {
                 QUEUE,
                 QUEUE_ALIAS,
                 PARALLEL,
+                SPREAD,
                 JOB,
                 COMMAND_FILE,
                 MEMORY,

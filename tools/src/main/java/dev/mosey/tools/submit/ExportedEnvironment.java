@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /** Builds the environment that a job inherits from its submitter. */
 public final class ExportedEnvironment {
@@ -39,10 +40,23 @@ public final class ExportedEnvironment {
   /** Returns all of the given variables that may be exported to a job. */
   public static Map<String, String> exportable(Map<String, String> callerVariables) {
     Map<String, String> variables = new TreeMap<>(callerVariables);
+    removeWorkerCount(variables);
     variables.keySet().removeAll(NEVER_EXPORTED);
     // Left to the host, this would also remove an equal value of --env.
     ThreadVariables.removeDefaults(variables);
     return variables;
+  }
+
+  /** A job has its own cores, whatever {@code mosrun --spread -P} shows to its submitter. */
+  private static void removeWorkerCount(Map<String, String> variables) {
+    String count = variables.remove("MOSEY_SPREAD_WORKERS");
+    if (count != null) {
+      variables.computeIfPresent(
+          "R_TESTS", (_, file) -> file.endsWith("/share/spread/workers.R") ? null : file);
+      variables.computeIfPresent(
+          "PARALLEL",
+          (_, options) -> options.replaceFirst("^-j" + Pattern.quote(count) + "\\b ?", ""));
+    }
   }
 
   Map<String, String> variables() {

@@ -120,7 +120,7 @@ const char *bundle_extract(const char *image, const char *name, void (*on_extrac
   const char *reason = NULL;
   for (struct header header; !reason && fread(&header, sizeof header, 1, in) == 1;) {
     if (!extract_file(in, header, path)) reason = format("cannot restore the job's copy of %s: %s", path, strerror(errno));
-    if (header.content != DIRECTORY) *APPEND(files) = duplicate(path);
+    *APPEND(files) = duplicate(path);
   }
   fclose(in);
   if (!reason) reason = tree_rebuild("", format("%s/%s.manifest", image, name));

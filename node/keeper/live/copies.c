@@ -13,7 +13,7 @@
 
 static const char CHANGED[] = "carried", OLDER[] = "carried-older";
 
-/* A file that was copied to the job's private directories. */
+/* A file or directory that was copied to the job's private directories. */
 struct copy {
   char *path, *node;
   int64_t modified_ns;
@@ -192,7 +192,9 @@ void copies_finish(void (*on_unchanged)(const char *path)) {
   size_t outdated = 0;
   EACH(copy, copies) {
     struct stat file;
-    if (lstat(copy->path, &file) == 0 && nanos(file.st_mtim) == copy->modified_ns) on_unchanged(copy->path);
+    bool exists = lstat(copy->path, &file) == 0;
+    if (exists && S_ISDIR(file.st_mode)) continue;
+    if (exists && nanos(file.st_mtim) == copy->modified_ns) on_unchanged(copy->path);
     else if (outdated++ == 0) first = copy;
   }
   if (first) leftovers_add_note(format("an outdated version of %s remains on %s; the task finished", describe_files(first->path, outdated), first->node));

@@ -92,7 +92,9 @@ const struct strings *host_files_visible(const struct options *options) {
 const char *host_files_check(void) {
   const char *reason = NULL;
   EACH(input, inputs) {
-    if (!reason && (is_covered(input->path) || !scratch_entry_of(input->path)) && !exists_with_size(input))
+    /* A sandbox is documented to see each host's /tmp. */
+    bool is_exempt = scratch_entry_of(input->path) && !is_covered(input->path) && !is_below(input->path, VAR_TMP_DIR);
+    if (!reason && !is_exempt && !exists_with_size(input))
       reason = format("the job may need %s, which is missing or has another size on %s", input->path, node_name());
   }
   clear();

@@ -64,7 +64,7 @@ static int check_process(pid_t pid) {
   if (has_own_mounts) watches_distrust();
   if (obstacle) return 0;
   if (getuid() && status_number(pid, "Seccomp", 10) == SECCOMP_FILTER) obstacle = "the job uses a seccomp filter";
-  else if (status_number(pid, "TracerPid", 10)) obstacle = "the job is being traced by a debugger (ptrace)";
+  else if (status_number(pid, "TracerPid", 10)) obstacle = "the job is being traced by a debugger or by mosrun --spread (ptrace)";
   else if (has_own_mounts) obstacle = "the job has created its own namespaces";
   return 0;
 }

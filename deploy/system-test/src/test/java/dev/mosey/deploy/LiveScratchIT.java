@@ -217,6 +217,19 @@ class LiveScratchIT {
   }
 
   @Test
+  void needsTheOlderInputThatItNamesInVarTmp() throws IOException {
+    on("alpha", "echo input >/var/tmp/input; sleep 0.05");
+    job.start("ready; echo more >>/var/tmp/input").checkpointAndExit();
+    assertThat(job.restore("beta")).contains("/var/tmp/input, which is missing");
+  }
+
+  @Test
+  void reportsADirectoryThatItHasRemovedOnlyFromItsCopy() throws IOException {
+    job.start("mkdir /tmp/lock; ready; rmdir /tmp/lock").migrate("beta").finish();
+    assertThat(job.keepLeftovers()).contains("/tmp/lock remains on");
+  }
+
+  @Test
   void leavesCredentialsBehind() throws IOException {
     job.withEnvironment("KRB5CCNAME", "FILE:/tmp/ticket").start("ready; ls /tmp");
     on("alpha", "cd /tmp; touch ticket krb5cc_1000 x509up_u1000 other");

@@ -26,10 +26,11 @@ struct processes {
   size_t count, capacity;
 };
 
-/* A new process of a program whose visits did not pay waits as long as the last one. */
+/* A new process of a program whose visits did not pay waits as long as the last one, and expects to grow as large. */
 struct program {
   char name[NAME_BYTES];
   int backoff;
+  uint64_t needed_bytes;
 };
 
 static struct processes processes; /* sorted by ID */
@@ -98,6 +99,9 @@ static struct sample take_sample(const struct process *process) {
                          (field_of(status, "\nVmExe:", 10) + field_of(status, "\nVmLib:", 10)) << 10};
 }
 
+/* A library's file is several times as large as its code. */
+static uint64_t estimate_needed_bytes(struct sample sample) { return sample.private_bytes + 2 * sample.code_bytes; }
+
 static void observe(struct process *process) {
   int64_t cpu_micros = MAX(cpu_micros_of(process->id), process->cpu_micros);
   process->unaccounted_micros = cpu_micros - process->cpu_micros;
@@ -106,8 +110,7 @@ static void observe(struct process *process) {
   if (!is_due) return;
   struct sample sample = take_sample(process);
   process->history = judge_period(process->history, sample, trip_micros);
-  /* A library's file is several times as large as its code. */
-  process->needed_bytes = MAX(process->needed_bytes, sample.private_bytes + 2 * sample.code_bytes);
+  process->needed_bytes = MAX(process->needed_bytes, estimate_needed_bytes(sample));
   if (is_forced || !process->history.obstacle) process->history.obstacle = find_obstacle(process->id);
 }
 
@@ -135,7 +138,7 @@ static void inspect(pid_t id, struct processes *found, struct ids *children) {
   snprintf(process.name, sizeof process.name, "%.*s", (int)(fields - 2 - name), name);
   const struct program *program = find_program(process.name);
   if (known && known->start_time == process.start_time && (known->is_away || strcmp(known->name, process.name) == 0)) process = *known;
-  else if (program) process.history.backoff = program->backoff;
+  else if (program) process.history.backoff = program->backoff, process.needed_bytes = program->needed_bytes;
   bool has_threads = field_at(fields, THREAD_COUNT_FIELD) > 1 && !process.is_away;
   process.running_threads = has_threads ? visit_threads(id, children) : *fields == 'R' && !process.is_away;
   if (!has_threads) add_children_of(id, id, children);
@@ -143,12 +146,16 @@ static void inspect(pid_t id, struct processes *found, struct ids *children) {
   *APPEND(*found) = process;
 }
 
-static bool is_ready(const struct process *process) { return !process->is_away && !process->history.obstacle && (process->running_threads || is_forced); }
+static bool is_ready(const struct process *process) {
+  return !process->is_away && (is_forced ? !process->history.obstacle : process->running_threads && should_leave(&process->history));
+}
 
 static void account(bool is_crowded) {
   EACH(process, processes) {
     enum reason reason = !is_crowded ? REASON_FREE_CORE : process->history.obstacle ? process->history.obstacle : REASON_NO_SLOT;
-    if (!process->is_away) summary_add_home(reason, process->unaccounted_micros);
+    if (process->is_away) continue;
+    summary_add_home(reason, process->unaccounted_micros);
+    process->history = count_crowding(process->history, process->unaccounted_micros, is_crowded);
   }
 }
 
@@ -207,7 +214,8 @@ void census_record(pid_t id, const struct visit_result *result) {
   history->backoff = backoff_after(history->backoff, result->totals, result->reason);
   if (!result->has_left) return;
   struct program *program = find_program(process->name);
-  if (!program) program = &programs[next_program++ % LENGTH(programs)];
+  if (!program) *(program = &programs[next_program++ % LENGTH(programs)]) = (struct program){0};
+  if (result->reason == REASON_SIZE) program->needed_bytes = estimate_needed_bytes(history->since);
   memcpy(program->name, process->name, sizeof program->name);
   program->backoff = program_backoff_after(program->backoff, result->totals, result->reason);
 }

@@ -48,6 +48,20 @@ static pid_t reap(pid_t command, int channel) {
   return command;
 }
 
+/* A killed supervisor takes the processes that are away with it, and the others must not go on without their results. */
+static void kill_descendants(void) {
+  do {
+    struct ids tree = {0};
+    add_children_of(getpid(), getpid(), &tree);
+    for (size_t i = 0; i < tree.count; i++) {
+      kill(tree.items[i], SIGSTOP);
+      add_children_of(tree.items[i], tree.items[i], &tree);
+    }
+    EACH(process, tree) kill(*process, SIGKILL);
+    CLEAR(tree);
+  } while (wait(NULL) > 0);
+}
+
 static _Noreturn void run_reaper(char **arguments, const sigset_t *mask, const struct sigaction *on_child, int channel) {
   sigset_t signals;
   sigfillset(&signals);
@@ -73,8 +87,7 @@ static _Noreturn void run_reaper(char **arguments, const sigset_t *mask, const s
     if (read(channel, &signal, sizeof signal) != sizeof signal) break;
     forward(command, signal);
   }
-  /* The supervisor was killed in the command's stead. */
-  if (command) kill(command, SIGKILL);
+  if (command) kill_descendants();
   _exit(0);
 }
 

@@ -3,13 +3,15 @@
 
 #include <cpuid.h>
 #include <elf.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
-enum { XSAVE_LEAF = 0xd, XSAVE_BYTES_MAX = 16384, SET_CPUID = 0x1012, FIRST_EXTENDED_COMPONENT = 2, PKRU_COMPONENT = 9, COMPONENTS_MAX = 32 };
+enum { XSAVE_LEAF = 0xd, XSAVE_BYTES_MAX = 16384, SET_CPUID = 0x1012, FIRST_EXTENDED_COMPONENT = 2, AVX512_COMPONENT = 7, PKRU_COMPONENT = 9, COMPONENTS_MAX = 32 };
 enum { X87_AND_SSE = 3, LAST_OPERATION_START = 6, MXCSR_START = 24, MXCSR_MASK_START = 28, REGISTERS_START = 32, REGISTERS_END = 416 };
 enum { EAX, EBX, ECX, EDX };
 
@@ -66,6 +68,22 @@ const char *cpu_obstacle(const struct cpu *home, const struct cpu *host, bool is
   }
   bool may_differ = home->vendor != host->vendor || (has_more && !host->traps_cpuid);
   return is_strict && may_differ ? "its CPU differs from this machine's, and MOSEY_STRICT_CPU is set" : NULL;
+}
+
+bool cpu_is_strict(void) {
+  const char *value = getenv("MOSEY_STRICT_CPU");
+  return value && *value && strcmp(value, "0") != 0;
+}
+
+/* ProcessCode.MASK has the same entry, and explains why it changes no result. */
+void cpu_hide_avx512_from_glibc(void) {
+  static const char MASK[] = "glibc.cpu.hwcaps=-AVX512F,-AVX512VL,-RTM,-Prefer_No_VZEROUPPER";
+  const char *own = getenv("GLIBC_TUNABLES");
+  char *value;
+  if (!(cpu_local()->components >> AVX512_COMPONENT & 1) || cpu_is_strict() || (own && strstr(own, "glibc.cpu.hwcaps="))) return;
+  if (asprintf(&value, "%s%s%s", own ? own : "", own && *own ? ":" : "", MASK) < 0) return;
+  setenv("GLIBC_TUNABLES", value, 1);
+  free(value);
 }
 
 bool cpu_can_hold(const struct cpu *cpu, const struct vectors *vectors) {

@@ -23,6 +23,10 @@ const struct cpu *cpu_local(void);
  * fault and send a process home. A strict user also excludes hosts on which a program could detect or compute anything else.
  */
 const char *cpu_obstacle(const struct cpu *home, const struct cpu *host, bool is_strict);
+/* True if the user has set MOSEY_STRICT_CPU. */
+bool cpu_is_strict(void);
+/* Changes the environment of future programs, so that glibc leaves the registers of AVX-512 empty. A host without them can then be used. */
+void cpu_hide_avx512_from_glibc(void);
 bool cpu_can_hold(const struct cpu *cpu, const struct vectors *vectors);
 
 /* Returns false if the stopped thread uses registers that the format lacks, such as those of AMX. */

@@ -32,8 +32,7 @@ struct pool_status pool_status(void) {
 static bool greet(struct link *link, struct hello *hello) {
   if (!link_secure(link, true) || link_receive(link) != FRAME_HELLO) return false;
   memcpy(hello, link->in.items, MIN(link->in.count, sizeof *hello));
-  const char *strict = getenv("MOSEY_STRICT_CPU");
-  const char *obstacle = hello->version != PROTOCOL_VERSION ? "it runs another version of Mosey" : cpu_obstacle(cpu_local(), &hello->cpu, strict && *strict);
+  const char *obstacle = hello->version != PROTOCOL_VERSION ? "it runs another version of Mosey" : cpu_obstacle(cpu_local(), &hello->cpu, cpu_is_strict());
   if (!obstacle) return true;
   char problem[256];
   snprintf(problem, sizeof problem, "%s cannot be used: %s", hello->node, obstacle);

@@ -27,7 +27,8 @@ struct sample {
 struct history {
   struct sample since;  /* at the start of the current period of observation */
   int backoff;          /* each step doubles that period */
-  enum reason obstacle; /* REASON_NONE if the process should leave */
+  enum reason obstacle; /* REASON_NONE if the process could leave */
+  int64_t crowded_micros;
 };
 
 /* The cost and benefit of one visit. */
@@ -40,6 +41,9 @@ struct visit_totals {
 bool is_period_over(const struct history *history, int64_t cpu_micros);
 /* Judges the period that ends with this sample, and begins the next. */
 struct history judge_period(struct history history, struct sample sample, int64_t trip_micros);
+/* A large process leaves only once it has shared a core for as long as its transfer takes, so a small newcomer goes first. */
+struct history count_crowding(struct history history, int64_t cpu_micros, bool is_crowded);
+bool should_leave(const struct history *history);
 /* A visit that did not pay makes the process wait longer for the next. */
 int backoff_after(int backoff, struct visit_totals totals, enum reason reason);
 /* The same for a program's future processes, which must not wait so long that none ever tries again. */

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "supervisor.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,6 +19,9 @@ void summary_add_home(enum reason reason, int64_t cpu_micros) { home_micros[reas
 static void log_visit(const char *node, const char *program, pid_t process, const struct visit_result *result) {
   const char *path = getenv("MOSEY_SPREAD_LOG");
   int log = path ? open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600) : -1;
+  static bool has_reported;
+  if (log < 0 && path && !has_reported) report("cannot write MOSEY_SPREAD_LOG=%s: %s", path, strerror(errno));
+  has_reported |= log < 0;
   if (log < 0) return;
   dprintf(log, "node=%s pid=%d cpu_ms=%" PRId64 " requests=%" PRIu64 " kib=%" PRIu64 " reason=%s detail=%" PRIu64 " replayed=%d program=%s\n", result->has_left ? node : "-",
           process, result->totals.cpu_micros / MICROS_PER_MILLI, result->totals.requests, result->totals.bytes >> 10, reason_code(result->reason), result->detail,

@@ -184,6 +184,7 @@ void supervise(char **broker, char **arguments) {
   }
   broker_arguments = broker;
   is_forced = getenv("MOSEY_SPREAD_FORCE") != NULL;
+  cpu_hide_avx512_from_glibc();
   int signals = start_command(arguments);
   prctl(PR_SET_NAME, "mosrun");
   raise_descriptor_limit();

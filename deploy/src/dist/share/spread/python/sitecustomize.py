@@ -7,13 +7,28 @@ import sys
 
 def set_core_count(count):
     # type: (int) -> None
-    real_affinity = getattr(os, "sched_getaffinity", None)
     setattr(os, "cpu_count", lambda: count)
-    if real_affinity is not None:
-        initial = real_affinity(0)
-        # A program that binds itself to cores must see the result.
-        setattr(os, "sched_getaffinity", lambda pid: (
-            set(range(count)) if real_affinity(pid) == initial else real_affinity(pid)))
+    if not hasattr(os, "sched_getaffinity"):
+        return
+    get_real, set_real = os.sched_getaffinity, os.sched_setaffinity
+    cores = sorted(get_real(0))
+    # The cores that the program last chose, by the real ones that stand for them.
+    chosen = {frozenset(cores): set(range(count))}
+
+    def get_affinity(pid):
+        # type: (int) -> set[int]
+        real = get_real(pid)
+        return set(chosen.get(frozenset(real), real))
+
+    def set_affinity(pid, mask):
+        # type: (int, set[int]) -> None
+        valid = set(core for core in mask if 0 <= core < count)
+        real = frozenset(cores[core % len(cores)] for core in valid)
+        set_real(pid, real)
+        chosen[real] = valid
+
+    setattr(os, "sched_getaffinity", get_affinity)
+    setattr(os, "sched_setaffinity", set_affinity)
 
 
 def load_hidden_module():

@@ -153,10 +153,11 @@ class SpreadIT {
         PYTHONPATH=site mosrun --spread -P 37 -c '
           nproc; nproc --all
           python3 -c "import os; print(os.cpu_count(), len(os.sched_getaffinity(0)))"
+          python3 -c "import os; os.sched_setaffinity(0, {36}); print(os.sched_getaffinity(0))"
           mosrun -r beta sh -c "test \\$(nproc) != 37"'
         """;
 
-    assertThat(run(script)).isEqualTo("37\n37\nown\n37 37\n");
+    assertThat(run(script)).isEqualTo("37\n37\nown\n37 37\nown\n{36}\n");
   }
 
   @Test
@@ -173,6 +174,20 @@ class SpreadIT {
     assertThat(run(script).lines())
         .containsExactly(
             "three", "7", "mosrun: no-such-program: command not found", "127", "term", "--spread");
+  }
+
+  @Test
+  void sigkillLeavesNoProcessToGoOnWithPartialResults() {
+    String script =
+        """
+        mkfifo out
+        mosrun --spread -c '(touch up; sleep 600) | (cat; echo partial)' >out &
+        exec 4<out
+        await '[ -e up ]'; kill -9 $!
+        timeout 60 cat <&4
+        """;
+
+    assertThat(run(script)).isEmpty();
   }
 
   @ParameterizedTest

@@ -133,6 +133,9 @@ final class SlotBroker {
     Parsed<CommandContext> arguments = context.arguments();
     String program = arguments.operands().getFirst();
     List<String> nodes = new RunRequest(context, /* queued= */ true).allowedNodes();
+    if (!nodes.isEmpty() && excludedNodes.containsAll(nodes)) {
+      throw Failure.usage("-r or -j names no other usable node", /* hint= */ null);
+    }
     JsonValue.Members options =
         new JsonValue.Members().put(JobOptions.SPREAD_SLOTS, "true").put(JobOptions.SYSTEM, "host");
     JsonValue.Members body =

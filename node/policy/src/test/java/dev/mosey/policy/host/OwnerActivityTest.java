@@ -15,9 +15,12 @@ import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.FrozenBy;
+import dev.mosey.protocol.job.JobOptions;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.job.SignalTarget;
 import dev.mosey.protocol.wire.OfferAnswer;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
@@ -35,7 +38,7 @@ class OwnerActivityTest {
   private final HostMachine host =
       new HostMachine(BETA, HostPolicySettings.DEFAULTS, SafetyRules.SAFE, List.of(), List.of());
   private final List<HostEffect> effects = new ArrayList<>();
-  private final JobSpec spec = JobFixtures.job().moveMode(MoveMode.RESTART).spec();
+  private JobSpec spec = JobFixtures.job().moveMode(MoveMode.RESTART).spec();
   private long ordersSeq;
 
   private void handle(HostInput input) {
@@ -80,6 +83,17 @@ class OwnerActivityTest {
     handle(new HostInput.OwnerActivityChanged(false));
     assertThat(effects).contains(new SuspendWorkload(GUEST_TASK, 1, false));
     assertThat(reportedState()).isEqualTo(new GuestState.Running(7, null));
+  }
+
+  @Test
+  void endsASlotInsteadOfSuspendingIt() {
+    spec = spec.toBuilder().options(JobOptions.NONE.with(OptionKey.SPREAD_SLOTS, true)).build();
+    setMode(Mode.OPEN, 2);
+    startTask(GUEST_TASK);
+    handle(new HostInput.OwnerActivityChanged(true));
+    assertThat(effects)
+        .contains(new HostEffect.SignalWorkload(GUEST_TASK, 1, 15, SignalTarget.ALL, null))
+        .doesNotHaveAnyElementsOfTypes(SuspendWorkload.class);
   }
 
   @Test

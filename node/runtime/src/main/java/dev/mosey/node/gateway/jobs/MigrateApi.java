@@ -247,6 +247,11 @@ public final class MigrateApi {
    * lose.
    */
   private ApiException migrationDisabled(String idText, JobView job) {
+    if (job.options().isSpread()) {
+      return ApiException.refused(
+          idText + " holds the slots of mosrun --spread, which cannot migrate",
+          "cancel it, or drain the node, to send its processes home");
+    }
     String obstacle = LiveDefault.obstacle(job);
     if (obstacle != null) {
       return ApiException.refused(

@@ -53,6 +53,9 @@ final class RecoveryNotes {
   }
 
   private static String repeatedWorkNote(JobSpec spec, TaskState task) {
+    if (spec.options().isSpread()) {
+      return null; // A slot has no work or files of its own.
+    }
     for (TaskState.Attempt attempt : task.attempts().reversed()) {
       Long resumedFromMillis = attempt.resumedFromMillis();
       // An exit during a checkpoint counts as a failure, but the program may have succeeded.

@@ -1,9 +1,10 @@
 #!/bin/bash
 # Usage: broker.sh SLOT_COMMAND...
 # Stands in for the queue: keeps as many slots running on this machine as mosd-spread asks for.
-echo "address 127.0.0.1"
+address=${HOME_ADDRESS:-127.0.0.1}
+echo "address $address"
 read -r _ port key
-export MOSEY_HOST=local MOSEY_SPREAD_ADDRESS=127.0.0.1 MOSEY_SPREAD_PORT=$port MOSEY_SPREAD_KEY=$key
+export MOSEY_HOST=local MOSEY_SPREAD_ADDRESS=$address MOSEY_SPREAD_PORT=$port MOSEY_SPREAD_KEY=$key
 wanted=0 memory=0 slots=()
 while true; do
   if read -r -t 0.05 -n 1 first; then

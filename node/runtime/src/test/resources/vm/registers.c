@@ -7,6 +7,7 @@
  *   small      in the program, with an alternate signal stack that only just fits this CPU
  *   resolver   in the dynamic loader
  *   wide       in a signal handler, with the values in AVX-512 registers
+ *   away       until it runs on another model of CPU, as under mosrun --spread
  */
 #include "wait.h"
 
@@ -36,10 +37,17 @@ static void use_signal_stack(size_t size) {
 }
 
 /* Like a library that is loaded after a migration, this asks the current CPU. */
-static void use_avx512_if_available(void) {
+static int use_avx512_if_available(void) {
   unsigned features = 0, unused[3];
   __get_cpuid_count(7, 0, &unused[0], &features, &unused[1], &unused[2]);
   if (features & bit_AVX512F) __asm__ volatile("vpternlogd $255, %zmm15, %zmm15, %zmm15; vmovdqa64 %zmm15, %zmm31; kxnorw %k1, %k1, %k1");
+  return (features & bit_AVX512F) != 0;
+}
+
+static unsigned cpu_model(void) {
+  unsigned model = 1;
+  __asm__ volatile("cpuid" : "+a"(model) : : "rbx", "rcx", "rdx");
+  return model;
 }
 
 int main(int count, char **arguments) {
@@ -49,6 +57,7 @@ int main(int count, char **arguments) {
   int has_avx = __builtin_cpu_supports("avx"), is_wide = strcmp(place, "wide") == 0, is_in_handler = is_wide || strcmp(place, "handler") == 0;
   use_signal_stack(strcmp(place, "small") == 0 ? 3000 : 65536);
   if (strcmp(place, "resolver") == 0 && slowly_bound() != 42) return 1;
+  unsigned first_model = cpu_model(), leaves = strcmp(place, "away") == 0;
   if (!has_avx) memcpy(after + 2, before + 2, 2 * sizeof *after);
   fesetround(FE_UPWARD);
 
@@ -56,7 +65,8 @@ int main(int count, char **arguments) {
   if (has_avx) __asm__ volatile("vmovdqu %0, %%ymm9" : : "m"(before));
   if (is_wide) __asm__ volatile("vinserti64x4 $1, %ymm9, %zmm9, %zmm20; vpxor %xmm9, %xmm9, %xmm9");
   if (is_in_handler) call_kernel(SYS_kill, pid, SIGUSR1, 0);
-  else wait_for_go();
+  else if (!leaves) wait_for_go();
+  while (leaves && cpu_model() == first_model) {}
   if (is_wide) __asm__ volatile("vextracti64x4 $1, %zmm20, %ymm9");
   __asm__ volatile("fstpt %0; movdqu %%xmm9, %1" : "=m"(x87), "+m"(after));
   if (has_avx) __asm__ volatile("vmovdqu %%ymm9, %0" : "=m"(after));
@@ -64,8 +74,10 @@ int main(int count, char **arguments) {
   volatile double value = 1.25;
   volatile char stack[4096];
   for (size_t i = 0; i < sizeof stack; i++) stack[i] = 1;
-  use_avx512_if_available();
+  int has_avx512 = use_avx512_if_available();
   long rounded = lrint(value);
+  /* A process can return only with registers that its home has. */
+  if (leaves && has_avx512) __asm__ volatile("vzeroupper; vpxord %zmm31, %zmm31, %zmm31; kxorw %k1, %k1, %k1");
   for (size_t i = 0; i < sizeof stack; i++)
     if (stack[i] != 1) return puts("the loader has overwritten the stack");
   printf("%ld %ld %ld %ld %.1Lf %ld %.3f\n", after[0], after[1], after[2], after[3], x87, rounded, exp(value));

@@ -5,14 +5,19 @@
 #   vm.sh qemu DIRECTORY PORT KERNEL CPU OPTIONS  boots the kernel of a Debian release, such as "bookworm"
 #   vm.sh bochs DIRECTORY PORT KERNEL CPU OPTIONS the same with Bochs, which is slower but has AVX-512 and XSAVEC
 #
-# The machine has no network. It connects a root shell to the PORT on this host's loopback interface, and has copies of
+# The machine connects a root shell to the PORT on this host's loopback interface, and has copies of
 # DIRECTORY/share in /share and of the JDK in /jdk. OPTIONS are for the kernel.
+#
+# It has no network unless $LINK_PORT is set. Its Ethernet frames then go through that UDP port and the next one to a second
+# machine, and neither changes the disk. $LINK_END is 0 for one and 1 for the other, which cannot be Bochs.
 set -eu
 here=$(dirname -- "$(readlink -f -- "$0")")
 sources=${here%/node/runtime/*}
 PATH=$PATH:/usr/sbin
 mkdir -p "$2/share"
 cd "$2"
+
+link_port=${LINK_PORT-} link_end=${LINK_END:-0}
 
 # The disk's size is a multiple of a cylinder, for Bochs.
 CYLINDERS=4096 HEADS=16 SECTORS=63
@@ -56,11 +61,11 @@ add_module() (
 download_kernel() {
   apt_for "$1" apt-get -qq update
   rm -rf package initramfs "$1" ./*.deb
-  apt_for "$1" apt-get -qq download "$(apt_for "$1" apt-cache depends linux-image-cloud-amd64 | grep -om1 'linux-image-[0-9].*')"
+  apt_for "$1" apt-get -qq download "$(apt_for "$1" apt-cache depends linux-image-amd64 | grep -om1 'linux-image-[0-9].*')"
   dpkg-deb -x linux-image-*.deb package
   mkdir -p "$1" initramfs/bin initramfs/dev initramfs/root
   # The last row is for CRIU.
-  for module in ata_piix sd_mod crc32c_generic ext4 \
+  for module in ata_piix sd_mod crc32c_generic ext4 e1000 \
     unix_diag tcp_diag udp_diag raw_diag af_packet_diag netlink_diag veth nf_tables; do
     add_module "$module"
   done
@@ -87,6 +92,9 @@ build_programs() {
   compile restless-memory "$here/restless-memory.c" -O2 -pthread
   cp "$here/direct.py" share
   install "$here/live.sh" share/live
+  install "$here/spread.sh" share/spread
+  install "$here/../spread/broker.sh" share
+  compile random-program "$here/../spread/random-program.c" -O2 -pthread
   sed 's|@NAME@|mosey|; s|@INSTALLATIONS@/lib/node/native|/share|' "$sources/deploy/src/dist/share/service/apparmor" >share/profile
 }
 
@@ -141,13 +149,23 @@ com2: enabled=1, mode=socket-client, dev=127.0.0.1:$1
 panic: action=fatal
 error: action=ignore
 END
+  # An idle machine's clock would otherwise race ahead of its peer's.
+  [ -z "$link_port" ] || cat >>bochsrc <<END
+clock: sync=slowdown, time0=utc
+ata0-master: mode=volatile
+e1000: enabled=1, mac=52:54:00:00:00:00, ethmod=socket, ethdev=127.0.0.1:$link_port
+END
   TERM=vt100 LTDL_LIBRARY_PATH=$PWD/bochs/usr/lib/x86_64-linux-gnu/bochs/plugins run_tool bochs/usr/bin/bochs-bin -q -f bochsrc
 }
 
 case $1 in
   create) create "${3-}" ;;
   qemu)
-    exec qemu-system-x86_64 -accel tcg -cpu "$5,check=off" -smp 1 -m 768 -nodefaults -display none -no-reboot \
+    link=
+    [ -z "$link_port" ] || link="-snapshot -device e1000,netdev=link,romfile=,mac=52:54:00:00:00:0$link_end
+      -netdev socket,id=link,localaddr=127.0.0.1:$((link_port + link_end)),udp=127.0.0.1:$((link_port + 1 - link_end))"
+    # shellcheck disable=SC2086 # These are several options.
+    exec qemu-system-x86_64 $link -accel tcg -cpu "$5,check=off" -smp 1 -m 768 -nodefaults -display none -no-reboot \
       -kernel "$4/kernel" -initrd "$4/initrd" -append "$KERNEL_OPTIONS $6" -drive file=disk,format=raw,if=ide,cache=unsafe \
       -serial file:console.log -serial "tcp:127.0.0.1:$3" >emulator.log 2>&1
     ;;

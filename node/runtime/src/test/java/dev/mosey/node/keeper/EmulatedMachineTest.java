@@ -17,10 +17,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.slf4j.Logger;
 
 /** Tests cgroup v2 and migration between CPU models with Debian's kernels under QEMU and Bochs. */
 @Tag("long")
+@ResourceLock(VirtualMachine.DISK_LOCK)
 @Timeout(1800)
 class EmulatedMachineTest {
   private static final String SCENARIOS =

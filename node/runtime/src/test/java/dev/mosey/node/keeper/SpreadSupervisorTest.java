@@ -1,6 +1,7 @@
 package dev.mosey.node.keeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
@@ -68,6 +69,36 @@ class SpreadSupervisorTest {
   @MethodSource("cases")
   void caseGivesTheResultOfADirectRun(String name) throws IOException {
     assertSameResult(spread.runSpread(cases, name), spread.runDirectly(cases, name));
+  }
+
+  @Tag("extended")
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "pool_with_globals_and_files",
+        "executor_with_each_start_method",
+        "shared_values_and_barrier",
+        "manager_and_shared_block",
+        "numpy_workers",
+        "recursive_make",
+        "xargs_workers",
+        "gnu_parallel",
+        "inherited_descriptors"
+      })
+  void parallelProgramGivesTheResultOfADirectRun(String name) throws IOException {
+    String script = SpreadProcess.SOURCES + "/programs.sh";
+    SpreadProcess.Result direct = spread.runDirectly(script, name);
+    assumeFalse(direct.err().matches("(?s).*(command not found|No module named).*"), direct.err());
+
+    assertThat(direct.status()).as(direct.err()).isZero();
+    assertSameResult(spread.runSpread(script, name), direct);
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(strings = {"grid_search", "joblib_with_mapped_output", "r_forks_and_sockets"})
+  void programWithLargeDependenciesGivesTheResultOfADirectRun(String name) throws IOException {
+    parallelProgramGivesTheResultOfADirectRun(name);
   }
 
   @Tag("extended")

@@ -13,6 +13,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 
 /** A root shell in the emulated machine of {@code vm.sh}. All boots use the same disk. */
 final class VirtualMachine implements AutoCloseable {
@@ -24,6 +25,9 @@ final class VirtualMachine implements AutoCloseable {
 
   /** The last line of {@code live restore} after a job has succeeded. */
   static final String SUCCESS = "status 0, up";
+
+  /** The resource lock of the tests that create the disk. */
+  static final String DISK_LOCK = "emulated-disk";
 
   private static final String SCRIPT = "src/test/resources/vm/vm.sh";
   private static final Path DIRECTORY = Path.of("target/vm");
@@ -46,23 +50,25 @@ final class VirtualMachine implements AutoCloseable {
   private final Socket shell;
   private final BufferedReader output;
 
-  private VirtualMachine(String program, Kernel kernel, String cpu, String options)
+  private VirtualMachine(
+      String program, Kernel kernel, String cpu, String options, Map<String, String> environment)
       throws IOException {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String port = Integer.toString(server.getLocalPort());
-      emulator =
+      ProcessBuilder builder =
           new ProcessBuilder(
-                  "timeout",
-                  "--signal=KILL",
-                  "30m",
-                  SCRIPT,
-                  program,
-                  DIRECTORY.toString(),
-                  port,
-                  kernel.release,
-                  cpu,
-                  options)
-              .start();
+              "timeout",
+              "--signal=KILL",
+              "30m",
+              SCRIPT,
+              program,
+              DIRECTORY.toString(),
+              port,
+              kernel.release,
+              cpu,
+              options);
+      builder.environment().putAll(environment);
+      emulator = builder.start();
       emulator.onExit().thenRun(() -> stopListening(server));
       shell = server.accept();
     } catch (IOException e) {
@@ -85,12 +91,19 @@ final class VirtualMachine implements AutoCloseable {
 
   /** Boots with a CPU model, given as for QEMU's {@code -cpu}, and options for the kernel. */
   static VirtualMachine inQemu(Kernel kernel, String cpu, String... options) throws IOException {
-    return new VirtualMachine("qemu", kernel, cpu, String.join(" ", options));
+    return new VirtualMachine("qemu", kernel, cpu, String.join(" ", options), Map.of());
   }
 
   /** Boots with one of Bochs's CPU models, which takes about a minute. */
   static VirtualMachine inBochs(String cpu) throws IOException {
-    return new VirtualMachine("bochs", Kernel.LINUX_6_12, cpu, "");
+    return new VirtualMachine("bochs", Kernel.LINUX_6_12, cpu, "", Map.of());
+  }
+
+  /** Boots at one end, 0 or 1, of a network link that uses a UDP port and the next one. */
+  static VirtualMachine onLink(int port, int end, String emulator, Kernel kernel, String cpu)
+      throws IOException {
+    return new VirtualMachine(
+        emulator, kernel, cpu, "", Map.of("LINK_PORT", "" + port, "LINK_END", "" + end));
   }
 
   /**

@@ -92,7 +92,7 @@ class ComparisonTest {
   @Test
   void expectedDifferencesCiteExistingSections() throws IOException {
     for (ExpectedDifference entry : ExpectedDifference.load()) {
-      assertThat(Suite.ALL).map(Suite::name).contains(entry.suite());
+      assertThat(Suite.ALL).map(Suite::name).contains(entry.suite().replace(" --spread", ""));
       String page = entry.section().replaceFirst("#.*", "");
       assertThat(Files.readAllLines(Suite.ROOT.resolve("docs").resolve(page)))
           .filteredOn(line -> line.matches("#+ .*"))

@@ -10,6 +10,7 @@ import dev.mosey.machines.SystemCommands;
 import dev.mosey.machines.Testbed;
 import dev.mosey.protocol.image.Trees;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,6 +39,8 @@ final class SuiteCluster implements AutoCloseable {
   private static final Path TREE = SeparateMachines.HOME.resolve("tree");
   private static final Path SCRIPTS = SeparateMachines.HOME.resolve("scripts");
   private static final Path LOGS = SeparateMachines.HOME.resolve("logs");
+
+  private static final Path VISITS = LOGS.resolve("visits.txt");
 
   private final Suite suite;
   private final Testbed testbed =
@@ -86,11 +89,17 @@ final class SuiteCluster implements AutoCloseable {
   /** Runs test files on alpha without Mosey, and writes their logs to a directory of that name. */
   Results runDirectly(List<String> files, String runName)
       throws IOException, InterruptedException, ExecutionException {
+    return runOnAlpha(files, runName, List.of());
+  }
+
+  private Results runOnAlpha(List<String> files, String runName, List<String> launcher)
+      throws IOException, InterruptedException, ExecutionException {
     return runInBatches(
         files,
         runName,
         (_, program) -> {
           List<String> command = new ArrayList<>(DEFAULT_SIGNALS);
+          command.addAll(launcher);
           command.addAll(program);
           return shell().run(command.toArray(String[]::new));
         });
@@ -105,6 +114,23 @@ final class SuiteCluster implements AutoCloseable {
         (index, program) ->
             MigratingJob.submit(shell(), NODES.get((index + 1) % NODES.size()), program)
                 .migrateUntilEnd(tally));
+  }
+
+  /** Runs test files on alpha, whose processes leave for the other nodes as often as they can. */
+  Results runSpread(List<String> files)
+      throws IOException, InterruptedException, ExecutionException {
+    return runOnAlpha(
+        files,
+        "spread",
+        List.of("MOSEY_SPREAD_FORCE=1", "MOSEY_SPREAD_LOG=" + VISITS, "mosrun", "--spread"));
+  }
+
+  /** Returns the number of times that a process of {@link #runSpread} has left. */
+  long countDepartures() throws IOException {
+    try (Stream<String> visits =
+        Files.lines(testbed.machines().file("alpha", VISITS), StandardCharsets.ISO_8859_1)) {
+      return visits.filter(visit -> !visit.startsWith("node=- ")).count();
+    }
   }
 
   private interface BatchRunner {

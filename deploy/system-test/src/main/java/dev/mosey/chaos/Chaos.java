@@ -69,6 +69,7 @@ public final class Chaos {
   private final FaultInjector faultInjector;
   private final LoadGenerator loadGenerator;
   private final MigrationDriver migrationDriver;
+  private final SpreadDriver spreadDriver;
 
   /** A live task cannot log its own migrations, so they are taken from its record. */
   private final Map<String, Integer> liveMigrations = new ConcurrentHashMap<>();
@@ -98,6 +99,11 @@ public final class Chaos {
     this.authenticatedClient = new AuthenticatedClient(keyDirectory);
     this.client = new FailoverClient(nodes, authenticatedClient, new Random(options.seed() + 7));
     this.migrationDriver = new MigrationDriver(client);
+    this.spreadDriver =
+        new SpreadDriver(
+            testbed.cluster(),
+            testbed.grantAccess(Files.createDirectory(directory.resolve("spread"))),
+            keyDirectory);
     this.faultInjector = new FaultInjector(nodes, client, testbed, migrationDriver, options);
     Path log = directory.resolve("witness");
     this.loadGenerator =
@@ -247,10 +253,13 @@ public final class Chaos {
     FutureTask<Void> migrationTask =
         new FutureTask<>(() -> migrationDriver.run(loadGenerator), null);
     Thread.ofPlatform().name("migrations").start(migrationTask);
+    FutureTask<List<String>> spreadTask = new FutureTask<>(spreadDriver::run);
+    Thread.ofPlatform().name("spread").start(spreadTask);
     CheckResult checkResult;
     List<WitnessLog.Line> lines;
     try (ReadinessMonitor readinessMonitor = new ReadinessMonitor(nodes, authenticatedClient)) {
       faultInjector.run((long) (options.minutes() * 60_000));
+      spreadDriver.close();
       log("all faults are repaired; waiting for all nodes to rejoin and all jobs to finish");
       awaitAllNodes();
       loadGenerator.close();
@@ -281,6 +290,13 @@ public final class Chaos {
         .undetectedCorruptions()
         .forEach(description -> violations.add(new Violation(CORRUPT_STARTUP, "", description)));
     violations.addAll(corruptedTasks());
+    spreadTask
+        .get()
+        .forEach(
+            failure ->
+                violations.add(
+                    new Violation(HistoryChecker.Guarantee.OUTPUT, "mosrun --spread", failure)));
+    log(spreadDriver.describeVisits());
     report(checkResult, violations);
     List<String> gaps =
         MigrationDriver.findGaps(
@@ -517,6 +533,7 @@ public final class Chaos {
   }
 
   private void tearDown(boolean hasPassed) throws IOException {
+    spreadDriver.close();
     loadGenerator.close();
     nodes.forEach(ChaosNode::close);
     authenticatedClient.close();

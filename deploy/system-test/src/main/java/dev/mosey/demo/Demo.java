@@ -27,6 +27,7 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>Three nodes form a cluster.
  *   <li>Six unmodified commands start on one node, and the balancer spreads them over all three.
+ *   <li>The workers of one script borrow the other nodes' cores.
  *   <li>An unmodified shell pipeline migrates across the nodes.
  *   <li>An array compresses and hashes files that exist only on alpha. Halfway through, the
  *       pipeline's node is killed, and the pipeline resumes from its last checkpoint.
@@ -120,6 +121,7 @@ public final class Demo {
     cluster.awaitSnapshots();
     boolean isLive = supportsLiveMigration();
     List<String> loops = isLive ? spreadLoops() : List.of();
+    spreadWorkers();
     String pipelineJob = isLive ? migratePipeline() : null;
     String compressJob = demonstrateNodeLoss(files);
     if (pipelineJob != null) {
@@ -180,6 +182,13 @@ public final class Demo {
         Path.of(System.getProperty("mosey.home")).resolveSibling("demo.svg"),
         DemoPicture.draw(fetchTasks(ids)));
     return ids;
+  }
+
+  private void spreadWorkers() throws IOException {
+    log("running a script with three awk workers on alpha's one core, under mosrun --spread");
+    shell.run(
+        "sh", "-c", "MOSEY_CORES=1 mosrun --spread -c \"$0\" >workers 2>summary", DemoWork.WORKERS);
+    Files.readAllLines(directory.resolve("summary")).forEach(line -> log("  " + line));
   }
 
   private void awaitTasks(Map<String, Integer> counts) throws InterruptedException {
@@ -364,7 +373,11 @@ public final class Demo {
       Map<Path, String> expected)
       throws IOException {
     log("comparing every result");
-    int mismatches = 0;
+    int mismatches =
+        countMismatch(
+            "workers",
+            Files.readString(directory.resolve("workers")).strip(),
+            DemoWork.WORKERS_RESULT);
     for (int loop = 1; loop <= loops.size(); loop++) {
       String name = "loop-" + loop;
       mismatches +=
@@ -407,7 +420,7 @@ public final class Demo {
         count(table.migrationCount(), "migration"),
         table.pauseSeconds(),
         count(table.restarts(), "task"));
-    int resultCount = files.size() + (pipelineJob == null ? QUEENS_TASKS : loops.size() + 1);
+    int resultCount = 1 + files.size() + (pipelineJob == null ? QUEENS_TASKS : loops.size() + 1);
     if (mismatches > 0) {
       throw new TestbedException(mismatches + " of " + resultCount + " results are wrong");
     }

@@ -45,6 +45,23 @@ final class DemoWork {
 
   static final String LOOP_RESULT = "9592";
 
+  /** Three processes that each count the primes below 1,000,000. */
+  static final String WORKERS =
+      """
+      for worker in 1 2 3; do
+        awk 'BEGIN {
+          for (n = 2; n < 1000000; n++) {
+            for (d = 2; d * d <= n && n % d; d++);
+            primes += d * d > n
+          }
+          print primes
+        }' &
+      done
+      wait
+      """;
+
+  static final String WORKERS_RESULT = "78498\n".repeat(3).strip();
+
   private static final int PARTS = 12;
   private static final int NUMBERS_PER_PART = 100_000;
 

@@ -53,7 +53,8 @@ class DemoIT {
       assertThat(lines).anyMatch(line -> line.contains("killed gamma with SIGKILL"));
       assertThat(lines.getLast()).matches("all (\\d+) results correct");
       int resultCount = Integer.parseInt(lines.getLast().replaceAll("\\D", ""));
-      // Columns: ID NAME TASKS ENDED-ON MOVES RESTARTS CPU TOOK. Expect one result per task.
+      // Columns: ID NAME TASKS ENDED-ON MOVES RESTARTS CPU TOOK. Expect one result per task,
+      // and one of the spread script.
       Map<String, Matcher> jobs = new TreeMap<>();
       for (String line : lines) {
         Matcher row = JOB_ROW.matcher(line);
@@ -66,7 +67,8 @@ class DemoIT {
           .containsOnlyKeys(
               "compress", "pipeline", "loop0", "loop1", "loop2", "loop3", "loop4", "loop5");
       assertThat(jobs.values().stream().mapToInt(row -> number(row, "tasks")).sum())
-          .isEqualTo(resultCount);
+          .isEqualTo(resultCount - 1);
+      assertThat(result.out()).containsPattern("mosrun: \\d+% of the CPU time ran on (beta|gamma)");
       assertThat(result.out()).contains("before  alpha  6 tasks", "after   gamma  ");
       assertThat(lines)
           .filteredOn(line -> line.matches(".* alpha -> .* balance"))

@@ -137,6 +137,7 @@ public final class Bench {
         "slurm", (quick, report) -> SlurmBench.run(startCluster(), distribution, quick, report));
     benchmarks.put(
         "balance", (quick, report) -> new BalanceBench(distribution, quick, report).run());
+    benchmarks.put("spread", (quick, report) -> SpreadBench.run(distribution, quick, report));
     benchmarks.put("large", (quick, report) -> LargeJobBench.run(distribution, quick, report));
     return benchmarks;
   }

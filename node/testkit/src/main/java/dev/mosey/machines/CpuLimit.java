@@ -62,7 +62,9 @@ public final class CpuLimit implements AutoCloseable {
     Set<Long> gone = new HashSet<>(coresByPid.keySet());
     for (ProcessHandle process : processes.get()) {
       gone.remove(process.pid());
-      if (SystemCommands.environmentOf(process).contains("MOSEY_ID=")) {
+      // A task's child can have another environment, and be older than its parent's cgroup.
+      if (SystemCommands.environmentOf(process).contains("MOSEY_ID=")
+          || process.parent().filter(parent -> coresByPid.containsKey(parent.pid())).isPresent()) {
         runnable += limit(process.pid());
       }
     }

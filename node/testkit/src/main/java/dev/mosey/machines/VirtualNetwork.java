@@ -1,5 +1,7 @@
 package dev.mosey.machines;
 
+import java.io.IOException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -96,6 +98,22 @@ public final class VirtualNetwork implements AutoCloseable {
     ip(
         "netns exec %s tc qdisc replace dev eth0 root tbf rate %dmbit burst 1mb latency 20ms"
             .formatted(namespace(name), megabitsPerSecond));
+  }
+
+  /** Lengthens the round trips between one machine and the others, until the result is closed. */
+  public DelayedLink delay(String name, Duration roundTrip) throws IOException {
+    String link = hubLink(name, "eth0");
+    ipOn(HUB, "link add delayed up master lab type veth peer name relay");
+    ipOn(HUB, "link set relay up");
+    ipOn(HUB, "link set %s nomaster".formatted(link));
+    return new DelayedLink(
+        commandPrefix(HUB),
+        List.of(link, "relay"),
+        roundTrip,
+        () -> {
+          ipOn(HUB, "link del delayed");
+          ipOn(HUB, "link set %s master lab".formatted(link));
+        });
   }
 
   /** Pulls a machine's cable. */

@@ -25,10 +25,10 @@ def set_up(value):
     offset = value
 def work(k):
     random.seed(k)
-    with open("log", "a") as log:
+    with open("results", "a") as log:
         print(compute(k), file=log)
     return table[k] + offset + random.random()
-print(multiprocessing.Pool(3, set_up, [7]).map(work, range(9)), sorted(open("log")))
+print(multiprocessing.Pool(3, set_up, [7]).map(work, range(9)), sorted(open("results")))
 END
 }
 

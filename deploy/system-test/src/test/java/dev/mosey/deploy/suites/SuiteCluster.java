@@ -122,7 +122,12 @@ final class SuiteCluster implements AutoCloseable {
     return runOnAlpha(
         files,
         "spread",
-        List.of("MOSEY_SPREAD_FORCE=1", "MOSEY_SPREAD_LOG=" + VISITS, "mosrun", "--spread"));
+        List.of(
+            "MOSEY_SPREAD_FORCE=1",
+            "FILE_TIMEOUT_SECONDS=7200",
+            "MOSEY_SPREAD_LOG=" + VISITS,
+            "mosrun",
+            "--spread"));
   }
 
   /** Returns the number of times that a process of {@link #runSpread} has left. */

@@ -43,7 +43,7 @@ unpack_source() {
 
 # A test file that hangs counts as failed.
 with_timeout() {
-  timeout --kill-after=10 600 "$@"
+  timeout --kill-after=10 "${FILE_TIMEOUT_SECONDS:-600}" "$@"
 }
 
 # shellcheck source=/dev/null

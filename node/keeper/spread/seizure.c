@@ -84,6 +84,8 @@ enum reason seizure_begin(struct deputy *deputy) {
   if (!tracee_get_registers(tracee, &state->registers)) return REASON_MOMENT;
   state->position = AFTER_CALL;
   tracee->registers = state->registers;
+  /* seizure_end may write these back after any of the refusals below. */
+  if (!vectors_read(thread, &state->vectors)) return REASON_INSTRUCTION;
   int64_t result = result_of(&state->registers);
   /* These calls have left a timeout or a signal mask in the kernel, which an injected call would lose. */
   if (result == -ERESTART_RESTARTBLOCK || result == -ERESTARTNOHAND || result == -EINTR) return REASON_MOMENT;
@@ -92,7 +94,7 @@ enum reason seizure_begin(struct deputy *deputy) {
   if (!tracee_open_memory(tracee)) return REASON_UNTRACEABLE;
   if ((reason = find_obstacle(deputy->process)) || (reason = stop_idle_threads(deputy))) return reason;
   deputy->visit.has_idle_threads = deputy->idle_threads.count > 0;
-  return vectors_read(thread, &state->vectors) ? REASON_NONE : REASON_INSTRUCTION;
+  return REASON_NONE;
 }
 
 /* The process has the same vDSO as this one, at another address. */

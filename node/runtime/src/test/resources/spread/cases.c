@@ -125,6 +125,24 @@ static void write_is_not_shortened(void) { write_to_slow_reader(0); }
 
 static void vectored_write_is_not_shortened(void) { write_to_slow_reader(1); }
 
+/* The write begins before there is a slot, so the attempt to leave interrupts it. */
+static void interrupted_write_keeps_vector_registers(void) {
+  static char data[LARGE];
+  int ends[2];
+  if (pipe(ends) < 0) exit(1);
+  if (fork() == 0) {
+    close(ends[1]);
+    leave();
+    sleep(1);
+    while (read(ends[0], data, sizeof data) > 0) continue;
+    exit(0);
+  }
+  SHOW("wrote %zd\n", write(ends[1], data, sizeof data));
+  SHOW("exception masks %x\n", __builtin_ia32_stmxcsr() & 0x1f80);
+  close(ends[1]);
+  wait(NULL);
+}
+
 static void wait_is_not_interrupted(void) {
   struct epoll_event event;
   int ends[2], events = epoll_create1(0);
@@ -374,6 +392,7 @@ static const struct {
              CASE(child_is_stopped), CASE(child_aborts), CASE(faults_reach_their_handlers), CASE(instructions_span_private_and_shared_memory),
              CASE(mappings_show_later_writes), CASE(locks_follow_descriptors_and_mappings), CASE(robust_lock_outlives_its_owner),
              CASE(process_reads_its_own_memory), CASE(bad_buffers_fail), CASE(idle_thread_is_woken), CASE(process_exits_with_an_idle_thread),
+             CASE(interrupted_write_keeps_vector_registers),
              CASE(cpu_timer_and_limit_expire), CASE(cpu_answers_as_at_home), CASE(background_process_outlives_the_command)};
 
 int main(int count, char **arguments) {

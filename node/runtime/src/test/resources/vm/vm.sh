@@ -129,7 +129,7 @@ boot_bochs() {
   rm -rf iso disk.lock
   mkdir iso
   cp "$2/kernel" "$2/initrd" bochs/usr/lib/ISOLINUX/isolinux.bin bochs/usr/lib/syslinux/modules/bios/ldlinux.c32 iso
-  echo "default /kernel initrd=/initrd $KERNEL_OPTIONS nokaslr init_on_alloc=0 ibt=off idle=halt $4" >iso/isolinux.cfg
+  echo "default /kernel initrd=/initrd $KERNEL_OPTIONS nokaslr init_on_alloc=0 ibt=off idle=halt ${link_port:+tsc_early_khz=100000} $4" >iso/isolinux.cfg
   run_tool bochs/usr/bin/genisoimage -quiet -o boot.iso -b isolinux.bin -no-emul-boot -boot-load-size 4 -boot-info-table iso
   cat >bochsrc <<END
 cpu: model=$3, ips=100000000, ignore_bad_msrs=1, reset_on_triple_fault=0
@@ -149,11 +149,11 @@ com2: enabled=1, mode=socket-client, dev=127.0.0.1:$1
 panic: action=fatal
 error: action=ignore
 END
-  # An idle machine's clock would otherwise race ahead of its peer's.
+  # A linked machine's clock must follow real time, for which its kernel also needs the true rate of the TSC.
   [ -z "$link_port" ] || cat >>bochsrc <<END
 clock: sync=slowdown, time0=utc
 ata0-master: mode=volatile
-e1000: enabled=1, mac=52:54:00:00:00:00, ethmod=socket, ethdev=127.0.0.1:$link_port
+e1000: enabled=1, mac=52:54:00:00:00:00, ethmod=socket, ethdev=$link_port
 END
   TERM=vt100 LTDL_LIBRARY_PATH=$PWD/bochs/usr/lib/x86_64-linux-gnu/bochs/plugins run_tool bochs/usr/bin/bochs-bin -q -f bochsrc
 }

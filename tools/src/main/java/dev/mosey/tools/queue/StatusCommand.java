@@ -134,10 +134,6 @@ final class StatusCommand {
         .filter(job -> job.blockedCount() == 0)
         .forEach(job -> hosts.addAll(List.of(JobText.hosts(job.json(), "").split(",", -1))));
     StringBuilder line = new StringBuilder().append(runningCount).append(" running");
-    // The view of an array does not name its hosts.
-    if (activeJobs.stream().anyMatch(job -> job.isArray() && job.isOnHost())) {
-      hosts.clear();
-    }
     if (hosts.size() > HOST_NAMES_MAX) {
       line.append(" on ").append(hosts.size()).append(" nodes");
     } else if (!hosts.isEmpty()) {

@@ -24,8 +24,8 @@ final class SpreadBench {
   private static final String RUN =
       """
       mkdir -p ~/spread; cd ~/spread
-      export MOSEY_ID=bench MOSEY_CORES=1 OMP_NUM_THREADS=1 SIZE=%d
-      exec bash -ec 'sleep 0.3; TIMEFORMAT=%%R; { time "$@" >out 2>err; } 2>&1; cksum <out' bash "$@"
+      export MOSEY_ID=bench MOSEY_CORES=1 OMP_NUM_THREADS=1 SIZE=$0
+      exec bash -ec 'sleep 0.3; TIMEFORMAT=%R; { time "$@" >out 2>err; } 2>&1; cksum <out' bash "$@"
       """;
 
   private record Run(double seconds, String output) {}
@@ -122,7 +122,7 @@ final class SpreadBench {
         lab.home
             .run(
                 Stream.of(
-                        List.of("sh", "-ec", RUN.formatted(isQuick ? 1 : 10), "sh"),
+                        List.of("sh", "-ec", RUN, isQuick ? "1" : "10"),
                         launcher,
                         List.of("sh", "-ec", workload.script()))
                     .flatMap(List::stream)

@@ -15,7 +15,8 @@ PROGRAMS = mosd-keeper mosd-session mosd-view mosd-step mosd-pmix $(if $(findstr
 # Keeps the dynamically linked programs loadable on glibc 2.17, where libdl and libpthread must precede libc.
 HAS_GLIBC := $(shell getconf GNU_LIBC_VERSION 2>/dev/null)
 ifneq ($(and $(HAS_GLIBC),$(filter x86_64-% aarch64-%,$(shell $(CC) -dumpmachine))),)
-OLD_GLIBC := old-glibc.c $(shell sed -n 's/^REDIRECT.\([a-z0-9_]*\),.*/-Wl,--wrap=\1/p' old-glibc.c) -Wl,--no-as-needed -l:libdl.so.2 -l:libpthread.so.0
+# Link-time optimization can separate the .symver directives from their uses.
+OLD_GLIBC := -fno-lto old-glibc.c $(shell sed -n 's/^REDIRECT.\([a-z0-9_]*\),.*/-Wl,--wrap=\1/p' old-glibc.c) -Wl,--no-as-needed -l:libdl.so.2 -l:libpthread.so.0
 endif
 
 all: $(addprefix $(OUT)/,$(PROGRAMS))

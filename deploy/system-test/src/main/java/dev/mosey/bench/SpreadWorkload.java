@@ -31,7 +31,7 @@ record SpreadWorkload(String name, String requirement, String script, double spe
               cat >fit.R <<END
               fit <- function(k) {
                 set.seed(k)
-                mean(replicate(400, coef(lm(mpg ~ wt + hp, mtcars[sample(32, replace = TRUE), ]))[2]))
+                mean(replicate(400, coef(lm(mpg ~ wt + hp, mtcars[sample(32, 32, TRUE), ]))[2]))
               }
               print(unlist(parallel::mclapply(1:(9 * $SIZE), fit, mc.cores = 3)), digits = 15)
               END
@@ -45,7 +45,7 @@ record SpreadWorkload(String name, String requirement, String script, double spe
               rm -f *.o
               for i in $(seq $((SIZE + 2))); do
                 echo "#include <regex>
-                  bool f$i(const char *s) { return std::regex_match(s, std::regex(s + $i)); }" >f$i.cc
+                  bool f(char *s) { return std::regex_match(s, std::regex(s + $i)); }" >f$i.cc
                 echo f$i.o
               done | xargs make -s -j3 CXXFLAGS=-O1
               cksum *.o
@@ -56,7 +56,8 @@ record SpreadWorkload(String name, String requirement, String script, double spe
               "sklearn.datasets, sklearn.model_selection, sklearn.svm",
               2.2,
               """
-              X, y = sklearn.datasets.make_classification(700 * SIZE, 60, n_informative=20, random_state=0)
+              X, y = sklearn.datasets.make_classification(
+                  700 * SIZE, 60, n_informative=20, random_state=0)
               grid = {"C": [0.1, 1, 10], "gamma": [0.001, 0.01, 0.1]}
               search = sklearn.model_selection.GridSearchCV(sklearn.svm.SVC(), grid, n_jobs=3)
               print(search.fit(X, y).cv_results_["mean_test_score"].tolist())

@@ -240,13 +240,7 @@ public final class Chaos {
     if (!testbed.cluster().hasMachines()) {
       log("namespaces are unavailable here; the nodes share one machine's files");
     }
-    // The first node creates the shared key. It cannot form a cluster alone, so wait only for the
-    // key.
-    nodes.getFirst().start();
-    Path token = directory.resolve("key/token");
-    await("alpha has created the cluster key", STARTUP_TIMEOUT_SECONDS, () -> Files.exists(token));
-    nodes.subList(1, nodes.size()).forEach(ChaosNode::start);
-    awaitAllNodes();
+    startNodes();
     setTunes();
     FutureTask<Void> loadTask = new FutureTask<>(loadGenerator, null);
     Thread.ofPlatform().name("crowd").start(loadTask);
@@ -290,12 +284,7 @@ public final class Chaos {
         .undetectedCorruptions()
         .forEach(description -> violations.add(new Violation(CORRUPT_STARTUP, "", description)));
     violations.addAll(corruptedTasks());
-    spreadTask
-        .get()
-        .forEach(
-            failure ->
-                violations.add(
-                    new Violation(HistoryChecker.Guarantee.OUTPUT, "mosrun --spread", failure)));
+    violations.addAll(asViolations(spreadTask.get()));
     log(spreadDriver.describeVisits());
     report(checkResult, violations);
     List<String> gaps =
@@ -305,6 +294,24 @@ public final class Chaos {
       throw new TestbedException("the run tested too little: " + String.join("; ", gaps));
     }
     return violations;
+  }
+
+  /**
+   * The first node creates the shared key. It cannot form a cluster alone, so wait only for the
+   * key.
+   */
+  private void startNodes() {
+    nodes.getFirst().start();
+    Path token = directory.resolve("key/token");
+    await("alpha has created the cluster key", STARTUP_TIMEOUT_SECONDS, () -> Files.exists(token));
+    nodes.subList(1, nodes.size()).forEach(ChaosNode::start);
+    awaitAllNodes();
+  }
+
+  private static List<Violation> asViolations(List<String> spreadFailures) {
+    return spreadFailures.stream()
+        .map(failure -> new Violation(HistoryChecker.Guarantee.OUTPUT, "mosrun --spread", failure))
+        .toList();
   }
 
   private List<Violation> corruptedTasks() throws IOException {

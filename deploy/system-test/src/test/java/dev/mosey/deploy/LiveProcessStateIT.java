@@ -76,7 +76,7 @@ class LiveProcessStateIT {
                 os._exit(0)
             ended[child] = os.waitid(os.P_PID, child, os.WEXITED | os.WNOWAIT)
         ready()
-        print([was for child, was in ended.items() if os.waitid(os.P_PID, child, os.WEXITED) != was])'
+        print([was for pid, was in ended.items() if os.waitid(os.P_PID, pid, os.WEXITED) != was])'
         """
             .formatted(statements));
   }

@@ -183,7 +183,8 @@ int main(int count, char **arguments) {
     if (option == 't') options.private_dir = optarg;
     if (option == 'm') options.export = optarg;
     if (option == 'x') *APPEND(options.portable_directories) = optarg;
-    if (option == 'o') *APPEND(options.node_directories) = optarg;
+    char *node_directory = option == 'o' ? realpath(optarg, NULL) : NULL;
+    if (node_directory) *APPEND(options.node_directories) = node_directory;
     if (option == 'n') options.node = optarg;
     if (option == 'l') leftovers_use_list(optarg);
     if (option == 'k' || option == 'd') {

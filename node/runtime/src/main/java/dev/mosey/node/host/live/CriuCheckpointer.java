@@ -285,17 +285,15 @@ public final class CriuCheckpointer extends Checkpointer {
   }
 
   /** The node's data change all the time, and so does the home directory of a desktop's owner. */
-  private List<Path> nodeDirectories() throws IOException {
-    Path data = services.files().commonDirectory().toRealPath();
+  private List<Path> nodeDirectories() {
+    Path data = services.files().commonDirectory().toAbsolutePath().normalize();
     // mosixd keeps its nodes' logs next to their data directories.
     if (data.getParent().endsWith("mosey")) {
       data = data.getParent();
     }
     Path home = Path.of(System.getProperty("user.home"));
     boolean isJobsHome = home.toString().equals(request.environment().get("HOME"));
-    return isJobsHome || !Files.isDirectory(home)
-        ? List.of(data)
-        : List.of(data, home.toRealPath());
+    return isJobsHome ? List.of(data) : List.of(data, home);
   }
 
   @Override

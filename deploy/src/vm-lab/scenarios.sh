@@ -5,7 +5,10 @@
 declare -g here work
 # shellcheck disable=SC2034 # deploy/vm-lab runs these in order.
 SCENARIOS=(join_cluster mount_files balance_and_drain migrate_large_job keep_job_built_for_one_cpu keep_job_with_protection_key
-  limit_memory share_by_nfs reboot_host hand_over_before_power_cut)
+  limit_memory stay_awake share_by_nfs reboot_host hand_over_before_power_cut)
+
+# The request that a desktop sends after its idle time.
+SUSPEND='busctl --allow-interactive-authorization=no call org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager Suspend b false'
 
 ann() { on ann@deb12 "$1"; }
 
@@ -139,6 +142,35 @@ limit_memory() {
     expect 'memory limit' ann "job=\$(mosq submit --on $name --memory 40M -- python3 -c 'b\"x\" * (200 << 20)')
       mosq wait \$job || mosq why \$job"
   done
+}
+
+blocks_sleep() { on "root@$1" 'systemd-inhibit --list --no-legend' | grep -E '^mosd .* sleep .* block'; }
+
+allows_sleep() { ! blocks_sleep "$1"; }
+
+# Neither node has a local login, so both depend on the package's polkit rule. The machines never really sleep.
+stay_awake() {
+  local job name
+  job=$(ann 'rm -f stop; mosq submit --on deb13 -- sh -c "until [ -e stop ]; do sleep 1; done"')
+  for name in deb12 deb13; do await blocks_sleep "$name"; done
+  for name in deb12 deb13; do
+    on "root@$name" 'install -D /dev/stdin /run/systemd/system/systemd-suspend.service.d/lab.conf
+      useradd bob; systemctl daemon-reload' <<<$'[Service]\nExecStart=\nExecStart=/bin/touch /run/suspended'
+    on "root@$name" 'cat >/etc/polkit-1/rules.d/10-bob.rules; systemctl restart polkit' <<'END'
+polkit.addRule(function (action, subject) {
+    return subject.user === "bob" && /login1.suspend(-multiple-sessions)?$/.test(action.id) ? polkit.Result.YES : null;
+});
+END
+    expect 'denied|authentication|inhibit' on "root@$name" "runuser -u bob -- $SUSPEND"
+    on "root@$name" '[ ! -e /run/suspended ]'
+  done
+  ann ": >stop; mosq wait $job"
+  for name in deb12 deb13; do
+    await allows_sleep "$name"
+    on "root@$name" "runuser -u bob -- $SUSPEND"
+    await on "root@$name" 'test -e /run/suspended'
+  done
+  await ann 'mosrun --no-stdin -r deb13 true'
 }
 
 # The account of the system service cannot write in Ann's directories.

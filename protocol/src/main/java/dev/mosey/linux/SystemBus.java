@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * A connection to the D-Bus system bus through libsystemd, which every machine with logind has.
- * Java's sockets cannot receive the file descriptor that represents a lock. Not thread-safe.
+ * A connection to a D-Bus bus through libsystemd, which every machine with logind has. Java's
+ * sockets cannot receive the file descriptor that represents a lock. Not thread-safe.
  */
 public final class SystemBus implements AutoCloseable {
 
@@ -62,8 +62,12 @@ public final class SystemBus implements AutoCloseable {
     }
   }
 
-  /** Calls a method, and returns the action that frees the reply and closes its descriptors. */
-  public Runnable call(Target target, String method, String... arguments) throws IOException {
+  /**
+   * Calls a method, and returns the action that frees the reply and closes its descriptors.
+   *
+   * @param arguments strings, booleans and unsigned integers
+   */
+  public Runnable call(Target target, String method, Object... arguments) throws IOException {
     String action = "call " + method + " on " + target.service();
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment result = arena.allocate(ValueLayout.JAVA_LONG);
@@ -79,8 +83,16 @@ public final class SystemBus implements AutoCloseable {
               method));
       long request = result.get(ValueLayout.JAVA_LONG, 0);
       try {
-        for (String argument : arguments) {
-          check(action, library.call("sd_bus_message_append_basic", request, (int) 's', argument));
+        for (Object argument : arguments) {
+          check(
+              action,
+              switch (argument) {
+                case Boolean flag ->
+                    append(request, 'b', arena.allocateFrom(ValueLayout.JAVA_INT, flag ? 1 : 0));
+                case Integer number ->
+                    append(request, 'u', arena.allocateFrom(ValueLayout.JAVA_INT, number));
+                case Object text -> append(request, 's', text.toString());
+              });
         }
         check(action, library.call("sd_bus_call", bus, request, 0, 0, result));
       } finally {
@@ -89,6 +101,10 @@ public final class SystemBus implements AutoCloseable {
       long reply = result.get(ValueLayout.JAVA_LONG, 0);
       return () -> library.call("sd_bus_message_unref", reply);
     }
+  }
+
+  private int append(long message, char type, Object value) {
+    return library.call("sd_bus_message_append_basic", message, (int) type, value);
   }
 
   /**

@@ -77,6 +77,13 @@ public sealed interface Fault {
    */
   record Partition(Set<String> from, boolean oneWay, long millis) implements Fault {}
 
+  /**
+   * Splits the network, and repairs the links between the sides one at a time.
+   *
+   * @param links the pairs of nodes that lose their connection, in the order of repair
+   */
+  record PartialRepair(List<List<String>> links, long millis) implements Fault {}
+
   /** Crashes the shared database and restarts it. */
   record CrashDatabase(long downMillis) implements Fault {}
 

@@ -2,7 +2,9 @@ package dev.mosey.chaos;
 
 import dev.mosey.chaos.FileCorruptor.Bit;
 import dev.mosey.machines.TestbedException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -18,6 +20,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /** Injects the faults of a {@link FaultPlan} into the nodes and repairs each afterwards. */
 final class FaultInjector {
@@ -198,12 +201,30 @@ final class FaultInjector {
             partition.millis(),
             () -> testbed.networks().heal(partition.from(), partition.oneWay()));
       }
+      case Fault.PartialRepair repair -> splitAndRepair(repair);
       case Fault.CrashDatabase crash -> {
         testbed.database().crash();
         repairAfter(crash.downMillis(), () -> testbed.database().start());
       }
       case Fault.PowerCut powerCut -> cutPower(powerCut);
       case Fault.Night night -> runMinority(night.order().stream().map(nodes::get).toList());
+    }
+  }
+
+  /** The split lasts as long as all of its repairs together. */
+  private void splitAndRepair(Fault.PartialRepair fault) {
+    Deque<List<String>> broken = new ArrayDeque<>(fault.links());
+    Consumer<List<String>> repair =
+        link -> testbed.networks().repairRoute(link.get(0), link.get(1));
+    broken.forEach(link -> testbed.networks().breakRoute(link.get(0), link.get(1)));
+    try {
+      Chaos.pause(fault.millis());
+      while (!broken.isEmpty()) {
+        repair.accept(broken.remove());
+        Chaos.pause(fault.millis() / fault.links().size());
+      }
+    } finally {
+      broken.forEach(repair);
     }
   }
 

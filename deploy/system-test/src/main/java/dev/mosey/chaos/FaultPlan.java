@@ -89,6 +89,9 @@ final class FaultPlan {
     CUT_ONE_WAY(Requirement.NETWORKS, /* isClusterWide= */ true),
     /** Cuts one node off for several leases, like a laptop that leaves. */
     LONG_ABSENCE(Requirement.NETWORKS, /* isClusterWide= */ true),
+    PARTIAL_REPAIR(Requirement.NETWORKS, /* isClusterWide= */ true),
+    /** Keeps one node off for several leases, like a desktop at night. */
+    LONG_OUTAGE,
     CRASH_DATABASE(Requirement.DATABASE, /* isClusterWide= */ true),
     NIGHT(Requirement.NOTHING, /* isClusterWide= */ true),
     POWER_CUT(Requirement.NOTHING, /* isClusterWide= */ true);
@@ -213,6 +216,8 @@ final class FaultPlan {
       case CUT -> new Fault.Partition(randomSubset(), /* oneWay= */ false, 2 * millis);
       case CUT_ONE_WAY -> new Fault.Partition(randomSubset(), /* oneWay= */ true, 2 * millis);
       case LONG_ABSENCE -> new Fault.Partition(Set.of(node), /* oneWay= */ false, absenceMillis);
+      case PARTIAL_REPAIR -> new Fault.PartialRepair(linksAcross(randomSubset()), absenceMillis);
+      case LONG_OUTAGE -> new Fault.KillDaemon(node, absenceMillis);
       case CRASH_DATABASE -> new Fault.CrashDatabase(millis);
       case NIGHT -> new Fault.Night(shuffledNodes());
       case POWER_CUT -> new Fault.PowerCut(shuffledNodes(), millis / 2);
@@ -225,6 +230,17 @@ final class FaultPlan {
     List<String> selectedSteps = List.copyOf(haltSteps.subList(0, count));
     Collections.rotate(haltSteps, -count);
     return selectedSteps;
+  }
+
+  private List<List<String>> linksAcross(Set<String> side) {
+    List<List<String>> links = new ArrayList<>();
+    side.forEach(
+        node ->
+            allNodes.stream()
+                .filter(other -> !side.contains(other))
+                .forEach(other -> links.add(List.of(node, other))));
+    Collections.shuffle(links, random);
+    return links;
   }
 
   private List<String> shuffledNodes() {

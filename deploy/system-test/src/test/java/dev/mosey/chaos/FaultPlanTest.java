@@ -78,8 +78,8 @@ class FaultPlanTest {
   void downtimeScalesWithShortLeaseAndCanExceedLease() {
     List<Long> downtimesMillis =
         steps(FaultPlan.createLanes(3, NODES, ALL_CAPABILITIES, 2).getFirst(), 400).stream()
+            .filter(step -> step.kind() == Kind.KILL_DAEMON)
             .map(FaultPlan.Step::fault)
-            .filter(Fault.KillDaemon.class::isInstance)
             .map(kill -> ((Fault.KillDaemon) kill).downMillis())
             .toList();
     assertThat(downtimesMillis)

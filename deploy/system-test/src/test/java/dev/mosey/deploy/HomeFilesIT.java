@@ -526,6 +526,20 @@ until [ -e done ]; do sleep 0.1; done; mosq why $id; mosq cancel $id
   }
 
   @Test
+  void runningTaskLosesStableTreeWhoseParentIsClosed() {
+    String script =
+"""
+top=$(mktemp -d); mkdir $top/data; for i in $(seq 50); do echo 1 >$top/data/f$i; done; sleep 1
+id=$(mosq submit --on beta --files $top/data --stable $top/data -- bash -c 'for ((n = 0; ; n++)); do
+  read <$0/f$((n % 50 + 1)) || exit 0; ((n != 5000)) || touch warm; done' $top/data)
+until [ -e warm ]; do sleep 0.1; done
+chmod 0 $top; mosq wait --timeout 60 $id; mosq logs $id; chmod 700 $top; rm -r $top
+""";
+    CommandResult result = runInProject(script).ok();
+    assertThat(result.out() + result.err()).contains(" done");
+  }
+
+  @Test
   void unusableStableDirectoryIsReported() {
     assertThat(runInProject("! mosrun --stable missing true").ok().err())
         .contains("not a directory");

@@ -114,6 +114,37 @@ class OwnerActivityIT {
   }
 
   @Test
+  void signalsToMosrunRespectTheSuspensionButOneSigtermEndsIt() throws IOException {
+    Path pidFile = mosey.folder().resolve("pid");
+    mosey
+        .run(
+            "sh",
+            "-c",
+            """
+            (mosrun --node "$0" --no-stdin -r beta perl -e 'open F, ">pid"; print F $$; close F;
+               $SIG{USR1} = sub { open F, ">ran"; close F }; sleep 1 while 1' &
+             echo $! >client; wait $!; echo $? >status) >/dev/null 2>&1 &
+            """,
+            mosey.url("alpha"))
+        .ok();
+    mosey.await("the program's PID", () -> pidFile.toFile().length(), size -> size > 0);
+    long pid = Long.parseLong(Files.readString(pidFile).strip());
+    setLastKeyTime("1 hour");
+    mosey.await("the program to be suspended", () -> processState(pid), state -> state == 'T');
+
+    // Signals arrive in order, so the SIGCONT has been handled once the SIGUSR1 is pending.
+    mosey.run("sh", "-c", "kill -CONT $(cat client); sleep 1; kill -USR1 $(cat client)").ok();
+    mosey.await(
+        "SIGUSR1 to arrive",
+        () -> mosey.run("sh", "-c", "ls; grep Pnd /proc/" + pid + "/status").out(),
+        text -> text.contains("ran\n") || text.contains("200\n"));
+    assertThat(mosey.folder().resolve("ran")).doesNotExist();
+
+    mosey.run("sh", "-c", "kill $(cat client)").ok();
+    mosey.await("mosrun to exit", () -> mosey.run("cat", "status").out(), "143\n"::equals);
+  }
+
+  @Test
   void suspendsGuestWithinTwoSecondsOfOwnerActivityAndResumesLater() throws IOException {
     Path folder = mosey.folder();
     // Use a single process, because a shell could be stopped in the middle of a fork.

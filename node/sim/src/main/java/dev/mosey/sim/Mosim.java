@@ -62,7 +62,8 @@ public final class Mosim {
                 CompareCommand.command().exits(EXIT_STATUSES),
                 CurveCommand.command().exits(EXIT_STATUSES),
                 PaperCommand.command().exits(EXIT_STATUSES),
-                ProtocolCommand.command().exits(EXIT_STATUSES)))
+                ProtocolCommand.command().exits(EXIT_STATUSES),
+                MembershipCommand.command().exits(EXIT_STATUSES)))
         .common(List.of(OUTPUT, Common.JSON, Common.HELP, Common.VERSION))
         .lenient()
         .exits(EXIT_STATUSES)

@@ -55,6 +55,7 @@ import java.util.Map;
  * @param gpuFaults one line for each GPU that the node withholds because of an error
  * @param reason why the node takes no new tasks, from an administrator or the health command
  * @param shutDown true if the node is away because it was stopped in an orderly way
+ * @param asleep true if the node is away because its machine sleeps, and it can be woken
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record NodeView(
@@ -94,7 +95,89 @@ public record NodeView(
     List<GpuView> gpus,
     List<String> gpuFaults,
     String reason,
-    Boolean shutDown) {
+    Boolean shutDown,
+    Boolean asleep) {
+
+  /** Creates the view as version 0.4 sends it. */
+  public NodeView(
+      String name,
+      String state,
+      String mode,
+      Boolean stay,
+      Boolean ownStay,
+      Double load,
+      Double speed,
+      Integer cores,
+      Integer slots,
+      Integer running,
+      Long memoryTotalMb,
+      Long memoryFreeMb,
+      Long swapTotalMb,
+      Long swapFreeMb,
+      Map<String, Double> pressure,
+      Long waiting,
+      Double ageSeconds,
+      String http,
+      String address,
+      String supervision,
+      List<String> unread,
+      Books books,
+      String version,
+      String away,
+      String movesPay,
+      Map<String, Double> ages,
+      String leftOut,
+      List<String> labels,
+      Map<String, Double> resources,
+      String closed,
+      Double caution,
+      Map<String, Double> allocated,
+      Map<String, Integer> copying,
+      List<GpuView> gpus,
+      List<String> gpuFaults,
+      String reason,
+      Boolean shutDown) {
+    this(
+        name,
+        state,
+        mode,
+        stay,
+        ownStay,
+        load,
+        speed,
+        cores,
+        slots,
+        running,
+        memoryTotalMb,
+        memoryFreeMb,
+        swapTotalMb,
+        swapFreeMb,
+        pressure,
+        waiting,
+        ageSeconds,
+        http,
+        address,
+        supervision,
+        unread,
+        books,
+        version,
+        away,
+        movesPay,
+        ages,
+        leftOut,
+        labels,
+        resources,
+        closed,
+        caution,
+        allocated,
+        copying,
+        gpus,
+        gpuFaults,
+        reason,
+        shutDown,
+        /* asleep= */ null);
+  }
+
   /** Creates the view as an older node sends it, without faults and reasons. */
   public NodeView(
       String name,

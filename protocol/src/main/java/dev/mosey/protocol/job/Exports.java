@@ -54,7 +54,10 @@ public record Exports(
    * @param glibc the version of the GNU C library, such as {@code 2.36}; null for another library
    */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
-  public record Platform(String architecture, String glibc) {}
+  public record Platform(String architecture, String glibc) {
+    /** Accepts every machine. */
+    public static final Platform ANY = new Platform("any", /* glibc= */ null);
+  }
 
   /**
    * Returns a copy for a job that brings its home's software. It has its own C library, and the
@@ -73,6 +76,22 @@ public record Exports(
         gid,
         machine,
         new Platform(platform.architecture(), /* glibc= */ null),
+        toPartners);
+  }
+
+  /** Returns a copy for a job that may run on any CPU, with the software of its host. */
+  public Exports forAnyPlatform() {
+    return new Exports(
+        home,
+        homeAlias,
+        workingDirectory,
+        named,
+        aliases,
+        revealed,
+        uid,
+        gid,
+        machine,
+        Platform.ANY,
         toPartners);
   }
 

@@ -24,6 +24,9 @@ public record JobOptions(@JsonValue Map<String, String> values) {
   /** The option that selects whose installed software a job sees: {@code home} or {@code host}. */
   public static final String SYSTEM = "system";
 
+  /** The option that names the CPU architectures on which a job may run. */
+  public static final String ARCH = "arch";
+
   /** The option that lists a job's stable trees, separated by colons. */
   public static final String STABLE = "stable";
 

@@ -118,6 +118,24 @@ public final class OptionKey<T> {
           Audience.OWNER,
           Version.V0_3);
 
+  /** The CPU architectures that the submitter allows. */
+  public static final OptionKey<List<String>> ARCH =
+      declare(
+          JobOptions.ARCH,
+          OptionType.TEXT.separatedBy(","),
+          Setter.SUBMITTER,
+          Audience.OWNER,
+          Version.V0_5);
+
+  /** The CPU architectures on which the job may run. An older home allows all. */
+  public static final OptionKey<List<String>> ARCHITECTURES =
+      declare(
+          "architectures",
+          OptionType.TEXT.separatedBy(","),
+          Setter.ADMISSION,
+          Audience.DAEMONS,
+          Version.ANY);
+
   /** The number of failed tasks after which an array starts no more. */
   public static final OptionKey<Integer> MAX_FAILURES =
       declare(

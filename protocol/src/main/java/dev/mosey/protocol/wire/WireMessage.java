@@ -34,6 +34,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
   @JsonSubTypes.Type(value = WitnessRequest.class, name = "witness-request/1"),
   @JsonSubTypes.Type(value = WitnessReply.class, name = "witness-reply/1"),
   @JsonSubTypes.Type(value = RouteProbe.class, name = "route-probe/1"),
+  @JsonSubTypes.Type(value = RecordSync.class, name = "record-sync/1"),
   @JsonSubTypes.Type(value = Part.class, name = "part/1")
 })
 public sealed interface WireMessage
@@ -54,6 +55,7 @@ public sealed interface WireMessage
         CallAnswer,
         Part,
         RouteProbe,
+        RecordSync,
         WitnessRequest,
         WitnessReply {
   /** Returns a message's logical name and version, such as {@code report/1}. */

@@ -58,6 +58,11 @@ public final class AddCommand {
           "DIR",
           "Keep each new node's data in this local directory, e.g. if home directories are on"
               + " NFS.");
+  private static final Option INSTALL_DIR =
+      Option.value(
+          "--install-dir",
+          "DIR",
+          "Install Mosey in DIR/mosey, e.g. if home directories are mounted noexec.");
   private static final Option NO_AUTOSTART =
       Option.flag("--no-autostart", "Do not start personal nodes when their machines boot.");
   private static final Option DRY_RUN =
@@ -74,6 +79,7 @@ public final class AddCommand {
 
   private final CommandContext context;
   private final Connector connector;
+  private final Installations installations;
   private final LocalMachine localMachine;
   private final KeyMaterial key;
   private final double timeoutSeconds;
@@ -81,7 +87,8 @@ public final class AddCommand {
   private final Set<String> earlierNodes;
   private volatile String invitation;
 
-  private AddCommand(CommandContext context, double timeoutSeconds) {
+  private AddCommand(CommandContext context, Installations installations, double timeoutSeconds) {
+    this.installations = installations;
     this.context = context;
     this.timeoutSeconds = timeoutSeconds;
     Connector.findSsh(context);
@@ -98,7 +105,7 @@ public final class AddCommand {
     this.earlierNodes =
         nodes.stream().map(node -> node.text(NodeKey.NAME)).collect(Collectors.toSet());
     this.key = context.keys().material();
-    Installation installation = Installation.current();
+    Installation installation = installations.local();
     this.localMachine =
         new LocalMachine(
             installation,
@@ -107,9 +114,12 @@ public final class AddCommand {
             context.arguments().has(REPLACE),
             context.keys().isService() && SystemService.isRoot()
                 || context.keys().isMultiUserKey(key));
-    this.connector = new Connector(context, installation, localMachine.isShared());
+    this.connector =
+        new Connector(
+            context, installation, localMachine.isShared(), context.arguments().text(INSTALL_DIR));
     if (localMachine.isShared()) {
       context.reportIgnored("run 'systemctl disable mosd' on the machine instead", NO_AUTOSTART);
+      context.reportIgnored("a service is installed in /opt", INSTALL_DIR);
     }
   }
 
@@ -132,7 +142,17 @@ public final class AddCommand {
                 + " already joined keep running.",
             "Up to 8 machines are added in parallel. On a terminal, ssh may prompt for passwords,"
                 + " one machine at a time. Port 17355 must be open between the machines.")
-        .options(FILE, DRY_RUN, SHARED, DATA, HOST, REPLACE, NO_AUTOSTART, TIMEOUT)
+        .options(
+            FILE,
+            DRY_RUN,
+            SHARED,
+            DATA,
+            INSTALL_DIR,
+            Installations.ARCHIVE,
+            HOST,
+            REPLACE,
+            NO_AUTOSTART,
+            TIMEOUT)
         .exits(
             "0:all machines are in the cluster",
             "1:at least one machine could not be added",
@@ -150,15 +170,20 @@ public final class AddCommand {
     String timeoutText = context.arguments().text(TIMEOUT);
     double timeoutSeconds =
         timeoutText == null ? defaultSeconds : Units.parseSeconds("--timeout", timeoutText);
-    String data = context.arguments().text(DATA);
-    if (data != null && !data.matches("/[^\\p{Cntrl}\\\\]+")) {
-      throw Failure.usage(
-          "invalid value '" + data + "' for --data: expected an absolute path", /* hint= */ null);
+    for (Option option : List.of(DATA, INSTALL_DIR)) {
+      String path = context.arguments().text(option);
+      if (path != null && !path.matches("/[^\\p{Cntrl}\\\\]+")) {
+        throw Failure.usage(
+            "invalid value '" + path + "' for " + option.name() + ": expected an absolute path",
+            /* hint= */ null);
+      }
     }
-    prepareService(context);
-    return machines.isEmpty() && context.format() != OutputFormat.JSON
-        ? 0
-        : new AddCommand(context, timeoutSeconds).addAll(machines);
+    try (Installations installations = new Installations(context)) {
+      prepareService(context);
+      return machines.isEmpty() && context.format() != OutputFormat.JSON
+          ? 0
+          : new AddCommand(context, installations, timeoutSeconds).addAll(machines);
+    }
   }
 
   private static void prepareService(CommandContext context) {
@@ -245,6 +270,12 @@ public final class AddCommand {
       context.printJson(
           new JsonValue.Members().put("items", results.stream().map(AddResult::json).toList()));
     }
+    NewNodeProblems.print(
+        context,
+        results.stream()
+            .filter(result -> result.state() == AddResult.State.JOINED)
+            .map(AddResult::node)
+            .toList());
     if (context.format() == OutputFormat.TABLE
         && results.stream().anyMatch(result -> result.state() == AddResult.State.JOINED)
         && !isMigrationOn()) {
@@ -284,7 +315,11 @@ public final class AddCommand {
     RemoteMachine remoteMachine = new RemoteMachine(Map.of());
     try (SshLogin login = connector.login(destination)) {
       remoteMachine = login.readFacts();
-      AddStep step = AddStep.of(remoteMachine, localMachine, destination);
+      AddStep step =
+          AddStep.of(
+              remoteMachine,
+              localMachine.withInstallation(installations.forMachine(remoteMachine)),
+              destination);
       if (context.arguments().has(DATA)
           && step.action() != AddStep.Action.STOP
           && remoteMachine.hasRunningNode()
@@ -338,7 +373,7 @@ public final class AddCommand {
             destination,
             new SshLogin.Instructions(
                 action,
-                step.needsCopy() ? localMachine.installation() : null,
+                step.needsCopy() ? installations.forMachine(remoteMachine) : null,
                 arguments,
                 line,
                 Objects.requireNonNullElse(context.arguments().text(DATA), "")));

@@ -157,7 +157,7 @@ record AddStep(Action action, boolean needsCopy, String node) {
               + installation.platform()
               + ", not "
               + remoteMachine.text("system"),
-          "install a Mosey package for that platform on the machine");
+          "run deploy/package on a machine of that platform, and pass its archive with --archive");
     }
     if (remoteMachine.text("libc").isEmpty()) {
       throw Failure.refused(

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -35,9 +36,18 @@ final class Connector {
    * @param isService whether to act on the machines' system service, as root
    */
   Connector(CommandContext context, Installation installation, boolean isService) {
+    this(context, installation, isService, /* installDirectory= */ null);
+  }
+
+  /** Also sets where a personal installation goes; null selects the default. */
+  Connector(
+      CommandContext context,
+      Installation installation,
+      boolean isService,
+      String installDirectory) {
     this.context = context;
     this.accounts = SshAccount.candidates(findSsh(context), context.caller(), isService);
-    this.script = buildScript(installation, isService);
+    this.script = buildScript(installation, isService, installDirectory);
   }
 
   static Path findSsh(CommandContext context) {
@@ -131,11 +141,15 @@ final class Connector {
    * Builds the script for the remote machine. The script embeds this installation's launcher, which
    * locates a Java runtime.
    */
-  private static byte[] buildScript(Installation installation, boolean isService) {
+  private static byte[] buildScript(
+      Installation installation, boolean isService, String installDirectory) {
     try {
       String launcher = installation == null ? "" : installation.launcher();
       String script =
-          shellAssignment("launcher", launcher) + Autostart.script() + readResource("there.sh");
+          shellAssignment("launcher", launcher)
+              + shellAssignment("install_dir", Objects.requireNonNullElse(installDirectory, ""))
+              + Autostart.script()
+              + readResource("there.sh");
       script =
           isService
               ? shellAssignment("script", script + readResource("service.sh") + "main")

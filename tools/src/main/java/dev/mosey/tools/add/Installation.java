@@ -25,8 +25,7 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * The local Mosey installation, for copying to other machines. The archive is created once, on
- * first use.
+ * A Mosey installation, for copying to other machines. The archive is created once, on first use.
  */
 final class Installation {
   private static final int BYTES_PER_MB = 1 << 20;
@@ -37,6 +36,7 @@ final class Installation {
 
   private final Path home;
   private final String version;
+  private final String machine;
   private FileChannel cachedArchive;
 
   /**
@@ -45,6 +45,12 @@ final class Installation {
    * @param home the installation directory
    */
   Installation(Path home, String version) {
+    this(home, version, System.getProperty("os.arch").replace("amd64", "x86_64"));
+  }
+
+  /** Describes an installation for the machine type that {@code uname -m} prints. */
+  Installation(Path home, String version, String machine) {
+    this.machine = machine;
     this.home = home;
     this.version = version;
   }
@@ -87,8 +93,7 @@ final class Installation {
 
   /** Returns the platform in the format of {@code uname -s -m}. */
   String platform() {
-    String architecture = System.getProperty("os.arch");
-    return "Linux " + (architecture.equals("amd64") ? "x86_64" : architecture);
+    return "Linux " + machine;
   }
 
   /** True if the installation bundles a Java runtime. */

@@ -16,4 +16,9 @@ record LocalMachine(
     String fingerprint,
     Set<String> upNodes,
     boolean canReplaceKey,
-    boolean isShared) {}
+    boolean isShared) {
+
+  LocalMachine withInstallation(Installation other) {
+    return new LocalMachine(other, fingerprint, upNodes, canReplaceKey, isShared);
+  }
+}

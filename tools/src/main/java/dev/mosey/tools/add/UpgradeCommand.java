@@ -27,19 +27,20 @@ public final class UpgradeCommand {
   private static final double DEFAULT_TIMEOUT_SECONDS = 150;
 
   private final CommandContext context;
-  private final Installation installation = Installation.current();
+  private final Installations installations;
   private final double timeoutSeconds;
   private final ManagedCluster cluster;
   private final ChangeReport report;
   private final Set<String> visitedNodes = new LinkedHashSet<>();
 
-  private UpgradeCommand(CommandContext context) {
+  private UpgradeCommand(CommandContext context, Installations installations) {
+    this.installations = installations;
     this.context = context;
     this.timeoutSeconds =
         Objects.requireNonNullElse(context.seconds(TIMEOUT), DEFAULT_TIMEOUT_SECONDS);
     this.cluster = new ManagedCluster(context);
     this.report = new ChangeReport(context);
-    if (installation == null) {
+    if (installations.local() == null) {
       throw Failure.refused(
           "this command is not running from an installation directory", /* hint= */ null);
     }
@@ -59,7 +60,7 @@ public final class UpgradeCommand {
                 + " dpkg.",
             "The upgrade stops at the first failure, and skips unreachable nodes. Run the command"
                 + " again to upgrade the remaining machines.")
-        .options(USER, DRY_RUN, TIMEOUT)
+        .options(USER, Installations.ARCHIVE, DRY_RUN, TIMEOUT)
         .exits(
             "0:all machines have this version",
             "1:a machine failed or was skipped",
@@ -71,7 +72,9 @@ public final class UpgradeCommand {
                   context.arguments().operands().stream()
                       .map(host -> destination(context, host))
                       .toList();
-              return new UpgradeCommand(context).run(machines);
+              try (Installations installations = new Installations(context)) {
+                return new UpgradeCommand(context, installations).run(machines);
+              }
             });
   }
 
@@ -116,6 +119,7 @@ public final class UpgradeCommand {
 
   private void upgrade(String host, SshLogin login, RemoteMachine machine) {
     visitedNodes.addAll(machine.nodeNames());
+    Installation installation = installations.forMachine(machine);
     if (AddStep.isNewer(machine, installation)) {
       throw Failure.refused(
           "the machine has a newer version than " + installation.version(),

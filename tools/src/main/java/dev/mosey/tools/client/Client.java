@@ -12,12 +12,14 @@ import java.io.InputStream;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 
@@ -63,6 +65,11 @@ public final class Client implements AutoCloseable {
   private SSLSocketFactory socketFactory;
   private HttpConnection connection;
   private int currentIndex;
+
+  /** The limit of the current call of {@link #until}, or null. */
+  private Deadline overallDeadline;
+
+  private record Deadline(long nanos, Supplier<Failure> failure) {}
 
   private Client(
       CallerKeys keys, List<Endpoint> endpoints, EndpointSource endpointSource, Duration timeout) {
@@ -195,6 +202,33 @@ public final class Client implements AutoCloseable {
    */
   public Response execute(Request request) {
     return execute(request, endpoints.size());
+  }
+
+  /**
+   * Runs an action whose requests, retries and waits for a restart all end at a deadline.
+   *
+   * @param deadlineNanos a value of {@link System#nanoTime}
+   * @param expired creates the failure that is then thrown
+   */
+  public <T> T until(long deadlineNanos, Supplier<Failure> expired, Supplier<T> action) {
+    overallDeadline = new Deadline(deadlineNanos, expired);
+    try {
+      return action.get();
+    } finally {
+      overallDeadline = null;
+    }
+  }
+
+  /** Shortens a wait to the overall deadline, or throws if that has passed. */
+  private Duration limited(Duration wait) {
+    if (overallDeadline == null) {
+      return wait;
+    }
+    Duration remaining = Duration.ofNanos(overallDeadline.nanos() - nanoTime.getAsLong());
+    if (!remaining.isPositive()) {
+      throw overallDeadline.failure().get();
+    }
+    return Collections.min(List.of(wait, remaining.plusMillis(1)));
   }
 
   /** Sends a request to the current node, without failover. */
@@ -448,10 +482,11 @@ public final class Client implements AutoCloseable {
             + hintSuffix);
   }
 
-  private static void pause(long millis) {
+  private void pause(long millis) {
     try {
       // sleeps because the node requested a delay or is restarting
-      Thread.sleep(millis);
+      Thread.sleep(limited(Duration.ofMillis(millis)));
+      limited(Duration.ZERO);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw Failure.refused("interrupted", /* hint= */ null);
@@ -471,7 +506,7 @@ public final class Client implements AutoCloseable {
     IOException firstFailure = null;
     if (canReuseConnection(endpoint, request)) {
       try {
-        return connection.exchange(request, keys.token(), timeout);
+        return exchangeOnConnection(request);
       } catch (java.net.SocketTimeoutException e) {
         throw e;
       } catch (IOException e) {
@@ -486,7 +521,7 @@ public final class Client implements AutoCloseable {
       throw firstFailure == null ? new NotSentException(describe(e)) : firstFailure;
     }
     try {
-      return connection.exchange(request, keys.token(), timeout);
+      return exchangeOnConnection(request);
     } catch (SSLException e) {
       if (isKeyMismatch(e)) {
         throw new Failure(
@@ -498,6 +533,18 @@ public final class Client implements AutoCloseable {
             "run 'moskey invite' on that node, then run the printed 'moskey join' command here");
       }
       throw firstFailure == null ? new NotSentException(describe(e)) : firstFailure;
+    }
+  }
+
+  private Response exchangeOnConnection(Request request) throws IOException {
+    try {
+      return connection.exchange(
+          request.withExtraTimeout(Duration.ZERO),
+          keys.token(),
+          limited(timeout.plus(request.extraTimeout())));
+    } catch (java.net.SocketTimeoutException e) {
+      limited(Duration.ZERO);
+      throw e;
     }
   }
 

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Implements {@code mosq wait}, which waits for jobs to finish and exits with their highest status.
@@ -59,13 +60,15 @@ public final class WaitCommand {
 
   public static int run(CommandContext context) {
     WaitCommand command = new WaitCommand(context);
-    List<String> ids = resolveJobs(context);
+    List<String> ids =
+        command.withinTimeout(
+            String.join(" ", context.arguments().operands()), () -> resolveJobs(context));
     List<JsonValue> finishedJobs = new ArrayList<>();
     int highestStatus = 0;
     for (String id : ids) {
       command.progressPrefix =
           ids.size() == 1 ? "" : finishedJobs.size() + 1 + "/" + ids.size() + " ";
-      JobText job = command.awaitFinished(id);
+      JobText job = command.withinTimeout(id, () -> command.awaitFinished(id));
       finishedJobs.add(job.json());
       highestStatus = Math.max(highestStatus, command.exitStatus(job));
       if (context.format().isHumanReadable()) {
@@ -128,18 +131,23 @@ public final class WaitCommand {
    */
   public static int followUntilExit(CommandContext context, String id, Runnable beforeRequest) {
     WaitCommand command = new WaitCommand(context);
-    LogsCommand.follow(
-        context,
+    command.withinTimeout(
         id,
-        jobId -> {
-          beforeRequest.run();
-          command.checkTimeout(jobId);
+        () -> {
+          LogsCommand.follow(
+              context,
+              id,
+              jobId -> {
+                beforeRequest.run();
+                command.checkTimeout(jobId);
+              });
+          return id;
         });
     return command.awaitExitStatus(id);
   }
 
   private int awaitExitStatus(String id) {
-    JobText job = awaitFinished(id);
+    JobText job = withinTimeout(id, () -> awaitFinished(id));
     int status = exitStatus(job);
     if (status != 0) {
       context.printNote(context.localizeTimes(summaryLine(job)));
@@ -213,10 +221,19 @@ public final class WaitCommand {
   /** Throws if the overall timeout has expired. */
   private void checkTimeout(String id) {
     if (deadlineNanos != Long.MAX_VALUE && deadlineNanos - System.nanoTime() <= 0) {
-      progressLine.clear();
-      throw new Failure(
-          Failure.TIMEOUT, "timeout", "timed out waiting for " + id, /* hint= */ null);
+      throw timeoutFailure(id);
     }
+  }
+
+  private Failure timeoutFailure(String id) {
+    progressLine.clear();
+    return new Failure(Failure.TIMEOUT, "timeout", "timed out waiting for " + id, /* hint= */ null);
+  }
+
+  private <T> T withinTimeout(String id, Supplier<T> action) {
+    return deadlineNanos == Long.MAX_VALUE
+        ? action.get()
+        : context.client().until(deadlineNanos, () -> timeoutFailure(id), action);
   }
 
   /** Redraws the progress line if standard error is a terminal. */

@@ -6,7 +6,6 @@ import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.command.CommandContext;
 import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -15,7 +14,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -25,8 +23,6 @@ public final class JobNames {
   public static final String UNFINISHED_QUERY = "scope=cluster";
 
   private static final int IDS_SHOWN_MAX = 5;
-  private static final Duration REMOVAL_TIMEOUT = Duration.ofMinutes(2);
-  private static final Duration REMOVAL_POLL_INTERVAL = Duration.ofMillis(500);
 
   /** The fields that selection needs. A long series would not fit in memory with all of them. */
   private static final Set<String> KEPT_FIELDS =
@@ -55,8 +51,7 @@ public final class JobNames {
   /** The unreachable homes for which hosts have reported tasks. */
   private final Set<String> partlyListedHomes = new TreeSet<>();
 
-  /** The unreachable homes that will count as idle once the cluster has removed them. */
-  private final Set<String> undecidedHomes = new TreeSet<>();
+  private final UndecidedHomes undecidedHomes = new UndecidedHomes();
 
   public JobNames(CommandContext context) {
     this.context = context;
@@ -140,24 +135,13 @@ public final class JobNames {
     return fetch("/jobs?mine=true&" + query, name, List.of(), jobs -> false);
   }
 
-  /**
-   * Lists the unfinished jobs. If an idle machine has just been switched off, this waits until the
-   * cluster has removed it, so that the caller does not fail because of that machine.
-   */
   private List<JobText> listOnceDecided(String name) {
-    long startNanos = System.nanoTime();
-    List<JobText> jobs = list(name, UNFINISHED_QUERY);
-    while (!undecidedHomes.isEmpty()
-        && System.nanoTime() - startNanos < REMOVAL_TIMEOUT.toNanos()
-        && !Thread.currentThread().isInterrupted()) {
-      // sleeps because the node sends no notification of the removal
-      LockSupport.parkNanos(REMOVAL_POLL_INTERVAL.toNanos());
-      unreachableHomes.removeAll(undecidedHomes);
-      busyUnreachableHomes.removeAll(undecidedHomes);
-      undecidedHomes.clear();
-      jobs = list(name, UNFINISHED_QUERY);
-    }
-    return jobs;
+    return undecidedHomes.listOnceDecided(
+        () -> list(name, UNFINISHED_QUERY),
+        homes -> {
+          unreachableHomes.removeAll(homes);
+          busyUnreachableHomes.removeAll(homes);
+        });
   }
 
   /** Fails if a home did not answer, because an empty result then proves nothing. */
@@ -239,7 +223,7 @@ public final class JobNames {
         path,
         name,
         page -> {
-          undecidedHomes.addAll(page.texts("undecided"));
+          undecidedHomes.addFrom(page);
           for (String home : page.texts("incomplete")) {
             if (page.texts("oversized").contains(home)) {
               oversizedHomes.add(home);

@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -170,7 +171,8 @@ public final class Migrate {
     JsonValue body = new JsonValue.Members().put("target", target).put("wait", shouldWait);
     Request request =
         Request.json("POST", "/processes/" + id + "/migrate", body).withExtraTimeout(TIMEOUT);
-    Instant deadline = Instant.now().plus(TIMEOUT);
+    Instant start = Instant.now();
+    Instant deadline = start.plus(TIMEOUT);
     ProgressLine line = new ProgressLine(context);
     try {
       Response response = executeWithProgress(context, request, id, line);
@@ -180,6 +182,15 @@ public final class Migrate {
       return !response.isOk() && response.failure().code().equals("still_migrating")
           ? awaitLedgerEntry(context, id, response.failure(), line)
           : response.json();
+    } catch (Failure failure) {
+      if (!failure.code().equals("unknown") || !context.client().isRestarting()) {
+        throw failure;
+      }
+      // The next request waits for the restart, which may have interrupted the migration.
+      return lastLedgerEntry(context, id, start)
+          .filter(entry -> entry.text("outcome").equals("moved"))
+          .map(entry -> toResult(id, entry))
+          .orElseGet(() -> requestMigration(context, id, target));
     } finally {
       line.clear();
     }
@@ -232,11 +243,9 @@ public final class Migrate {
     Instant since = Instant.now().minusSeconds(30);
     Instant deadline = since.plus(TIMEOUT);
     while (Instant.now().isBefore(deadline) && !Thread.currentThread().isInterrupted()) {
-      JsonValue page = context.client().execute(Request.get("/moves?limit=1&id=" + id)).json();
-      for (JsonValue entry : page.get("items").items()) {
-        if (Instant.parse(entry.text("at")).isAfter(since)) {
-          return toResult(id, entry);
-        }
+      Optional<JsonValue> entry = lastLedgerEntry(context, id, since);
+      if (entry.isPresent()) {
+        return toResult(id, entry.get());
       }
       if (showProgress(context, id, line)) {
         deadline = Instant.now().plus(TIMEOUT);
@@ -244,6 +253,14 @@ public final class Migrate {
       LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
     }
     throw unfinished;
+  }
+
+  private static Optional<JsonValue> lastLedgerEntry(
+      CommandContext context, String id, Instant since) {
+    JsonValue page = context.client().execute(Request.get("/moves?limit=1&id=" + id)).json();
+    return page.get("items").items().stream()
+        .filter(entry -> Instant.parse(entry.text("at")).isAfter(since))
+        .findFirst();
   }
 
   private static JsonValue toResult(String id, JsonValue entry) {

@@ -70,6 +70,14 @@ public final class Mosctl {
             .examples("mosctl forget gamma")
             .does(NodeSubcommands::forget));
     subcommands.add(
+        CommandContext.command("wake", "Wake a node's machine with Wake-on-LAN")
+            .details(
+                "The node must have mosd.power.wake-on-lan = on, and a reachable node must be on"
+                    + " its subnet. The command does not wait for the node to rejoin.")
+            .operands(Operand.some("NODE", Values.NODE, "Nodes to wake."))
+            .examples("mosctl wake pc3")
+            .does(NodeSubcommands::wake));
+    subcommands.add(
         CommandContext.command("setspeed", "Set a node's relative CPU speed")
             .operands(
                 Operand.one(

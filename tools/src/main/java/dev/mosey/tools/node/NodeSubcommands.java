@@ -292,6 +292,11 @@ final class NodeSubcommands {
     return context.caller().resolveFile(operand).toString();
   }
 
+  static int wake(CommandContext context) {
+    return sendToEachNode(
+        context, context.arguments().operands(), "wake", new JsonValue.Members(), Duration.ZERO);
+  }
+
   static int forget(CommandContext context) {
     List<String> names = context.arguments().operands();
     names.forEach(NodeSubcommands::parseNodeName);

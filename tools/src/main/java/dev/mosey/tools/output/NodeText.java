@@ -16,8 +16,11 @@ public final class NodeText {
     return "draining".equals(mode) && node.number(NodeKey.RUNNING) == 0 ? "drained" : mode;
   }
 
-  /** Says whether a node that is away was stopped or has vanished. */
+  /** Says whether a node that is away sleeps, was stopped or has vanished. */
   public static String absence(JsonValue node) {
+    if (node.isTrue(NodeKey.ASLEEP)) {
+      return "asleep";
+    }
     return node.isTrue(NodeKey.SHUT_DOWN) ? "shut down" : "unreachable";
   }
 

@@ -47,6 +47,7 @@ final class ShowCommand {
             "not_live" ->
             STATUS;
         case JobOptions.SYSTEM,
+            JobOptions.ARCH,
             JobOptions.STABLE_TREES,
             JobOptions.NO_COPY,
             JobOptions.MISSING,

@@ -208,6 +208,7 @@ final class RunOptions {
                 WorkingDirectory.FILES,
                 StableOption.STABLE,
                 SystemOption.SYSTEM,
+                SystemOption.ARCH,
                 MOVE,
                 NO_STDIN,
                 NO_TERMINAL,

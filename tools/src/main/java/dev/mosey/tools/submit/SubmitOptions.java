@@ -270,6 +270,7 @@ public final class SubmitOptions {
             HomeOption.MISSING,
             StableOption.STABLE,
             SystemOption.SYSTEM,
+            SystemOption.ARCH,
             STDIN,
             STDOUT,
             STDERR,

@@ -6,10 +6,20 @@ LC_ALL=C PATH=$PATH:/usr/local/bin:/usr/bin:/bin
 export LC_ALL PATH
 keys=${MOSEY_KEY_DIR:-${XDG_CONFIG_HOME:-$HOME/.config}/mosey}
 state=${XDG_STATE_HOME:-$HOME/.local/state}/mosey
-place=${XDG_DATA_HOME:-$HOME/.local/share}/mosey
+share=${XDG_DATA_HOME:-$HOME/.local/share}
+place=$share/mosey
 link=$HOME/.local/lib/mosey
 commands=$HOME/.local/bin
 disk=$HOME disk_name="the home directory"
+# Upgrades and removals find the directory of --install-dir through the link.
+case ${install_dir:+given}:$(readlink "$link") in
+  given:*) place=$install_dir/mosey ;;
+  :/*/mosey/mosey-*-????????????) place=$(dirname "$(readlink "$link")") ;;
+esac
+if [ "$place" != "$share/mosey" ]; then
+  disk=$place disk_name=$place
+  until [ -d "$disk" ]; do disk=$(dirname "$disk"); done
+fi
 package=
 new= key= nodes=
 
@@ -101,6 +111,9 @@ tell() {
 take() {
   to=$place/$1
   mkdir -p "$place" "${link%/*}" "$commands" || fail "cannot write to $disk_name"
+  case ,$(findmnt -n -o OPTIONS -T "$place" 2>/dev/null | tail -n 1), in
+    *,noexec,*) fail "$place is on a file system that is mounted noexec; choose another directory with --install-dir, and one for --data" ;;
+  esac
   new=$place/.new-$$
   rm -rf "$new"
   said=$(mkdir "$new" 2>&1 && tar -xzof - --no-same-permissions -C "$new" 2>&1) || fail "cannot copy Mosey: $(printf %s "$said" | sed -n '/^tar: Exiting\|^tar: Child\|^$/!p' | tail -n 1)"
@@ -138,9 +151,9 @@ activate() {
       *:) [ -e "$commands/$name" ] || ln -s "$program" "$commands/$name" ;;
     esac
   done
-  mkdir -p "${place%/*}/man/man1" "${place%/*}/bash-completion/completions"
-  ln -s "$link"/share/man/man1/* "${place%/*}/man/man1" 2>/dev/null
-  ln -s "$link"/share/completions/bash/mos* "${place%/*}/bash-completion/completions" 2>/dev/null
+  mkdir -p "$share/man/man1" "$share/bash-completion/completions"
+  ln -s "$link"/share/man/man1/* "$share/man/man1" 2>/dev/null
+  ln -s "$link"/share/completions/bash/mos* "$share/bash-completion/completions" 2>/dev/null
   set -f
 }
 
@@ -184,7 +197,7 @@ uninstall() {
   answer="job history and output remain in the node's data directory"
   case $(readlink "$link") in
     "$place"/*)
-      find "$commands" "${place%/*}/man/man1" "${place%/*}/bash-completion/completions" -maxdepth 1 -lname "$link/*" -delete 2>/dev/null
+      find "$commands" "$share/man/man1" "$share/bash-completion/completions" -maxdepth 1 -lname "$link/*" -delete 2>/dev/null
       must "cannot delete Mosey" find "$place" -maxdepth 1 -name 'mosey-*' -exec rm -rf "$link" {} +
       ;;
     *) answer="$answer; $(installation) remains, because 'moskey add' did not install it" ;;

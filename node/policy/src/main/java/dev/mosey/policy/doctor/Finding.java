@@ -25,6 +25,7 @@ public record Finding(
     CGROUPS,
     GPUS,
     SLEEP,
+    AWAKE,
     SYSTEM;
 
     /** Returns the name in JSON. */

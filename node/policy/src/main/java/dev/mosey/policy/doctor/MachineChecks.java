@@ -17,6 +17,10 @@ final class MachineChecks {
   /** logind's default of 5 s is enough only for small checkpoints. */
   private static final long SLEEP_DELAY_MIN_MILLIS = 10_000;
 
+  /** The native helper, which does not know the directory, uses the same words. */
+  private static final String INSTALL_SETTINGS =
+      "run 'sudo libexec/system-settings install' in Mosey's directory";
+
   private MachineChecks() {}
 
   static void check(NodeSurvey node, List<NodeSurvey> nodes, List<Finding> findings) {
@@ -78,7 +82,11 @@ final class MachineChecks {
   private static void fuse(NodeSurvey host, List<NodeSurvey> nodes, List<Finding> findings) {
     ExportRules.MountCapability mounts = host.facts().mounts();
     if (mounts.obstacle() != null) {
-      findings.add(cannotMount(host, "other nodes", mounts.obstacle()));
+      findings.add(
+          cannotMount(
+              host,
+              "other nodes",
+              mounts.obstacle().replace(INSTALL_SETTINGS, installSettings(host))));
       return;
     }
     Map<String, List<String>> homesByObstacle = new TreeMap<>();
@@ -177,6 +185,13 @@ final class MachineChecks {
     }
   }
 
+  private static String installSettings(NodeSurvey node) {
+    NodeFacts.SystemDefaults system = node.facts().system();
+    return system == null || system.installation() == null
+        ? INSTALL_SETTINGS
+        : "run 'sudo " + system.installation() + "/libexec/system-settings install'";
+  }
+
   private static void sleep(NodeSurvey node, List<Finding> findings) {
     InhibitorStatus inhibitor = node.facts().sleep().inhibitor();
     String fix =
@@ -192,6 +207,15 @@ final class MachineChecks {
         };
     if (fix != null) {
       findings.add(Check.SLEEP.warning(node.name(), inhibitor.describe(), fix));
+    }
+    if (node.facts().sleep().cannotStayAwake()) {
+      findings.add(
+          Check.AWAKE.warning(
+              node.name(),
+              "the desktop may suspend the machine while it runs tasks, because logind does not let"
+                  + " the node prevent that",
+              installSettings(node)
+                  + ", or turn off automatic suspension in the desktop's power settings"));
     }
     if (node.facts().sleep().lacksNetworkHook()) {
       findings.add(
@@ -225,7 +249,7 @@ final class MachineChecks {
               "upgrade the node"));
       return;
     }
-    String fix = "run 'sudo libexec/system-settings install' in Mosey's directory";
+    String fix = installSettings(node);
     if (system.restartsAfterUpdates()) {
       findings.add(
           Check.SYSTEM.warning(

@@ -2,6 +2,8 @@ package dev.mosey.policy.doctor;
 
 import dev.mosey.policy.doctor.Finding.Check;
 import dev.mosey.policy.doctor.NodeFacts.FailedConnection;
+import dev.mosey.policy.platform.Firewall;
+import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.NodeAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,6 +11,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 
 /** Checks that nodes reach each other, and agree on the time and the version. */
@@ -34,6 +37,12 @@ final class NetworkChecks {
                     node.name(),
                     "the node is a member, but did not answer",
                     "run 'mosctl doctor' on that machine, and read the node's log"));
+        case OTHER_KEY ->
+            findings.add(
+                Check.NODES.error(
+                    node.name(),
+                    "the node has another cluster key; one side has missed a key rotation",
+                    JoinReasons.otherKeyAdvice()));
         case UNREACHABLE -> findings.add(unreachable(node.name(), surveys));
       }
     }
@@ -101,13 +110,22 @@ final class NetworkChecks {
         answered.stream()
             .map(NodeSurvey::name)
             .allMatch(name -> name.equals(failure.node()) || sources.contains(name));
+    Firewall firewall =
+        answered.stream()
+            .filter(node -> node.name().equals(failure.node()))
+            .map(node -> node.facts().system())
+            .filter(Objects::nonNull)
+            .map(NodeFacts.SystemDefaults::firewall)
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElse(Firewall.UNKNOWN);
     if (failure.randomPort()) {
       return Check.PORTS.warning(
           failure.node(),
           (blocksAll ? "other nodes" : String.join(", ", sources))
               + " cannot connect to arbitrary TCP ports, which the ranks of multi-node jobs need",
-          "for such jobs, allow all ports from the other nodes, for example with 'sudo ufw allow"
-              + " from ADDRESS'");
+          "for such jobs, allow all ports from the other nodes, for example with "
+              + firewall.trustAddress());
     }
     int port = NodeAddress.parse(failure.address()).port();
     return Check.PORTS
@@ -120,7 +138,8 @@ final class NetworkChecks {
                     blocksAll ? port : failure.address(),
                     failure.error()),
             (failure.http() ? "for remote commands and the web page, " : "")
-                + "open the port, for example with 'sudo ufw allow %d/tcp'".formatted(port))
+                + "open the port, for example with "
+                + firewall.openPort(Integer.toString(port)))
         .errorIf(!failure.http());
   }
 

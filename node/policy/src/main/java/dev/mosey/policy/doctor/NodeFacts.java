@@ -3,6 +3,7 @@ package dev.mosey.policy.doctor;
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.owner.InhibitorStatus;
+import dev.mosey.policy.platform.Firewall;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -77,7 +78,8 @@ public record NodeFacts(
   public record Gpus(int detected, Map<String, String> fixesByProblem, List<String> deniedUsers) {}
 
   /** The machine's handling of sleep. NetworkManager disconnects too early without Mosey's hook. */
-  public record Sleep(InhibitorStatus inhibitor, boolean lacksNetworkHook) {}
+  public record Sleep(
+      InhibitorStatus inhibitor, boolean lacksNetworkHook, boolean cannotStayAwake) {}
 
   /**
    * The settings of the operating system that would harm this node's running tasks.
@@ -85,7 +87,13 @@ public record NodeFacts(
    * @param restartsAfterUpdates true if needrestart may restart the node's service
    * @param removesIpcAtLogout true if logind deletes the semaphores of a user's tasks
    * @param stopsAtLogout true if the node ends with its user's last login session
+   * @param firewall null from older nodes
+   * @param installation Mosey's directory, or null
    */
   public record SystemDefaults(
-      boolean restartsAfterUpdates, boolean removesIpcAtLogout, boolean stopsAtLogout) {}
+      boolean restartsAfterUpdates,
+      boolean removesIpcAtLogout,
+      boolean stopsAtLogout,
+      Firewall firewall,
+      String installation) {}
 }

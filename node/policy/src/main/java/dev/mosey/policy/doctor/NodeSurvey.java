@@ -20,6 +20,7 @@ public record NodeSurvey(
     ANSWERED,
     TOO_OLD,
     NO_ANSWER,
+    OTHER_KEY,
     UNREACHABLE
   }
 

@@ -1,6 +1,7 @@
 package dev.mosey.policy.eligibility;
 
 import dev.mosey.policy.files.DirectoryRules;
+import dev.mosey.policy.platform.Architectures;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.NodeName;
@@ -36,6 +37,8 @@ public final class Eligibility {
     EXCLUDED_NODES,
     /** The node runs tasks. */
     HOST_ROLE,
+    /** The node's CPU has an architecture that the job allows. */
+    ARCHITECTURE,
     /** The node has the job's labels and named resources, such as GPUs. */
     FEATURES,
     /** The node has enough cores and memory in total. */
@@ -102,6 +105,16 @@ public final class Eligibility {
         Check.EXCLUDED_NODES,
         node -> spec.not().contains(node.name()) ? NodeReasons.EXCLUDED : null);
     rules.put(Check.HOST_ROLE, node -> node.isSubmitOnly() ? NodeReasons.NOT_A_HOST : null);
+    spec.options()
+        .get(OptionKey.ARCHITECTURES)
+        .ifPresent(
+            allowed ->
+                rules.put(
+                    Check.ARCHITECTURE,
+                    node ->
+                        Architectures.findForeign(allowed, node.totalResources())
+                            .map(NodeReasons::otherArchitecture)
+                            .orElse(null)));
     rules.put(Check.FEATURES, node -> findShortage(spec, node, resource -> !isSize(resource)));
     rules.put(Check.SIZE, node -> findShortage(spec, node, Eligibility::isSize));
     if (spec.options().systemOf() != null) {

@@ -1,6 +1,9 @@
 package dev.mosey.policy.files;
 
+import dev.mosey.policy.platform.Architectures;
 import dev.mosey.protocol.job.Exports;
+import dev.mosey.protocol.job.JobOptions;
+import dev.mosey.protocol.job.OptionKey;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -76,6 +79,17 @@ public final class ExportRules {
         .toList();
   }
 
+  /** Drops the requirements on the host that do not apply to a job with these options. */
+  public static Exports forJob(Exports exports, JobOptions options) {
+    if (options.usesHomeSystem()) {
+      return exports.forAnyLibrary();
+    }
+    List<String> own = List.of(Architectures.normalize(exports.platform().architecture()));
+    return options.get(OptionKey.ARCHITECTURES).orElse(own).equals(own)
+        ? exports
+        : exports.forAnyPlatform();
+  }
+
   /** Returns the directories that a host must mount. A shared directory needs no mount. */
   public static List<String> toMount(Exports exports, boolean sharesDirectory) {
     if (exports == null) {
@@ -104,8 +118,9 @@ public final class ExportRules {
     }
     Exports.Platform needed = exports.platform();
     Exports.Platform offered = host.platform();
-    if (!needed.architecture().equals(offered.architecture())) {
-      return "the node's CPU is " + offered.architecture() + ", not " + needed.architecture();
+    if (!needed.equals(Exports.Platform.ANY)
+        && !needed.architecture().equals(offered.architecture())) {
+      return Architectures.describeForeign(offered.architecture());
     }
     if (needed.glibc() != null && isOlder(offered.glibc(), needed.glibc())) {
       return "the node's C library is older than glibc "

@@ -2,12 +2,14 @@ package dev.mosey.policy.gossip;
 
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.wire.GuestLoad;
 import dev.mosey.protocol.wire.HomeUse;
 import dev.mosey.protocol.wire.NextJob;
 import dev.mosey.protocol.wire.UserLoad;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,11 +31,11 @@ public final class UsageTable {
   private static final int ENTRY_BYTES = 24;
   private static final int USER_LOAD_BYTES = 112;
 
+  /** Keeps an entry within the budget of a message. */
+  private static final int GUEST_LOADS_MAX = 24;
+
   private final HostId self;
   private final Map<NodeName, HomeUse> usageByHome = new HashMap<>();
-
-  /** Unlike the usage, these entries outlive a home's membership. */
-  private final Map<NodeName, Set<String>> activeUsersByHome = new HashMap<>();
 
   private boolean changed;
 
@@ -54,7 +56,9 @@ public final class UsageTable {
     HomeUse previous = usageByHome.get(self.node());
     if (!previous.users().equals(usageByUser) || !previous.loads().equals(loads)) {
       usageByHome.put(
-          self.node(), new HomeUse(self, previous.seq() + 1, usageByUser, loads, previous.next()));
+          self.node(),
+          new HomeUse(
+              self, previous.seq() + 1, usageByUser, loads, previous.next(), previous.guests()));
       snapshot = null;
     }
     return !previous.loads().keySet().containsAll(loads.keySet());
@@ -65,8 +69,36 @@ public final class UsageTable {
     HomeUse previous = usageByHome.get(self.node());
     usageByHome.put(
         self.node(),
-        new HomeUse(self, previous.seq() + 1, previous.users(), previous.loads(), nextJob));
+        new HomeUse(
+            self,
+            previous.seq() + 1,
+            previous.users(),
+            previous.loads(),
+            nextJob,
+            previous.guests()));
     snapshot = null;
+  }
+
+  /** Sets the tasks on this host. Those of absent homes take precedence if there are too many. */
+  public void updateLocalGuests(List<GuestLoad> guests) {
+    List<GuestLoad> all = new ArrayList<>(guests);
+    all.sort(Comparator.comparing(load -> usageByHome.containsKey(load.home())));
+    List<GuestLoad> reported = all.stream().limit(GUEST_LOADS_MAX).toList();
+
+    HomeUse previous = usageByHome.get(self.node());
+    if (!reported.equals(previous.guests())) {
+      usageByHome.put(
+          self.node(),
+          new HomeUse(
+              self,
+              previous.seq() + 1,
+              previous.users(),
+              previous.loads(),
+              previous.next(),
+              reported));
+      changed = true;
+      snapshot = null;
+    }
   }
 
   /** Merges an entry received by gossip, unless the stored entry is at least as new. */
@@ -80,15 +112,17 @@ public final class UsageTable {
                 && update.seq() > previous.seq();
     if (isNewer && !home.equals(self.node())) {
       usageByHome.put(home, update);
-      activeUsersByHome.put(home, Set.copyOf(update.loads().keySet()));
+
       changed = true;
       snapshot = null;
     }
   }
 
-  /** Returns the users with unfinished jobs in the last report of each remote home. */
+  /** Returns the users with unfinished jobs in the last report of each home, including this one. */
   public Map<NodeName, Set<String>> activeUsersByHome() {
-    return Map.copyOf(activeUsersByHome);
+    Map<NodeName, Set<String>> users = new HashMap<>();
+    usageByHome.forEach((home, usage) -> users.put(home, usage.loads().keySet()));
+    return users;
   }
 
   /** Removes the remote homes that do not match the predicate. */
@@ -127,6 +161,9 @@ public final class UsageTable {
     for (String user : usage.loads().keySet()) {
       bytes += USER_LOAD_BYTES + user.getBytes(StandardCharsets.UTF_8).length;
     }
+    for (GuestLoad load : usage.guests()) {
+      bytes += ENTRY_BYTES + USER_LOAD_BYTES + load.user().getBytes(StandardCharsets.UTF_8).length;
+    }
     return bytes;
   }
 
@@ -137,13 +174,19 @@ public final class UsageTable {
     return wasChanged;
   }
 
-  /** Returns each user's running and pending work, summed over all other homes. */
+  /**
+   * Returns each user's running and pending work, summed over all other homes. For a home without
+   * an entry, the hosts' reports of its tasks count instead.
+   */
   public Map<String, UserLoad> remoteLoads() {
     Map<String, UserLoad> totals = new TreeMap<>();
     for (HomeUse usage : usageByHome.values()) {
       if (!usage.home().node().equals(self.node())) {
         usage.loads().forEach((user, load) -> totals.merge(user, load, UserLoad::plus));
       }
+      usage.guests().stream()
+          .filter(guests -> !usageByHome.containsKey(guests.home()))
+          .forEach(guests -> totals.merge(guests.user(), guests.load(), UserLoad::plus));
     }
     return totals;
   }

@@ -103,7 +103,8 @@ final class HomeCommands {
       case BooksCommand.InputLost inputLost -> Decision.EMPTY;
       case BooksCommand.Delivered delivered ->
           links.deliveries().decide(delivered, books, now.epochMillis());
-      case BooksCommand.ForgetNode(var node) -> new LeaseExpiry(books, links, now).forget(node);
+      case BooksCommand.ForgetNode(var node, long atMillis) ->
+          new LeaseExpiry(books, links, now).forget(node, atMillis);
       case BooksCommand.TrustHost trust -> Decision.done(0, List.of());
       case BooksCommand.DependencyEnded ended -> Decision.EMPTY;
       case BooksCommand.Tick() -> new LeaseExpiry(books, links, now).tick();

@@ -183,7 +183,7 @@ final class LeaseExpiry {
         : now.epochMillis();
   }
 
-  Decision forget(NodeName node) {
+  Decision forget(NodeName node, long atMillis) {
     if (node.equals(books.openedBy().node())) {
       return Decision.refused(
           "bad-request",
@@ -191,12 +191,15 @@ final class LeaseExpiry {
           "run 'mosq cancel' to stop jobs that should not run");
     }
     ReportReconciler reconciler = new ReportReconciler(books, links, now);
-    for (TaskKey task : books.placedAt(node)) {
+    List<TaskKey> tasks =
+        books.placedAt(node).stream()
+            .filter(task -> books.taskState(task).sinceMillis() <= atMillis)
+            .toList();
+    for (TaskKey task : tasks) {
       Reason reason = InterruptionReasons.hostForgotten(node);
       reconciler.onAttemptLost(
           task, books.taskState(task), Proof.FORGOTTEN, reason, lastReportMillis(node));
     }
-    return new Decision(
-        reconciler.events(), new BooksReply.Done(List.copyOf(books.placedAt(node)).size()));
+    return new Decision(reconciler.events(), new BooksReply.Done(tasks.size()));
   }
 }

@@ -1,6 +1,7 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.policy.eligibility.LiveDefault;
+import dev.mosey.policy.eligibility.Steps;
 import dev.mosey.policy.lease.Lease;
 import dev.mosey.policy.lease.ProtocolRule;
 import dev.mosey.policy.reason.InterruptionReasons;
@@ -221,7 +222,7 @@ final class OrdersHandler {
     if (isMigration) {
       table.remove(incoming);
       builder.cpuUsage(incoming.cpuUsage());
-    } else if (!table.admits(start.id().home())) {
+    } else if (!table.admits(start.id().home()) && !admitsStep(spec)) {
       transition.refuse(
           builder, RefusalCode.BLOCKED, table.self.node() + " is not accepting guests");
       return;
@@ -273,6 +274,11 @@ final class OrdersHandler {
               /* inline= */ null));
     }
     transition.tryStart(guest);
+  }
+
+  /** A closed node still runs its tasks, and therefore also their steps. */
+  private boolean admitsStep(JobSpec spec) {
+    return Steps.isStep(spec) && !table.isHandingOver;
   }
 
   /**

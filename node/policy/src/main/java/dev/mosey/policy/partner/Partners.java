@@ -157,6 +157,24 @@ public final class Partners {
 
   /** Returns an error message if a node is listed in two clusters, or null otherwise. */
   public String findOverlap() {
+    Overlap overlap = firstOverlap();
+    return overlap == null
+        ? null
+        : "node %s cannot be in two clusters: %s and %s"
+            .formatted(overlap.node(), overlap.first(), overlap.second());
+  }
+
+  /** Returns the keys of two clusters that list the same node, or none. */
+  public Set<String> findOverlappingKeys() {
+    Overlap overlap = firstOverlap();
+    return overlap == null
+        ? Set.of()
+        : Set.of(nodesKey(overlap.first()), nodesKey(overlap.second()));
+  }
+
+  private record Overlap(NodeName node, String first, String second) {}
+
+  private Overlap firstOverlap() {
     for (Map.Entry<String, List<NodeRange>> cluster : clusters.entrySet()) {
       for (Map.Entry<String, List<NodeRange>> otherCluster :
           clusters.headMap(cluster.getKey()).entrySet()) {
@@ -164,12 +182,7 @@ public final class Partners {
           for (NodeRange otherRange : otherCluster.getValue()) {
             NodeName commonNode = range.findCommonNode(otherRange);
             if (commonNode != null) {
-              return "node "
-                  + commonNode
-                  + " cannot be in two clusters: "
-                  + otherCluster.getKey()
-                  + " and "
-                  + cluster.getKey();
+              return new Overlap(commonNode, otherCluster.getKey(), cluster.getKey());
             }
           }
         }

@@ -1,5 +1,6 @@
 package dev.mosey.policy.reason;
 
+import dev.mosey.policy.platform.Firewall;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Reason;
@@ -16,13 +17,26 @@ public final class JoinReasons {
     return new Reason(Cause.WRONG_KEY, address + " belongs to a cluster with another key");
   }
 
+  /** A known node uses a different key, because one side has missed a rotation. */
+  public static Reason otherKey(NodeName node, String address) {
+    return new Reason(
+        Cause.WRONG_KEY, node + " at " + wrongKey(address).text() + "; " + otherKeyAdvice());
+  }
+
+  /** Says how to reunite nodes that have different keys. */
+  public static String otherKeyAdvice() {
+    return "run 'moskey invite' on a node with the new key, and its join command with --replace on"
+        + " each node with the old one";
+  }
+
   /** A node is known to be up, but connections to its address fail with this error. */
-  public static Reason portBlocked(String from, String to, String address, String error) {
+  public static Reason portBlocked(
+      String from, String to, String address, String error, Firewall firewall) {
     String port = address.substring(address.lastIndexOf(':') + 1);
     return new Reason(
         Cause.PORT_BLOCKED,
         "%s is up, but %s cannot reach it at %s: %s; open the port on %s, for example with %s"
-            .formatted(to, from, address, error, to, "sudo ufw allow " + port + "/tcp"));
+            .formatted(to, from, address, error, to, firewall.openPort(port)));
   }
 
   /**

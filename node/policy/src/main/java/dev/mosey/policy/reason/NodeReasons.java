@@ -1,5 +1,6 @@
 package dev.mosey.policy.reason;
 
+import dev.mosey.policy.platform.Architectures;
 import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
@@ -18,6 +19,12 @@ import java.util.stream.Collectors;
 public final class NodeReasons {
   public static final Reason CLOSED = new Reason(Cause.NODE_CLOSED, "not accepting guests");
   public static final Reason UNREACHABLE = new Reason(Cause.NODE_CLOSED, "unreachable");
+  public static final Reason ASLEEP =
+      new Reason(Cause.NODE_CLOSED, "asleep; it is woken if the job fits and keeps waiting");
+  public static final Reason NOT_WOKEN =
+      new Reason(
+          Cause.NODE_CLOSED,
+          "asleep, and did not wake in three attempts; check its firmware, then run 'mosctl wake'");
   public static final Reason EXCLUDED = new Reason(Cause.NODE_EXCLUDED, "excluded by the job");
   public static final Reason NOT_A_HOST = new Reason(Cause.NODE_UNSUITABLE, "does not run tasks");
 
@@ -46,6 +53,11 @@ public final class NodeReasons {
       new Reason(Cause.NODE_EXCLUDED, "has handed the job over with --home");
 
   private NodeReasons() {}
+
+  /** The node's CPU cannot run programs for the job's architectures. */
+  public static Reason otherArchitecture(String architecture) {
+    return new Reason(Cause.NODE_UNSUITABLE, Architectures.describeForeign(architecture));
+  }
 
   /** The job's program works only with its home's real system. */
   public static Reason keptHome(String home, String why) {

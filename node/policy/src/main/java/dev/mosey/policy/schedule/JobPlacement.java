@@ -4,6 +4,7 @@ import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.eligibility.Eligibility;
 import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.policy.eligibility.Steps;
 import dev.mosey.policy.home.message.Assignment;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.queue.QueueHead;
@@ -254,13 +255,17 @@ final class JobPlacement {
                         || !head.failedNodes().isEmpty()
                         || head.spec().options().isMultiNode());
     List<OfferedCapacity> capacities = new ArrayList<>();
+    List<Assignment> assignments = new ArrayList<>();
     for (OfferedCapacity capacity : capacities(cluster, nowMillis)) {
-      if (cluster.isAllowed(self, capacity.state().name())
-          && capacity.state().open()
-          && !offers.isUnresponsive(capacity.state().name())
-          && (includeFullHosts
-              || capacity.reservation() != null
-              || capacity.slots() + capacity.prefetchSlots() > 0)) {
+      NodeState host = capacity.state();
+      if (!cluster.isAllowed(self, host.name()) || offers.isUnresponsive(host.name())) {
+        continue;
+      }
+      if (!host.open()) {
+        assignments.addAll(stepsOn(host, unplacedHeads));
+      } else if (includeFullHosts
+          || capacity.reservation() != null
+          || capacity.slots() + capacity.prefetchSlots() > 0) {
         capacities.add(capacity);
       }
     }
@@ -276,12 +281,27 @@ final class JobPlacement {
             recentPlacements.counts(nowMillis),
             (spec, host) -> warmHosts.isWarm(spec, host, nowMillis));
     blockedHeads = matches.blockedHeads();
-    nextJobSelector.recordAssignments(unplacedHeads, matches.assignments());
-    pendingPlacements.add(matches.assignments(), nowMillis);
-    for (Assignment assignment : matches.assignments()) {
+    assignments.addAll(matches.assignments());
+    nextJobSelector.recordAssignments(unplacedHeads, assignments);
+    pendingPlacements.add(assignments, nowMillis);
+    for (Assignment assignment : assignments) {
       recordAssignment(assignment, cluster, nowMillis);
     }
-    return matches.assignments();
+    return assignments;
+  }
+
+  /** A closed host still runs its tasks, and therefore also takes their steps. */
+  private static List<Assignment> stepsOn(NodeState host, List<QueueHead> heads) {
+    return heads.stream()
+        .filter(
+            head -> Steps.isStep(head.spec()) && head.spec().on().size() == 1 && head.prefers(host))
+        .map(head -> new Assignment(head.id().number(), head.tasks(), host.host()))
+        .toList();
+  }
+
+  /** Returns the jobs that fit nowhere in the last round. */
+  List<QueueHead> blockedHeads() {
+    return blockedHeads;
   }
 
   /**

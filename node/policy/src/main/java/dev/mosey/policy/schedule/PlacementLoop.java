@@ -274,6 +274,11 @@ public final class PlacementLoop {
     return placement.capacities(cluster, bootMillis());
   }
 
+  /** Returns the jobs that no host could take in the last round. */
+  public List<QueueHead> blockedHeads() {
+    return placement.blockedHeads();
+  }
+
   /** Returns how long the job has been stalled at the head of the queue, or 0. */
   public long stalledMillis(JobId job) {
     return placement.stalledMillis(job, bootMillis());

@@ -93,9 +93,14 @@ public record Tunes(TuneSet tuneSet) {
     return errors;
   }
 
-  /** True unless tunes contradict each other, which {@link #validate} prevents on a single node. */
-  boolean isConsistent() {
-    return number(Tune.MEMORY_HIGH) >= number(Tune.MEMORY_LOW) && partners().findOverlap() == null;
+  /**
+   * Returns two tunes that contradict each other, or none. {@link #validate} prevents that on a
+   * single node.
+   */
+  Set<String> findConflict() {
+    return number(Tune.MEMORY_HIGH) < number(Tune.MEMORY_LOW)
+        ? Set.of(Tune.MEMORY_HIGH.wireName(), Tune.MEMORY_LOW.wireName())
+        : partners().findOverlappingKeys();
   }
 
   /** Returns the value to store, or an empty string for the default, which is not stored. */

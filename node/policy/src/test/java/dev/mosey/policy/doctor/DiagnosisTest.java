@@ -10,6 +10,7 @@ import dev.mosey.policy.doctor.NodeSurvey.Contact;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.owner.InhibitorStatus;
+import dev.mosey.policy.platform.Firewall;
 import dev.mosey.protocol.api.FeaturesView;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import dev.mosey.protocol.job.Exports;
@@ -51,7 +52,8 @@ class DiagnosisTest {
     String glibc = "2.36";
     boolean acceptsAnyGlibc;
     String mountObstacle;
-    NodeFacts.SystemDefaults system = new NodeFacts.SystemDefaults(false, false, false);
+    NodeFacts.SystemDefaults system =
+        new NodeFacts.SystemDefaults(false, false, false, Firewall.UFW, "/opt/mosey");
     NodeFacts.Gpus gpus = new NodeFacts.Gpus(0, Map.of(), List.of());
     InhibitorStatus inhibitor = new InhibitorStatus(InhibitorStatus.State.HELD, 30_000, null);
 
@@ -78,7 +80,7 @@ class DiagnosisTest {
               new ExportRules.MountCapability(
                   1, new Exports.Platform(architecture, glibc), mountObstacle, acceptsAnyGlibc),
               gpus,
-              new NodeFacts.Sleep(inhibitor, false),
+              new NodeFacts.Sleep(inhibitor, false, false),
               Map.of(),
               system,
               /* healthProblem= */ null,
@@ -253,8 +255,8 @@ class DiagnosisTest {
 
   @Test
   void warnsOfSystemDefaultsThatHarmJobs() {
-    alpha.system = new NodeFacts.SystemDefaults(true, true, false);
-    beta.system = new NodeFacts.SystemDefaults(false, false, true);
+    alpha.system = new NodeFacts.SystemDefaults(true, true, false, Firewall.UFW, "/opt/mosey");
+    beta.system = new NodeFacts.SystemDefaults(false, false, true, Firewall.UFW, "/opt/mosey");
     gamma.system = null;
     assertFindings(
         "WARNING SYSTEM [alpha]",

@@ -3,6 +3,7 @@ package dev.mosey.policy.reason;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.JobFixtures;
+import dev.mosey.policy.platform.Firewall;
 import dev.mosey.policy.software.CopyStatus;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
@@ -104,6 +105,7 @@ class ReasonWordingTest {
           Map.entry(MemoryCopy.class, List.of(new MemoryCopy("beta", 2, 3 << 20, 40 << 20))),
           Map.entry(Image.class, Arrays.asList(null, new Image(BLOB, "x", BETA, 0, 0, TIME))),
           Map.entry(Reason.class, List.of(new Reason(Cause.OTHER, "<reason>"))),
+          Map.entry(Firewall.class, List.of(Firewall.values())),
           Map.entry(FrozenBy.class, List.of(FrozenBy.values())),
           Map.entry(RefusalCode.class, List.of(RefusalCode.values())),
           Map.entry(

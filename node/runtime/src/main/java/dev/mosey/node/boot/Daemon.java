@@ -3,8 +3,8 @@ package dev.mosey.node.boot;
 import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.ClusterTransport;
-import dev.mosey.node.cluster.MemberFile;
 import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.cluster.RecordStore;
 import dev.mosey.node.cluster.address.AddressMonitor;
 import dev.mosey.node.cluster.address.ListenAddress;
 import dev.mosey.node.config.ConfigProblems;
@@ -238,11 +238,12 @@ final class Daemon {
       HostId self,
       HostHandoverState inheritedState) {
     ClusterTransport transport = new ClusterTransport(self, settings.cluster().messageBytes());
-    AtomicFile members = store.directory().file("members");
-    BackgroundWriter membersWriter = new BackgroundWriter(members);
-    ClusterLifecycle cluster =
-        createCluster(
-            key, store, transport, new MemberFile(members::readText, membersWriter::write));
+    BackgroundWriter recordWriter =
+        new BackgroundWriter(store.directory().file(RecordStore.FILE_NAME));
+    RecordStore records =
+        new RecordStore(
+            self.node(), name -> store.directory().file(name).readText(), recordWriter::write);
+    ClusterLifecycle cluster = createCluster(key, store, transport, records);
     AddressMonitor monitor = new AddressMonitor(settings, cluster.peers());
     AddressFollower follower = new AddressFollower(settings, cluster, monitor);
     StandbyHomes deputies = startStandbyHomes(store, transport, cluster);
@@ -289,12 +290,12 @@ final class Daemon {
       deputies.close();
       cluster.close();
       node.stop();
-      membersWriter.awaitWrite();
+      recordWriter.awaitWrite();
     }
   }
 
   private ClusterLifecycle createCluster(
-      ClusterKey key, NodeStore store, ClusterTransport transport, MemberFile memberFile) {
+      ClusterKey key, NodeStore store, ClusterTransport transport, RecordStore records) {
     Set<String> capabilities = new HashSet<>(ClusterLifecycle.CAPABILITIES);
     if (deputyBy.isPresent()) {
       capabilities.remove(WitnessRequest.CAPABILITY); // A deputy's host never replies.
@@ -305,7 +306,7 @@ final class Daemon {
             settings,
             key,
             transport,
-            memberFile,
+            records,
             capabilities,
             store.directory().isRelocated(),
             view -> events.add(new Event.MembershipChanged(view)),

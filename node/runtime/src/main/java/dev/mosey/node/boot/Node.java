@@ -26,6 +26,7 @@ import dev.mosey.node.host.workload.HostSettings;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.node.login.LocalLogin;
+import dev.mosey.node.power.PowerState;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.store.NodeStore;
@@ -99,6 +100,8 @@ final class Node {
   private final Gateway gateway;
   private final CompletableFuture<Gateway> gatewayFuture = new CompletableFuture<>();
   private final PlacementGate placementGate;
+  private final PowerState power = new PowerState();
+  private final PowerEvents powerEvents;
   private final HttpPort httpPort;
   private final Optional<LocalLogin> login;
   private final BooksId booksId;
@@ -179,9 +182,7 @@ final class Node {
     this.home = actors.home();
     this.scheduler = actors.scheduler();
     this.loadMonitor = actors.loadMonitor();
-    if (!dependencies.deputy()) {
-      new PowerEvents(scheduler, () -> isLeaving).start();
-    }
+
     this.gateway = createGateway(actors);
     gatewayFuture.complete(gateway);
     if (!dependencies.deputy()) {
@@ -204,7 +205,23 @@ final class Node {
             dependencies.key(),
             dependencies.store().directory().file("local-port"));
     this.login = openLocalLogin();
+    this.powerEvents = startPowerEvents();
     gateway.onOpened(httpUrls().url(), booksId);
+  }
+
+  private PowerEvents startPowerEvents() {
+    PowerEvents listener =
+        new PowerEvents(
+            scheduler,
+            () -> isLeaving,
+            power,
+            dependencies.settings(),
+            dependencies.cluster(),
+            () -> httpPort.address().host());
+    if (!dependencies.deputy()) {
+      listener.start();
+    }
+    return listener;
   }
 
   private ActorSystem<Void> startGuardian(
@@ -220,6 +237,7 @@ final class Node {
             software,
             blockingExecutor,
             trimmer,
+            power,
             gatewayFuture,
             () -> isLeaving,
             () -> isShuttingDown);
@@ -363,6 +381,9 @@ final class Node {
     scheduler.tell(
         new Scheduler.QueueChanged(queue.heads(), queue.waiting(), queue.unreachableHosts()));
     loadMonitor.tell(LoadMonitor.QueueChanged.of(queue));
+    power.setQueue(
+        queue.loads().values().stream().anyMatch(load -> load.running() > 0),
+        !queue.heads().isEmpty());
     loadMonitor.tell(new LoadMonitor.UsageChanged(queue.usageByUser(), queue.loads()));
   }
 
@@ -392,6 +413,9 @@ final class Node {
    */
   void moveTo(ListenAddress address) {
     httpPort.moveTo(address);
+    if (!dependencies.deputy()) {
+      powerEvents.publishWakeTarget();
+    }
     gateway.onUrlChanged(httpUrls().url(), booksId);
 
     disconnectStreams(node -> true);
@@ -565,7 +589,8 @@ final class Node {
             users,
             dependencies.deputy(),
             files,
-            software);
+            software,
+            power);
     return new Gateway(system, gatewayDependencies, blockingExecutor);
   }
 }

@@ -1,5 +1,6 @@
 package dev.mosey.node.boot;
 
+import dev.mosey.node.config.Firewalls;
 import dev.mosey.node.config.LocalShare;
 import dev.mosey.node.config.MachineSettings;
 import dev.mosey.node.config.NodeSettings;
@@ -9,6 +10,7 @@ import dev.mosey.node.load.LinuxMachine;
 import dev.mosey.node.load.MachineProbe;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.load.SpeedCurve;
+import dev.mosey.policy.platform.Architectures;
 import dev.mosey.protocol.job.Resources;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,6 +56,12 @@ final class NodeCapacity {
     return settings
         .machine()
         .withResources(curve.toResources())
+        .withResources(
+            Map.of(
+                Architectures.resource(System.getProperty("os.arch")),
+                Resources.PLENTY,
+                Firewalls.find(Path.of("/")).resource(),
+                Resources.PLENTY))
         .withResources(hasOwner ? Map.of(Resources.HAS_OWNER, Resources.PLENTY) : Map.of())
         .withResources(
             Files.isExecutable(Keepers.slotProgram())

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.config.ScheduleSettings;
 import dev.mosey.node.config.UnsafeSettings;
 import dev.mosey.node.files.daemon.FileService;
@@ -25,6 +26,7 @@ import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.node.load.LoadStateFiles;
 import dev.mosey.node.load.UserActivityMonitor;
 import dev.mosey.node.load.UserActivityProbe;
+import dev.mosey.node.power.PowerState;
 import dev.mosey.node.schedule.HealthMonitor;
 import dev.mosey.node.schedule.MigrationCostFile;
 import dev.mosey.node.schedule.MoveLedger;
@@ -40,7 +42,9 @@ import dev.mosey.node.stream.BlobFetcher;
 import dev.mosey.node.stream.BlobServer;
 import dev.mosey.node.stream.MemoryTransfers;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.host.Guests;
+import dev.mosey.policy.membership.ClusterRecord;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
@@ -67,7 +71,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 /** The root of a node's actor system. It starts the actors and connects them to each other. */
 final class NodeGuardian {
   private static final Duration QUERY_TIMEOUT = TimeFactor.scale(Duration.ofSeconds(20));
-  private static final String DEVICES_SETTING = "mosd.guests.devices";
+  static final String DEVICES_SETTING = "mosd.guests.devices";
   private final Transport transport;
   private final CrashInjector crashInjector;
   private final CompletableFuture<ActorRef<LoadMonitor.Command>> loadMonitorFuture =
@@ -76,6 +80,7 @@ final class NodeGuardian {
   private final ActorContext<Void> context;
   private final Node.Dependencies dependencies;
   private final Services services;
+  private final GpuMonitor gpuMonitor;
   private final ActorRef<Home.Command> home;
   private final ActorRef<ProcessHost.Command> host;
   private final ActorRef<Scheduler.Command> scheduler;
@@ -96,6 +101,7 @@ final class NodeGuardian {
       SoftwareService software,
       ExecutorService blockingExecutor,
       IdleMemoryTrimmer trimmer,
+      PowerState power,
       CompletableFuture<Gateway> gateway,
       BooleanSupplier isLeaving,
       BooleanSupplier isShuttingDown) {}
@@ -124,6 +130,7 @@ final class NodeGuardian {
     UnsafeSettings unsafe = dependencies.settings().unsafe();
     this.transport = FaultInjectingTransport.wrapIfEnabled(dependencies.transport(), unsafe);
     this.crashInjector = new CrashInjector(unsafe.haltAt(), unsafe.haltCount());
+    this.gpuMonitor = createGpuMonitor();
     this.host = spawn(ProcessHost.create(hostDependencies()), "host");
     this.home = spawn(Home.create(homeDependencies()), "home");
     home.tell(new Home.Joined(/* hasJoined= */ false));
@@ -156,6 +163,13 @@ final class NodeGuardian {
               services.software().pins().setGuests(guests.guests());
               loadMonitor.tell(new LoadMonitor.GuestsChanged(guests));
               services.trimmer().onTaskUpdates(guests.guests().size());
+              gpuMonitor.setHasTasks(
+                  guests.guests().stream()
+                      .anyMatch(
+                          guest ->
+                              guest.spec().resources().get(Resources.GPU) > 0
+                                  || guest.spec().resources().exclusive()));
+              services.power().setHasGuests(guests.usedSlots() > 0);
               return Behaviors.same();
             });
     host.tell(new ProcessHost.Watch(spawn(fanOut, "guests")));
@@ -165,6 +179,7 @@ final class NodeGuardian {
               services.events().publish(batch);
               services.trimmer().onTaskUpdates(batch.size());
             }));
+    dependencies.cluster().records().subscribe(this::onRecordChanged);
     // A deputy has the home's name but not its disks, so it cannot export files.
     if (!dependencies.deputy()) {
       home.tell(new Home.WatchPlacements(services.files().exports()));
@@ -181,6 +196,23 @@ final class NodeGuardian {
                 services.trimmer().onTaskUpdates(copies.size());
               });
     }
+  }
+
+  /** Completes a {@code mosctl forget} that this node has missed. */
+  private void onRecordChanged(ClusterRecord before, ClusterRecord after) {
+    after
+        .forgottenSince(before)
+        .forEach(
+            (node, atMillis) -> {
+              if (node.equals(dependencies.self().node())) {
+                return;
+              }
+              host.tell(new ProcessHost.ForgetHome(node, context.getSystem().ignoreRef()));
+              // A member is evidently running, and will rewrite its row.
+              if (!dependencies.cluster().view().members().contains(node)) {
+                home.tell(new Home.InternalCommand(new BooksCommand.ForgetNode(node, atMillis)));
+              }
+            });
   }
 
   private void startUserActivityMonitor() {
@@ -241,6 +273,16 @@ final class NodeGuardian {
     return node == null ? null : NodeAddress.parse(node.address()).host();
   }
 
+  private GpuMonitor createGpuMonitor() {
+    NodeSettings settings = dependencies.settings();
+    return new GpuMonitor(
+        Path.of("/"),
+        dependencies.deputy()
+            ? List.of()
+            : settings.machine().devices().getOrDefault(Resources.GPU, List.of()),
+        HostSettings.from(settings.effectiveConfig()).gpus());
+  }
+
   private HostDependencies hostDependencies() {
     NodeStore store = dependencies.store();
     StepRelay stepRelay = new StepRelay(services.fetcher()::open);
@@ -252,16 +294,7 @@ final class NodeGuardian {
         NodeCapacity::freeMemoryBytes,
         stepRelay,
         this::addressOf,
-        new GpuMonitor(
-            Path.of("/"),
-            dependencies.deputy()
-                ? List.of()
-                : dependencies
-                    .settings()
-                    .machine()
-                    .devices()
-                    .getOrDefault(Resources.GPU, List.of()),
-            HostSettings.from(dependencies.settings().effectiveConfig()).gpus()),
+        gpuMonitor,
         dependencies.deputy() ? new MutedTransport(transport) : transport,
         store.directory().instanceId(),
         dependencies.keeper(),
@@ -327,6 +360,7 @@ final class NodeGuardian {
             dependencies.store().directory().path(),
             dependencies.settings().keyDirectory(),
             LinuxMachine.hostName()),
+        dependencies.cluster().records(),
         dependencies.settings().machine().speed(),
         Calibration::measure,
         BootClock.system(),
@@ -334,7 +368,8 @@ final class NodeGuardian {
         new SplittableRandom(),
         table -> scheduler.tell(new Scheduler.LoadsChanged(table)),
         tunes -> scheduler.tell(new Scheduler.TunesChanged(tunes)),
-        (usage, userLoads) -> home.tell(new Home.SharesChanged(usage, userLoads)));
+        (usage, userLoads) -> home.tell(new Home.SharesChanged(usage, userLoads)),
+        dependencies.cluster()::setActiveUsers);
   }
 
   private BlobReferences guestBlobsInUse() {

@@ -7,13 +7,18 @@ import dev.mosey.node.cluster.address.PeerLocator;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
+import dev.mosey.policy.membership.RejoinBackoff;
+import dev.mosey.policy.platform.Firewall;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.wire.NodeRecord;
+import dev.mosey.protocol.wire.RecordSync;
 import dev.mosey.protocol.wire.RouteProbe;
+import dev.mosey.protocol.wire.WakeTarget;
 import dev.mosey.protocol.wire.WitnessRequest;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -29,8 +34,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -68,7 +75,8 @@ public final class ClusterLifecycle {
           JOB_NUMBERS,
           USER_LOADS,
           WitnessRequest.CAPABILITY,
-          RouteProbe.CAPABILITY);
+          RouteProbe.CAPABILITY,
+          RecordSync.CAPABILITY);
 
   private final Dependencies dependencies;
   private final ReachabilityProbe probe;
@@ -77,6 +85,7 @@ public final class ClusterLifecycle {
   private volatile boolean leaving;
   private volatile boolean hasBeenMember;
   private volatile Reason addressProblem;
+  private final AtomicReference<LocalReports> reports = new AtomicReference<>(LocalReports.NONE);
   private final PeerLocator locator = new PeerLocator();
   private final String daemonId = UUID.randomUUID().toString();
 
@@ -90,7 +99,7 @@ public final class ClusterLifecycle {
    * The services and callbacks that the lifecycle needs.
    *
    * @param transport the transport, whose endpoint runs in the cluster's actor system
-   * @param memberFile stores the known members
+   * @param records holds the known nodes and the tunes
    * @param capabilities the protocol capabilities to advertise
    * @param isRelocated true if the data directory was moved or copied
    * @param onChange called with every membership change, on this class's threads
@@ -100,7 +109,7 @@ public final class ClusterLifecycle {
       NodeSettings settings,
       ClusterKey key,
       ClusterTransport transport,
-      MemberFile memberFile,
+      RecordStore records,
       Set<String> capabilities,
       boolean isRelocated,
       Consumer<MembershipView> onChange,
@@ -122,16 +131,12 @@ public final class ClusterLifecycle {
       Consumer<Socket> streamHandler,
       Supplier<String> streamAddress) {}
 
-  /**
-   * Loads the members known from earlier sessions, without joining yet.
-   *
-   * @throws IllegalArgumentException if the member file cannot be parsed
-   */
+  /** Lists the nodes known from earlier sessions, without joining yet. */
   public ClusterLifecycle(Dependencies dependencies) {
     this.dependencies = dependencies;
     this.probe = new ReachabilityProbe(() -> dependencies.key().sslContext());
     MemberRegistry registry =
-        new MemberRegistry(dependencies.settings().name(), dependencies.memberFile().read());
+        new MemberRegistry(dependencies.settings().name(), dependencies.records());
     this.view = registry.view(/* isMember= */ false, System.currentTimeMillis(), List.of());
   }
 
@@ -174,10 +179,47 @@ public final class ClusterLifecycle {
   /** Sets the reason why other nodes cannot reach this node's address; null clears it. */
   public void setAddressProblem(Reason problem) {
     addressProblem = problem;
+    republish();
+  }
+
+  /** Reports the users with unfinished jobs at this node and at the other members. */
+  public void setActiveUsers(Map<NodeName, Set<String>> users) {
+    updateReports(current -> new LocalReports(users, current.wake()));
+  }
+
+  /** Publishes how to wake this machine; null withdraws that. */
+  public void setWakeTarget(WakeTarget target) {
+    updateReports(current -> new LocalReports(current.activeUsers(), target));
+  }
+
+  /** Announces that a machine that can be woken is going to sleep, or has woken up. */
+  public void setAsleep(boolean isAsleep) {
+    WakeTarget target = reports.get().wake();
+    if (target != null) {
+      setWakeTarget(new WakeTarget(target.mac(), target.broadcast(), target.memoryMb(), isAsleep));
+    }
+  }
+
+  private void updateReports(UnaryOperator<LocalReports> change) {
+    LocalReports before = reports.getAndUpdate(change);
+    if (!before.equals(change.apply(before))) {
+      republish();
+    }
+  }
+
+  private void republish() {
     ActorSystem<Membership.Command> currentSystem = system;
     if (currentSystem != null) {
-      currentSystem.tell(new Membership.AddressProblemChanged());
+      currentSystem.tell(new Membership.PresenceChanged());
     }
+  }
+
+  public NodeSettings settings() {
+    return dependencies.settings();
+  }
+
+  public RecordStore records() {
+    return dependencies.records();
   }
 
   /** Returns the view of the cluster from which this node's address is selected. */
@@ -187,7 +229,8 @@ public final class ClusterLifecycle {
             Stream.concat(
                     dependencies.settings().network().seeds().stream()
                         .map(seed -> new PeerLocator.Peer(seed, /* hostName= */ null)),
-                    dependencies.memberFile().stored().stream().map(MemberFile.KnownMember::toPeer))
+                    records().get().peersOf(view.self()).values().stream()
+                        .map(MemberRegistry::toPeer))
                 .toList(),
         this::reachesOtherMachine,
         probe::hasClusterKey,
@@ -415,6 +458,8 @@ public final class ClusterLifecycle {
             moves,
             () -> addressProblem,
             locator,
+            reports::get,
+            this::firewallOf,
             rejoinDelay,
             dependencies.isRelocated() && !hasBeenMember);
     return Behaviors.setup(
@@ -438,12 +483,23 @@ public final class ClusterLifecycle {
                   dependencies.transport(),
                   probe,
                   dependencies.key(),
-                  dependencies.memberFile(),
+                  dependencies.records(),
                   this::updateView,
                   dependencies.onRefused(),
                   this::yieldToOtherCluster,
                   presence));
         });
+  }
+
+  private Firewall firewallOf(String name) {
+    return Firewall.of(
+        name.equals(view.self().value())
+            ? resourcesOf(view.self())
+            : records().get().rows().values().stream()
+                .filter(row -> row.name().value().equals(name))
+                .map(NodeRecord::resources)
+                .findFirst()
+                .orElse(Resources.NONE));
   }
 
   private void yieldToOtherCluster(String reason) {

@@ -7,6 +7,7 @@ import dev.mosey.protocol.wire.Envelope;
 import dev.mosey.protocol.wire.Hello;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Part;
+import dev.mosey.protocol.wire.RecordSync;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.RouteProbe;
 import dev.mosey.protocol.wire.WireMessage;
@@ -187,6 +188,10 @@ public final class ClusterTransport implements Transport {
     addresses = addresses.update(memberAddresses, BootClock.system().millis());
   }
 
+  private synchronized void keepAddress(NodeName sender, String address) {
+    addresses = addresses.onMessage(sender, address, BootClock.system().millis());
+  }
+
   /** Replaces the mapping from destinations to the members that relay their messages. */
   void updateRelays(Map<NodeName, NodeName> newRelays) {
     relays = Map.copyOf(newRelays);
@@ -208,7 +213,10 @@ public final class ClusterTransport implements Transport {
     probeListener = listener;
   }
 
-  /** Sets the listener that receives each incoming hello with the sender's HOST:PORT. */
+  /**
+   * Sets the listener that receives each incoming hello and {@link RecordSync} with the sender's
+   * HOST:PORT.
+   */
   void onHello(BiConsumer<String, Envelope> listener) {
     helloListener = listener;
   }
@@ -259,10 +267,15 @@ public final class ClusterTransport implements Transport {
         }
         envelope = WireCodec.decode(assembledBytes);
       }
+      if (envelope.message() instanceof Report || envelope.message() instanceof Orders) {
+        keepAddress(envelope.from().node(), serialized.sender());
+      }
       if (envelope.message() instanceof Hello) {
         helloListener.accept(serialized.sender(), envelope);
       } else if (!self.node().equals(envelope.to())) {
         counters.unreadable.increment();
+      } else if (envelope.message() instanceof RecordSync) {
+        helloListener.accept(serialized.sender(), envelope);
       } else if (envelope.message() instanceof RouteProbe probe) {
         probeListener.accept(envelope.from().node(), probe);
       } else {

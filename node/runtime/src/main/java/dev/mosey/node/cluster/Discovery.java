@@ -1,6 +1,9 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.policy.membership.FounderVote;
+import dev.mosey.policy.membership.JoinPolicy;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.wire.NodeRecord;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -80,7 +83,7 @@ final class Discovery {
     return addresses;
   }
 
-  JoinPolicy.Decision decide(long nowMillis) {
+  JoinPolicy.Decision decide(long nowMillis, boolean isGateClosed) {
     expireReplies(nowMillis);
     NodeName self = dependencies.self().node();
     Set<String> otherSeeds = seeds();
@@ -109,18 +112,20 @@ final class Discovery {
     Duration electionTimeout =
         LoadAwareFailureDetector.extendForLoad(
             dependencies.settings().joinTimeout().multipliedBy(2));
-    return JoinPolicy.decide(
+    JoinPolicy.LocalState local =
         new JoinPolicy.LocalState(
             self,
-            dependencies.memberFile().isFirstStart(),
+            dependencies.records().isFirstStart(),
             registry.knownMembers().keySet(),
             otherSeeds.size(),
             isSeed,
             founderVote.isFree(nowMillis),
             !presence.mayBeCopy() && presence.addressProblem().get() == null,
             hasFoundCluster ? JoinPolicy.Absence.UNKNOWN : absence(nowMillis),
-            nowMillis - electionStartMillis > electionTimeout.toMillis()),
-        peers);
+            nowMillis - electionStartMillis > electionTimeout.toMillis());
+    return JoinPolicy.foundsBesideClosedClusters(local, isGateClosed)
+        ? new JoinPolicy.Decision.Bootstrap()
+        : JoinPolicy.decide(local, peers);
   }
 
   private JoinPolicy.Absence absence(long nowMillis) {
@@ -175,13 +180,13 @@ final class Discovery {
   /** Returns the seeds and known addresses, and wherever the nodes not yet found may have moved. */
   Set<String> addressesBeyond(Set<NodeName> found) {
     Set<String> addresses = seeds();
-    for (MemberFile.KnownMember known : registry.knownMembers().values()) {
+    for (NodeRecord known : registry.knownMembers().values()) {
       addresses.add(known.address());
       if (!found.contains(known.name())) {
         dependencies
             .presence()
             .locator()
-            .alternatives(known.toPeer())
+            .alternatives(MemberRegistry.toPeer(known))
             .forEach(address -> addresses.add(address.toString()));
       }
     }

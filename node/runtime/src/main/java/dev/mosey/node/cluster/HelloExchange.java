@@ -1,6 +1,7 @@
 package dev.mosey.node.cluster;
 
 import dev.mosey.node.store.disk.MachineIdentity;
+import dev.mosey.policy.membership.JoinPolicy;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
@@ -68,6 +69,10 @@ final class HelloExchange {
               .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)),
           absentNodes.stream().limit(LISTED_MEMBERS_MAX).toList());
     }
+  }
+
+  String hostName() {
+    return hostName;
   }
 
   /** Builds a request whose reply need not be matched with a round. */
@@ -152,9 +157,7 @@ final class HelloExchange {
   }
 
   /**
-   * True if this node must leave its cluster and join the sender's. A partition leaves two clusters
-   * with the same key. The smaller one yields; on a tie, the one whose lowest name is higher. Both
-   * sides reach the same result.
+   * True if the sender's cluster takes precedence over this node's.
    *
    * @param localMembers the members of this node's cluster, which do not include the sender
    */
@@ -166,9 +169,7 @@ final class HelloExchange {
     if (remoteMembers.isEmpty() || listsSelf) {
       return false;
     }
-    int remoteSize = Math.max(remoteMembers.size(), hello.size());
-    boolean losesTie =
-        new TreeSet<>(localMembers).first().compareTo(new TreeSet<>(remoteMembers).first()) > 0;
-    return localMembers.size() < remoteSize || localMembers.size() == remoteSize && losesTie;
+    return JoinPolicy.mustYield(
+        localMembers, remoteMembers, Math.max(remoteMembers.size(), hello.size()));
   }
 }

@@ -1,7 +1,11 @@
 package dev.mosey.node.cluster;
 
 import dev.mosey.policy.reason.JoinReasons;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -13,7 +17,11 @@ import java.util.TreeSet;
  * down. Confined to one actor.
  */
 final class KeyMismatchTracker {
+  /** A node that has been switched off since must not be reported for ever. */
+  private static final long MEMORY_MILLIS = 120_000;
+
   private final Set<String> mismatchedAddresses = new TreeSet<>();
+  private final Map<String, Long> lastMismatchMillis = new HashMap<>();
 
   /**
    * The current state of discovery.
@@ -47,6 +55,29 @@ final class KeyMismatchTracker {
   /** Records a mismatch at HOST:PORT, and returns true if it is new. */
   boolean recordMismatch(String address) {
     return mismatchedAddresses.add(address);
+  }
+
+  /** Records when the latest mismatch at HOST:PORT occurred, for {@link #knownNodeReasons}. */
+  void recordTime(String address, long nowMillis) {
+    lastMismatchMillis.put(address, nowMillis);
+  }
+
+  /**
+   * Returns a reason for each known node that has recently shown another key.
+   *
+   * @param absentNodes the known nodes that this member cannot reach, by HOST:PORT
+   */
+  List<Reason> knownNodeReasons(Map<String, NodeName> absentNodes, long nowMillis) {
+    lastMismatchMillis
+        .entrySet()
+        .removeIf(
+            entry ->
+                !absentNodes.containsKey(entry.getKey())
+                    || nowMillis - entry.getValue() > MEMORY_MILLIS);
+    return absentNodes.entrySet().stream()
+        .filter(node -> lastMismatchMillis.containsKey(node.getKey()))
+        .map(node -> JoinReasons.otherKey(node.getValue(), node.getKey()))
+        .toList();
   }
 
   /**

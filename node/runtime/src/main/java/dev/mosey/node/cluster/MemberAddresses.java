@@ -6,8 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The addresses to which the transport sends. A former member's address stays valid for a minute,
- * so that leases are renewed while either end leaves one group to join another. Immutable.
+ * The addresses to which the transport sends. A former member's address stays valid until it has
+ * been silent for a minute, so that leases are renewed while the two nodes are in different
+ * clusters. Immutable.
  */
 final class MemberAddresses {
   static final MemberAddresses EMPTY = new MemberAddresses(Map.of());
@@ -25,11 +26,23 @@ final class MemberAddresses {
   /** Returns the addresses after a change of membership. */
   MemberAddresses update(Map<NodeName, String> members, long nowMillis) {
     Map<NodeName, Entry> updated = new HashMap<>(entries);
-    updated.values().removeIf(entry -> entry.untilMillis() <= nowMillis);
+
     updated.replaceAll(
         (_, entry) ->
             new Entry(entry.address(), Math.min(entry.untilMillis(), nowMillis + RETAINED_MILLIS)));
     members.forEach((name, address) -> updated.put(name, new Entry(address, Long.MAX_VALUE)));
+    return new MemberAddresses(updated);
+  }
+
+  /** Returns the addresses after a message from a node at HOST:PORT. */
+  MemberAddresses onMessage(NodeName sender, String address, long nowMillis) {
+    Entry entry = entries.get(sender);
+    long untilMillis = nowMillis + RETAINED_MILLIS;
+    if (entry == null || !entry.address().equals(address) || entry.untilMillis() >= untilMillis) {
+      return this;
+    }
+    Map<NodeName, Entry> updated = new HashMap<>(entries);
+    updated.put(sender, new Entry(address, untilMillis));
     return new MemberAddresses(updated);
   }
 

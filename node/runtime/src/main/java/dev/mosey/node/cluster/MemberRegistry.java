@@ -1,13 +1,17 @@
 package dev.mosey.node.cluster;
 
-import dev.mosey.node.cluster.MemberFile.KnownMember;
+import dev.mosey.node.cluster.address.PeerLocator;
 import dev.mosey.node.config.NodeSettings;
+import dev.mosey.policy.membership.ClusterRecord;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.id.NodeAddress;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.Hello;
+import dev.mosey.protocol.wire.NodeRecord;
+import dev.mosey.protocol.wire.RecordSync;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,7 +28,7 @@ import org.apache.pekko.cluster.UniqueAddress;
 
 /**
  * Holds one node's knowledge of its peers: the members reported by Pekko, their latest hellos, and
- * the members remembered from earlier. Confined to the {@link Membership} actor.
+ * the nodes in the {@link ClusterRecord}. Confined to the {@link Membership} actor.
  */
 final class MemberRegistry {
   private static final Set<MemberStatus> ACTIVE_STATUSES =
@@ -36,7 +40,7 @@ final class MemberRegistry {
   private final Map<UniqueAddress, Member> members = new HashMap<>();
   private final Set<UniqueAddress> unreachable = new HashSet<>();
   private final Map<NodeName, ReceivedHello> hellos = new HashMap<>();
-  private final Map<NodeName, KnownMember> knownMembers = new TreeMap<>();
+  private final RecordStore store;
   private final Map<NodeName, Long> unreachableSinceMillis = new HashMap<>();
   private final Set<NodeName> shutDown = new HashSet<>();
 
@@ -59,22 +63,23 @@ final class MemberRegistry {
     }
   }
 
-  MemberRegistry(NodeName self, List<KnownMember> knownMembers) {
+  MemberRegistry(NodeName self, RecordStore store) {
     this.self = self;
-    knownMembers.forEach(this::restore);
+    this.store = store;
+    store.absences().forEach(this::restore);
   }
 
-  private void restore(KnownMember known) {
-    if (known.name().equals(self)) {
-      return;
+  private void restore(RecordStore.Absence absence) {
+    if (absence.sinceMillis() != 0) {
+      unreachableSinceMillis.put(absence.name(), absence.sinceMillis());
     }
-    knownMembers.put(known.name(), known);
-    if (known.awaySinceMillis() != 0) {
-      unreachableSinceMillis.put(known.name(), known.awaySinceMillis());
+    if (absence.shutDown()) {
+      shutDown.add(absence.name());
     }
-    if (known.shutDown()) {
-      shutDown.add(known.name());
-    }
+  }
+
+  static PeerLocator.Peer toPeer(NodeRecord node) {
+    return new PeerLocator.Peer(NodeAddress.parse(node.address()), node.hostName());
   }
 
   /** Adds or removes a member according to its status. */
@@ -125,48 +130,69 @@ final class MemberRegistry {
   }
 
   /**
-   * Adds the reachable members to the known members. An unreachable member was either added earlier
-   * or has been deliberately forgotten.
+   * Writes the rows of this node and of the reachable members that cannot write their own. An
+   * unreachable member was either recorded earlier or has been deliberately forgotten.
    */
-  void rememberMembers() {
+  void recordMembers(LocalReports reports, String ownHostName, long nowMillis) {
     for (Hello.AbsentNode node : inherited) {
-      restore(
-          new KnownMember(
-              node.name(),
-              node.address(),
-              node.storeId(),
-              node.hostName(),
-              node.hostOnly(),
-              node.awaySinceMillis(),
-              node.resources(),
-              node.shutDown()));
+      store.update(record -> record.withNodeIfAbsent(LegacyRecordFiles.toRow(node)));
+      restore(new RecordStore.Absence(node.name(), node.awaySinceMillis(), node.shutDown()));
     }
     inherited = List.of();
-    byName()
-        .forEach(
-            (name, member) -> {
-              if (!unreachable.contains(member.uniqueAddress())) {
-                String storeId = PekkoConfig.parseStoreId(member.getRoles());
-                knownMembers.put(
-                    name,
-                    new KnownMember(
-                        name,
-                        addressOf(member),
-                        storeId,
-                        hostNameOf(name),
-                        !member.hasRole(NodeSettings.HOME),
-                        /* awaySinceMillis= */ 0,
-                        PekkoConfig.parseResources(member.getRoles()),
-                        /* shutDown= */ false));
-              }
-            });
-    knownMembers.remove(self);
+    store.update(
+        record -> {
+          ClusterRecord updated = record;
+          for (Map.Entry<NodeName, Member> entry : byName().entrySet()) {
+            NodeName name = entry.getKey();
+            if (name.equals(self)) {
+              Set<String> users = reports.activeUsers().get(self);
+              List<String> activeUsers =
+                  users != null
+                      ? List.copyOf(users)
+                      : record.node(self).map(NodeRecord::activeUsers).orElse(null);
+              updated =
+                  updated.withNode(
+                      rowOf(self, entry.getValue(), ownHostName)
+                          .withReports(activeUsers, reports.wake()),
+                      nowMillis);
+            } else if (!unreachable.contains(entry.getValue().uniqueAddress())) {
+              updated = withPeer(updated, name, entry.getValue(), reports, nowMillis);
+            }
+          }
+          return updated;
+        });
+  }
+
+  private ClusterRecord withPeer(
+      ClusterRecord record, NodeName name, Member member, LocalReports reports, long nowMillis) {
+    ReceivedHello received = hellos.get(name);
+    Hello hello = received == null ? null : received.hello();
+    NodeRecord row = rowOf(name, member, hello == null ? null : hello.details().hostName());
+    if (hello == null || hello.capabilities().contains(RecordSync.CAPABILITY)) {
+      return record.withNodeIfAbsent(row);
+    }
+    // A home that can report its users, but has sent none, has no jobs.
+    List<String> users =
+        hello.capabilities().contains(ClusterLifecycle.USER_LOADS)
+            ? List.copyOf(reports.activeUsers().getOrDefault(name, Set.of()))
+            : null;
+    return record.withNode(row.withReports(users, /* target= */ null), nowMillis);
+  }
+
+  private static NodeRecord rowOf(NodeName name, Member member, String hostName) {
+    return NodeRecord.placeholder(
+        name,
+        addressOf(member),
+        PekkoConfig.parseStoreId(member.getRoles()),
+        hostName,
+        !member.hasRole(NodeSettings.HOME),
+        PekkoConfig.parseResources(member.getRoles()));
   }
 
   /** Returns the known nodes that this node cannot reach. */
   List<Hello.AbsentNode> absentNodes() {
-    return membersToStore().stream()
-        .filter(known -> known.awaySinceMillis() != 0)
+    return knownMembers().values().stream()
+        .filter(known -> unreachableSinceMillis.containsKey(known.name()))
         .map(
             known ->
                 new Hello.AbsentNode(
@@ -175,37 +201,28 @@ final class MemberRegistry {
                     known.storeId(),
                     known.hostName(),
                     known.hostOnly(),
-                    known.awaySinceMillis(),
+                    unreachableSinceMillis.get(known.name()),
                     known.resources(),
-                    known.shutDown()))
+                    shutDown.contains(known.name())))
         .toList();
   }
 
   /**
-   * Accepts a member's list of absent nodes. Without it, a node that is added at night would report
-   * their jobs as unknown, and would leave them out of a key rotation.
+   * Accepts a member's list of absent nodes, which arrives before the record, and also from a
+   * member without one. A node that is added at night would otherwise report their jobs as unknown.
    */
   void inherit(List<Hello.AbsentNode> nodes) {
     inherited = nodes;
   }
 
-  private String hostNameOf(NodeName name) {
-    ReceivedHello lastHello = hellos.get(name);
-    KnownMember known = knownMembers.get(name);
-    return lastHello != null
-        ? lastHello.hello().details().hostName()
-        : known == null ? null : known.hostName();
-  }
-
-  /** Returns the known members to store, with the times at which they became unreachable. */
-  List<KnownMember> membersToStore() {
-    return knownMembers.values().stream()
-        .map(
-            known ->
-                known.withAbsence(
-                    unreachableSinceMillis.getOrDefault(known.name(), 0L),
-                    shutDown.contains(known.name())))
-        .toList();
+  /** Stores the times at which the known nodes became unreachable. */
+  void storeAbsences() {
+    store.setAbsences(
+        absentNodes().stream()
+            .map(
+                node ->
+                    new RecordStore.Absence(node.name(), node.awaySinceMillis(), node.shutDown()))
+            .toList());
   }
 
   /** Returns the HOST:PORT of each other member that is reachable, by name. */
@@ -258,14 +275,14 @@ final class MemberRegistry {
         .filter(member -> unreachable.contains(member.uniqueAddress()));
   }
 
-  void forget(NodeName name) {
-    knownMembers.remove(name);
+  /** Lets a replacement of the node introduce itself, although its session number is lower. */
+  void forgetHello(NodeName name) {
     hellos.remove(name);
   }
 
   /** Returns all nodes that were met and not forgotten, excluding this node. */
-  Map<NodeName, KnownMember> knownMembers() {
-    return knownMembers;
+  Map<NodeName, NodeRecord> knownMembers() {
+    return store.get().peersOf(self);
   }
 
   /** True if exactly this actor system instance is a member. */
@@ -324,9 +341,9 @@ final class MemberRegistry {
 
   /** Returns the name of the known member at HOST:PORT, or null. */
   NodeName nameAt(String address) {
-    return knownMembers.values().stream()
+    return knownMembers().values().stream()
         .filter(knownMember -> knownMember.address().equals(address))
-        .map(KnownMember::name)
+        .map(NodeRecord::name)
         .findFirst()
         .orElse(null);
   }
@@ -335,13 +352,14 @@ final class MemberRegistry {
   Map<String, NodeName> unreachableNodes() {
     Map<String, NodeName> namesByAddress = new TreeMap<>();
     Map<NodeName, Member> currentMembers = byName();
-    knownMembers.forEach(
-        (name, knownMember) -> {
-          Member member = currentMembers.get(name);
-          if (member == null || unreachable.contains(member.uniqueAddress())) {
-            namesByAddress.put(knownMember.address(), name);
-          }
-        });
+    knownMembers()
+        .forEach(
+            (name, knownMember) -> {
+              Member member = currentMembers.get(name);
+              if (member == null || unreachable.contains(member.uniqueAddress())) {
+                namesByAddress.put(knownMember.address(), name);
+              }
+            });
     return namesByAddress;
   }
 
@@ -351,24 +369,27 @@ final class MemberRegistry {
     return lastHello == null ? null : lastHello.hello().httpUrl();
   }
 
-  /** Adds a node from outside this cluster to the known members. */
-  void remember(NodeName name, String address, Hello hello) {
-    knownMembers.put(
-        name,
-        new KnownMember(
-            name,
-            address,
-            hello.books().storeId(),
-            hello.details().hostName(),
-            /* hostOnly= */ false,
-            /* awaySinceMillis= */ 0,
-            Resources.NONE,
-            /* shutDown= */ false));
+  /** Records a node from outside this cluster, unless it is known at this address. */
+  void remember(ReceivedHello received, long nowMillis) {
+    NodeName name = received.sender().node();
+    Hello hello = received.hello();
+    if (!name.equals(nameAt(received.address()))) {
+      NodeRecord row =
+          NodeRecord.placeholder(
+              name,
+              received.address(),
+              hello.books().storeId(),
+              hello.details().hostName(),
+              /* hostOnly= */ false,
+              Resources.NONE);
+      store.update(record -> record.withNode(row, nowMillis));
+    }
   }
 
   MembershipView view(boolean isMember, long nowMillis, List<Reason> connectivityProblems) {
     Map<NodeName, MembershipView.Node> nodes = new TreeMap<>();
     Map<NodeName, Member> currentMembers = byName();
+    Map<NodeName, NodeRecord> knownMembers = knownMembers();
     Set<NodeName> names = new HashSet<>(knownMembers.keySet());
     names.addAll(currentMembers.keySet());
     for (NodeName name : names) {

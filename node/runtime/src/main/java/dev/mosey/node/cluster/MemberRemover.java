@@ -1,6 +1,7 @@
 package dev.mosey.node.cluster;
 
 import dev.mosey.node.config.ClusterSettings;
+import dev.mosey.policy.membership.RemovalPolicy;
 import dev.mosey.protocol.option.TimeFactor;
 import java.time.Duration;
 import java.util.HashSet;

@@ -1,21 +1,26 @@
 package dev.mosey.node.cluster;
 
-import dev.mosey.node.cluster.join.Applicants;
-import dev.mosey.node.cluster.join.JoinGate;
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.config.NetworkSettings;
+import dev.mosey.policy.membership.JoinGate;
+import dev.mosey.policy.membership.JoinPolicy;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.option.TimeFactor;
 import dev.mosey.protocol.wire.Envelope;
 import dev.mosey.protocol.wire.Hello;
+import dev.mosey.protocol.wire.RecordSync;
 import dev.mosey.protocol.wire.RouteProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -45,7 +50,7 @@ import org.slf4j.LoggerFactory;
  *   DISCOVERING --(a peer is a member, or this node may found a cluster)--> JOINING
  *   JOINING     --(timeout)--> DISCOVERING
  *   JOINING     --(became a member, possibly after the timeout)--> JOINED
- *   JOINED      --(found another cluster that takes precedence)--> YIELDING
+ *   JOINED      --(reaches all members of a cluster that takes precedence)--> YIELDING
  * </pre>
  *
  * <p>During discovery, the node sends a hello to its seeds and known members, which reply with
@@ -60,6 +65,10 @@ public final class Membership {
   private static final int LOG_INTERVAL_ROUNDS = 20;
   private static final int EAGER_HELLO_ROUNDS = 2;
   private static final int JOIN_TIMEOUTS_MAX = 6;
+
+  /** Clusters that have removed each other exchange hellos only every 15 s, through probes. */
+  private static final long MERGE_ADMISSION_MILLIS = TimeFactor.scale(30_000);
+
   private static final Duration JOIN_REPEAT_MIN = Duration.ofMillis(400);
   private static final Duration JOINED_TICK_INTERVAL = Duration.ofSeconds(1);
 
@@ -77,6 +86,7 @@ public final class Membership {
   private final ReachabilityTracker reachability;
   private final JoinGate joinGate;
   private final RouteMonitor routes;
+  private final RecordExchange recordExchange;
   private final Applicants applicants = new Applicants();
   private final Map<Long, Long> sentMillisByRound = new HashMap<>();
   private final HelloRetrySchedule discoveryRetries =
@@ -88,6 +98,7 @@ public final class Membership {
   private long nextContactMillis;
   private Reason keyMismatchReason;
   private MembershipView publishedView;
+  private Set<NodeName> membersAtAdmission = Set.of();
 
   private enum Phase {
     WAITING,
@@ -113,8 +124,8 @@ public final class Membership {
 
   private record ClusterChanged(ClusterDomainEvent event) implements Command {}
 
-  /** Reports that this node's address has become usable or unusable. */
-  record AddressProblemChanged() implements Command {}
+  /** Reports a change in this node's address problem or its {@link LocalReports}. */
+  record PresenceChanged() implements Command {}
 
   private record KeyMismatch(String address) implements Command {}
 
@@ -141,16 +152,24 @@ public final class Membership {
     this.timers = timers;
     this.cluster = Cluster.get(context.getSystem());
     this.selfAddress = hostPort(cluster.selfMember().address());
-    this.registry =
-        new MemberRegistry(dependencies.self().node(), dependencies.memberFile().read());
+    this.registry = new MemberRegistry(dependencies.self().node(), dependencies.records());
     this.discovery = new Discovery(dependencies, registry, selfAddress);
     this.remover = new MemberRemover(context.getSystem(), dependencies.settings());
     this.helloExchange = new HelloExchange(dependencies);
     ActorRef<Command> self = context.getSelf();
     this.reachability =
         new ReachabilityTracker(
-            dependencies, selfAddress, outcome -> self.tell(new ProbeCompleted(outcome)));
-    this.joinGate = new JoinGate(dependencies.self().node(), selfAddress, this::probeRoute);
+            dependencies,
+            selfAddress,
+            dependencies.presence().firewallOf(),
+            outcome -> self.tell(new ProbeCompleted(outcome)));
+    this.joinGate =
+        new JoinGate(
+            dependencies.self().node(),
+            selfAddress,
+            NetworkSettings::isLocalAddress,
+            this::probeRoute);
+    this.recordExchange = new RecordExchange(dependencies, registry);
     this.routes = new RouteMonitor(dependencies, registry, context.getSystem());
     this.duplicateDetector = new DuplicateNodeDetector(roundMillis() * Discovery.REPLY_TTL_ROUNDS);
   }
@@ -178,6 +197,7 @@ public final class Membership {
     dependencies
         .transport()
         .onRouteProbe((sender, probe) -> self.tell(new RouteProbeArrived(sender, probe)));
+    dependencies.probe().onKeyMismatch(address -> self.tell(new KeyMismatch(address)));
     dependencies.key().onKeyMismatch(address -> self.tell(new KeyMismatch(address)));
     context
         .getSystem()
@@ -210,15 +230,25 @@ public final class Membership {
           if (nowMillis() >= nextContactMillis) {
             contactUnresponsiveNodes();
           }
-          if (routes.onTick(nowMillis())) {
-            schedulePublish();
-          }
+          routes.onTick(nowMillis());
+          mergeIfOpen();
+          recordExchange.requestFromMembers(1);
+          schedulePublish();
         }
       }
       case RouteProbeArrived(NodeName sender, RouteProbe probe) -> {
         // A restarted node must not keep its previous member alive.
         if (isSelfMember() && routes.onProbe(sender, probe, nowMillis())) {
           schedulePublish();
+        }
+      }
+      case HelloArrived(String address, Envelope envelope, boolean _)
+          when envelope.message() instanceof RecordSync sync -> {
+        if (sharesRecord()) {
+          recordExchange.onSync(envelope.from().node(), address, sync);
+          if (!sync.nodes().isEmpty()) {
+            schedulePublish();
+          }
         }
       }
       case HelloArrived arrival -> {
@@ -239,13 +269,18 @@ public final class Membership {
       case Forget forget -> forget(forget);
       case ProbeCompleted completion -> onProbeCompleted(completion);
       case Publish publish -> publish();
-      case AddressProblemChanged change -> publish();
+      case PresenceChanged change -> publish();
     }
     return Behaviors.same();
   }
 
   private boolean hasJoined() {
     return phase == Phase.JOINED || phase == Phase.YIELDING;
+  }
+
+  /** A new node must look new until it is admitted, because it may have taken another's name. */
+  private boolean sharesRecord() {
+    return hasJoined() || !dependencies.records().isFirstStart();
   }
 
   private void startDiscovery() {
@@ -265,7 +300,7 @@ public final class Membership {
           discovery.targets(),
           discovery.responders().keySet(),
           registry.knownMembers().keySet());
-      dependencies.memberFile().write(registry.membersToStore());
+      registry.storeAbsences();
     }
     Hello hello = helloExchange.request(/* recipient= */ null, roster(), currentRound);
     Map<String, NodeName> unresponsive = new HashMap<>();
@@ -293,7 +328,7 @@ public final class Membership {
 
   private void decide() {
     Optional<String> contact = joinGate.advance(nowMillis());
-    switch (discovery.decide(nowMillis())) {
+    switch (discovery.decide(nowMillis(), joinGate.isClosed(nowMillis()))) {
       case JoinPolicy.Decision.Join join -> contact.ifPresent(this::join);
       case JoinPolicy.Decision.Bootstrap bootstrap -> join(selfAddress);
       case JoinPolicy.Decision.Wait wait -> {}
@@ -345,7 +380,7 @@ public final class Membership {
 
   private void probeNodes(Map<String, NodeName> unresponsive) {
     if (reachability.onTick(
-        unresponsive, name -> helloExchange.request(name, roster()), registry::httpUrlOf)) {
+        unresponsive, name -> helloExchange.request(name, rosterFor(name)), registry::httpUrlOf)) {
       schedulePublish();
     }
   }
@@ -353,10 +388,11 @@ public final class Membership {
   private void onProbeCompleted(ProbeCompleted completion) {
     ReachabilityTracker.Outcome outcome = completion.outcome();
     reachability.recordOutcome(outcome);
+    joinGate.onProbed(outcome.address(), reachability.failureOf(outcome), nowMillis());
     if (phase == Phase.DISCOVERING) {
-      joinGate.onProbed(outcome.address(), reachability.failureOf(outcome), nowMillis());
       decide();
     }
+    mergeIfOpen();
     schedulePublish();
   }
 
@@ -367,7 +403,7 @@ public final class Membership {
   }
 
   private void sendHello(NodeName name, String address) {
-    dependencies.transport().sendTo(address, name, helloExchange.request(name, roster()));
+    dependencies.transport().sendTo(address, name, helloExchange.request(name, rosterFor(name)));
   }
 
   private void onHello(HelloArrived arrival) {
@@ -464,7 +500,7 @@ public final class Membership {
     NodeName votedFor = phase == Phase.DISCOVERING ? discovery.castVote(nowMillis()) : null;
     HelloExchange.Roster roster =
         request.inCluster()
-            ? roster()
+            ? rosterFor(sender)
             : roster()
                 .withPeers(
                     peersFor(sender),
@@ -500,10 +536,15 @@ public final class Membership {
     Hello hello = received.hello();
     long now = nowMillis();
     Long sentMillis = hello.answer() ? sentMillisByRound.get(hello.knock()) : null;
-    joinGate.onHello(
-        name, received.address(), hello, now + roundMillis() * Discovery.REPLY_TTL_ROUNDS);
+    if (!hasJoined()) {
+      joinGate.onHello(
+          name, received.address(), hello, now + roundMillis() * Discovery.REPLY_TTL_ROUNDS);
+    }
+    if (sharesRecord() && hello.capabilities().contains(RecordSync.CAPABILITY)) {
+      recordExchange.requestFrom(name, received.address());
+    }
     discovery.record(received, sentMillis, now);
-    if (dependencies.memberFile().isFirstStart()
+    if (dependencies.records().isFirstStart()
         && !hasJoined()
         && hello.inCluster()
         && hello.answer()) {
@@ -512,24 +553,57 @@ public final class Membership {
     for (Member staleMember : registry.staleMembers(name, received.address())) {
       cluster.manager().tell(new Down(staleMember.address()));
     }
-    if (isRouteOpen) {
-      resolveSplitBrain(name, received.address(), hello);
+    if (isRouteOpen && phase == Phase.JOINED) {
+      compareClusters(received);
     }
   }
 
-  private void resolveSplitBrain(NodeName peer, String address, Hello hello) {
+  /** Offers the sender's cluster to the gate if it takes precedence over this one. */
+  private void compareClusters(MemberRegistry.ReceivedHello received) {
+    NodeName peer = received.sender().node();
+    Hello hello = received.hello();
     Set<NodeName> localMembers = registry.memberNames();
-    boolean inOtherCluster =
-        hasJoined() && hello.inCluster() && !localMembers.isEmpty() && !localMembers.contains(peer);
-    if (inOtherCluster
-        && phase != Phase.YIELDING
-        && HelloExchange.mustYield(dependencies.self().node(), localMembers, hello)) {
-      phase = Phase.YIELDING;
-      // This node may have forgotten the peer, and would then not contact it when rejoining.
-      registry.remember(peer, address, hello);
-      dependencies.memberFile().write(registry.membersToStore());
-      int size = Math.max(hello.size(), hello.members().size());
-      dependencies.onYield().accept("the cluster of " + peer + " has " + size + " members");
+    resetGateIfMembersChanged();
+    if (!hello.inCluster()
+        || localMembers.isEmpty()
+        || localMembers.contains(peer)
+        || !HelloExchange.mustYield(dependencies.self().node(), localMembers, hello)) {
+      joinGate.dismiss(peer);
+      return;
+    }
+    // This node may have forgotten the peer, and would then not contact it when rejoining.
+    registry.remember(received, System.currentTimeMillis());
+    Map<String, String> peers = new HashMap<>(hello.details().peers());
+    if (!hello.capabilities().contains(RecordSync.CAPABILITY)) {
+      // Older releases send only the names.
+      registry.knownMembers().values().stream()
+          .filter(known -> hello.members().contains(known.name()) && !known.name().equals(peer))
+          .forEach(known -> peers.put(known.name().value(), known.address()));
+    }
+    joinGate.admit(peer, received.address(), peers, nowMillis() + MERGE_ADMISSION_MILLIS);
+    mergeIfOpen();
+  }
+
+  /** Whether another cluster takes precedence depends on the members of this one. */
+  private void resetGateIfMembersChanged() {
+    if (!membersAtAdmission.equals(registry.memberNames())) {
+      membersAtAdmission = Set.copyOf(registry.memberNames());
+      joinGate.reset();
+    }
+  }
+
+  private void mergeIfOpen() {
+    if (phase == Phase.JOINED) {
+      resetGateIfMembersChanged();
+      joinGate
+          .advance(nowMillis())
+          .ifPresent(
+              address -> {
+                phase = Phase.YIELDING;
+                dependencies
+                    .onYield()
+                    .accept("the cluster of " + registry.nameAt(address) + " takes precedence");
+              });
     }
   }
 
@@ -546,6 +620,8 @@ public final class Membership {
       phase = Phase.JOINED;
       timers.cancel(RepeatJoin.class);
       tickEvery(JOINED_TICK_INTERVAL);
+      joinGate.reset();
+      keyMismatchReason = null;
       publish();
     } else {
       schedulePublish();
@@ -563,12 +639,8 @@ public final class Membership {
     }
     if (phase == Phase.DISCOVERING) {
       checkKeyMismatches();
-    } else if (phase == Phase.JOINED
-        && registry.memberNames().size() == 1
-        && registry.nameAt(mismatch.address()) != null) {
-      // This node may have missed a key rotation.
-      keyMismatchReason = JoinReasons.wrongKey(mismatch.address());
-      schedulePublish();
+    } else if (phase == Phase.JOINED) {
+      keyMismatches.recordTime(mismatch.address(), nowMillis());
     }
   }
 
@@ -597,11 +669,11 @@ public final class Membership {
     registry
         .unreachableMember(forget.name())
         .ifPresent(member -> cluster.manager().tell(new Down(member.address())));
-    registry.forget(forget.name());
+    registry.forgetHello(forget.name());
     applicants.forget(forget.name());
     dependencies
-        .memberFile()
-        .write(registry.membersToStore())
+        .records()
+        .update(record -> record.forget(forget.name(), System.currentTimeMillis()))
         .whenComplete((_, failure) -> forget.replyTo().tell(failure == null));
     publish();
   }
@@ -620,16 +692,17 @@ public final class Membership {
   private void publish() {
     isPublishScheduled = false;
     if (isSelfMember()) {
-      registry.rememberMembers();
+      registry.recordMembers(
+          dependencies.presence().reports().get(),
+          helloExchange.hostName(),
+          System.currentTimeMillis());
+      recordExchange.announceOwnRow();
       registry.memberNames().forEach(reachability::forgetContact);
-      if (registry.memberNames().size() > 1 || registry.knownMembers().isEmpty()) {
-        keyMismatchReason = null;
-      }
     }
     MembershipView view =
         registry.view(hasJoined(), System.currentTimeMillis(), connectivityProblems());
     if (isSelfMember()) {
-      dependencies.memberFile().write(registry.membersToStore());
+      registry.storeAbsences();
     }
     if (!view.equals(publishedView)) {
       publishedView = view;
@@ -646,10 +719,11 @@ public final class Membership {
     List<Reason> problems = new ArrayList<>(reachability.blockedReasons());
     problems.addAll(registry.brokenRouteReasons());
     problems.addAll(applicants.problems());
-    if (registry.memberNames().size() <= 1 && keyMismatchReason != null) {
-      problems.add(keyMismatchReason);
-    }
-    return problems;
+    problems.addAll(keyMismatches.knownNodeReasons(registry.unreachableNodes(), nowMillis()));
+    Stream.of(keyMismatchReason, joinGate.obstacle())
+        .filter(Objects::nonNull)
+        .forEach(problems::add);
+    return problems.stream().distinct().toList();
   }
 
   /** Returns why this node cannot join or be reached, or null. */
@@ -657,7 +731,14 @@ public final class Membership {
     Reason addressProblem = dependencies.presence().addressProblem().get();
     return addressProblem != null || phase != Phase.DISCOVERING
         ? addressProblem
-        : joinGate.obstacle(nowMillis());
+        : joinGate.obstacle();
+  }
+
+  /** A node of another cluster tests its routes to these members before it merges. */
+  private HelloExchange.Roster rosterFor(NodeName recipient) {
+    return hasJoined() && (recipient == null || !registry.memberNames().contains(recipient))
+        ? roster().withPeers(registry.reachableAddresses(), List.of())
+        : roster();
   }
 
   private HelloExchange.Roster roster() {

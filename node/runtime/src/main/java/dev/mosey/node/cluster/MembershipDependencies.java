@@ -2,6 +2,7 @@ package dev.mosey.node.cluster;
 
 import dev.mosey.node.cluster.address.PeerLocator;
 import dev.mosey.node.config.ClusterSettings;
+import dev.mosey.policy.platform.Firewall;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeAddress;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -22,7 +24,7 @@ import java.util.function.Supplier;
  * @param streamAddress opens the dedicated stream port for nodes of the first release
  * @param probe contacts nodes that the transport cannot reach
  * @param key reports nodes that have a different key
- * @param memberFile stores the known members
+ * @param records holds the known nodes
  * @param onChange called by the actor with every membership change
  * @param onRefused called with the reason when this node cannot join
  * @param onYield called with a one-line reason when this node must leave its cluster to join
@@ -40,7 +42,7 @@ record MembershipDependencies(
     ClusterTransport transport,
     ReachabilityProbe probe,
     ClusterKey key,
-    MemberFile memberFile,
+    RecordStore records,
     Consumer<MembershipView> onChange,
     Consumer<Reason> onRefused,
     Consumer<String> onYield,
@@ -51,6 +53,8 @@ record MembershipDependencies(
    * @param daemonId a random id of this daemon
    * @param moves how often it has changed its address
    * @param addressProblem returns why other nodes cannot reach this node's address, or null
+   * @param reports returns the current contributions to the rows that this node writes
+   * @param firewallOf returns the firewall of a node, given its name
    * @param rejoinDelay how long to wait before discovery; positive only after a removal
    * @param mayBeCopy true if the data directory has moved, and no cluster has admitted it since
    */
@@ -59,6 +63,8 @@ record MembershipDependencies(
       int moves,
       Supplier<Reason> addressProblem,
       PeerLocator locator,
+      Supplier<LocalReports> reports,
+      Function<String, Firewall> firewallOf,
       Duration rejoinDelay,
       boolean mayBeCopy) {}
 }

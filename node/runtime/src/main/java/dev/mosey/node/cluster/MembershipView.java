@@ -1,5 +1,6 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
@@ -17,7 +18,7 @@ import java.util.TreeSet;
  * @param member true if this node is a member
  * @param nodes all members and remembered former members, by name
  * @param connectivityProblems one reason for each blocked route between this node and a peer, and
- *     one if discovery found only nodes with a different key
+ *     for nodes with a different key
  */
 public record MembershipView(
     NodeName self, boolean member, Map<NodeName, Node> nodes, List<Reason> connectivityProblems) {
@@ -92,6 +93,11 @@ public record MembershipView(
   /** Returns the former members that have not been forgotten and may return. */
   public Set<NodeName> formerMembers() {
     return names(/* isMember= */ false);
+  }
+
+  /** True if the node answers with another cluster key. */
+  public boolean hasOtherKey(Node node) {
+    return connectivityProblems.contains(JoinReasons.otherKey(node.name(), node.address()));
   }
 
   /** True if the node had another address in the earlier view. */

@@ -1,13 +1,14 @@
 package dev.mosey.node.cluster;
 
-import dev.mosey.node.cluster.join.LoopbackRule;
 import dev.mosey.node.config.ClusterSettings;
 import dev.mosey.node.config.NetworkSettings;
+import dev.mosey.policy.membership.LoopbackRule;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Hello;
+import dev.mosey.protocol.wire.NodeRecord;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -59,11 +60,11 @@ final class NodeAdmission {
    */
   static Reason conflictWithKnownMembers(
       String selfAddress,
-      Map<NodeName, MemberFile.KnownMember> knownMembers,
+      Map<NodeName, NodeRecord> knownMembers,
       MemberRegistry.ReceivedHello received) {
     NodeName name = received.sender().node();
     Hello hello = received.hello();
-    MemberFile.KnownMember namesake = knownMembers.get(name);
+    NodeRecord namesake = knownMembers.get(name);
     // A sender that remembers members was admitted before, so this node missed a 'mosctl forget'.
     if (namesake != null
         && !namesake.hostOnly()

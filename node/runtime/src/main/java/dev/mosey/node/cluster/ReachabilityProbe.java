@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
+import java.security.cert.CertificateException;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -34,6 +36,8 @@ final class ReachabilityProbe {
 
   private final Supplier<SSLContext> sslContext;
   private volatile BiConsumer<String, Envelope> helloListener = (address, hello) -> {};
+
+  private volatile Consumer<String> keyMismatchListener = address -> {};
 
   ReachabilityProbe(Supplier<SSLContext> sslContext) {
     this.sslContext = sslContext;
@@ -66,6 +70,11 @@ final class ReachabilityProbe {
     helloListener = listener;
   }
 
+  /** Sets the listener that receives the HOST:PORT of a probed node that has a different key. */
+  void onKeyMismatch(Consumer<String> listener) {
+    keyMismatchListener = listener;
+  }
+
   /**
    * Probes a node, blocking for at most several seconds.
    *
@@ -94,6 +103,9 @@ final class ReachabilityProbe {
         return reverseError.isEmpty() ? Result.OPEN : Result.reverseBlocked(reverseError);
       }
     } catch (IOException e) {
+      if (e.getCause() instanceof CertificateException) {
+        keyMismatchListener.accept(address);
+      }
       // The peer runs an older version or has a different key, but the route to it is open.
       LOG.debug("event=visit-ended address={} reason=\"{}\"", address, e.getMessage());
       return Result.OPEN;

@@ -1,6 +1,7 @@
 package dev.mosey.node.cluster;
 
-import dev.mosey.node.cluster.join.LoopbackRule;
+import dev.mosey.policy.membership.LoopbackRule;
+import dev.mosey.policy.platform.Firewall;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
@@ -26,6 +27,7 @@ final class ReachabilityTracker {
 
   private final MembershipDependencies dependencies;
   private final String selfAddress;
+  private final Function<String, Firewall> firewallOf;
   private final Consumer<Outcome> outcomeListener;
   private final Map<String, Contact> recentContacts = new HashMap<>();
   private final Map<String, BlockedRoute> blockedRoutes = new TreeMap<>();
@@ -42,10 +44,15 @@ final class ReachabilityTracker {
   /**
    * Creates a tracker.
    *
+   * @param firewallOf returns the firewall of a node, given its name
    * @param outcomeListener receives the outcome of each probe, on another thread
    */
   ReachabilityTracker(
-      MembershipDependencies dependencies, String selfAddress, Consumer<Outcome> outcomeListener) {
+      MembershipDependencies dependencies,
+      String selfAddress,
+      Function<String, Firewall> firewallOf,
+      Consumer<Outcome> outcomeListener) {
+    this.firewallOf = firewallOf;
     this.dependencies = dependencies;
     this.selfAddress = selfAddress;
     this.outcomeListener = outcomeListener;
@@ -138,13 +145,18 @@ final class ReachabilityTracker {
     ReachabilityProbe.Result result = outcome.result();
     if (result.forwardError() != null) {
       return JoinReasons.portBlocked(
-          self, outcome.peer(), outcome.address(), result.forwardError());
+          self,
+          outcome.peer(),
+          outcome.address(),
+          result.forwardError(),
+          firewallOf.apply(outcome.peer()));
     }
     if (result.reverseError() == null) {
       return null;
     }
     return LoopbackRule.isLoopback(selfAddress) && !LoopbackRule.isLoopback(outcome.address())
         ? JoinReasons.loopbackOnly(self, selfAddress, outcome.peer())
-        : JoinReasons.portBlocked(outcome.peer(), self, selfAddress, result.reverseError());
+        : JoinReasons.portBlocked(
+            outcome.peer(), self, selfAddress, result.reverseError(), firewallOf.apply(self));
   }
 }

@@ -15,6 +15,7 @@ import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.OutputTaken;
 import dev.mosey.protocol.wire.Part;
+import dev.mosey.protocol.wire.RecordSync;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.RouteProbe;
 import dev.mosey.protocol.wire.TakeImage;
@@ -40,7 +41,8 @@ public record Recipients(
     Consumer<Envelope> gateway) {
 
   /**
-   * Returns the handler for a message. The transport handles hellos, probes and fragments itself.
+   * Returns the handler for a message. The transport handles hellos, probes, records and fragments
+   * itself.
    */
   Consumer<Envelope> handlerFor(WireMessage message) {
     return switch (message) {
@@ -60,6 +62,7 @@ public record Recipients(
       case Gossip gossip -> loadMonitor;
       case Hello hello -> envelope -> {};
       case RouteProbe probe -> envelope -> {};
+      case RecordSync sync -> envelope -> {};
       case Part part -> envelope -> {};
       case Call call -> gateway;
       case CallAnswer reply -> gateway;

@@ -25,6 +25,7 @@ import java.util.TreeSet;
  * @param home limits of the home
  * @param load load sampling and gossip
  * @param schedule placement and migration
+ * @param power sleep and waking
  * @param gateway HTTP API limits and submit defaults
  * @param files how the files of jobs are exported and mounted
  * @param system how installed software is copied between nodes
@@ -47,6 +48,7 @@ public record NodeSettings(
     HomeSettings home,
     LoadSettings load,
     ScheduleSettings schedule,
+    PowerSettings power,
     GatewaySettings gateway,
     FilesSettings files,
     SnapshotSettings system,
@@ -87,6 +89,7 @@ public record NodeSettings(
         home,
         load,
         schedule,
+        power,
         gateway,
         files,
         system,
@@ -133,6 +136,7 @@ public record NodeSettings(
         LoadSettings.read(mosd.subsection("load")),
         ScheduleSettings.read(
             mosd.subsection("schedule"), mosd.subsection("guests"), mosd.subsection("health")),
+        PowerSettings.read(mosd.subsection("power")),
         GatewaySettings.read(mosd.subsection("gateway")),
         FilesSettings.read(mosd.subsection("files")),
         SnapshotSettings.read(mosd.subsection("system")),

@@ -38,11 +38,11 @@ import dev.mosey.node.gateway.nodes.NodeActionsApi;
 import dev.mosey.node.gateway.nodes.NodesApi;
 import dev.mosey.node.gateway.nodes.PartnersApi;
 import dev.mosey.node.gateway.nodes.TunesApi;
+import dev.mosey.node.gateway.nodes.WakeApi;
 import dev.mosey.node.gateway.number.NumberAllocator;
 import dev.mosey.node.gateway.number.NumberDirectory;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.HomeActivity;
 import dev.mosey.node.gateway.query.HomeReader;
 import dev.mosey.node.gateway.query.JobNumbers;
 import dev.mosey.node.gateway.query.NodeActors;
@@ -68,6 +68,7 @@ import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.host.GuestDirectories;
 import dev.mosey.node.host.LinkProbe;
+import dev.mosey.node.power.PowerState;
 import dev.mosey.node.schedule.TaskOutcome;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.store.output.OutputStore;
@@ -155,17 +156,19 @@ public final class Gateway {
       Users users,
       boolean isDeputy,
       FileService files,
-      SoftwareService software) {}
+      SoftwareService software,
+      PowerState power) {}
 
   private static final Duration UPKEEP_INTERVAL = Duration.ofSeconds(5);
 
   private final PeerGateways peerGateways;
   private final ActorQueries queries;
   private final Executor blockingExecutor;
-  private final HomeActivity activity;
+
   private final NumberAllocator numberAllocator;
   private final ClusterQueries clusterQueries;
   private final HomeReader reader;
+  private final WakeApi wake;
   private final JobsApi jobs;
   private final DependencyApi dependencyApi;
   private final NodesApi nodes;
@@ -189,10 +192,12 @@ public final class Gateway {
     NodeName self = dependencies.transport().self().node();
     this.peerGateways = new PeerGateways(dependencies.transport(), settings.callTimeout());
     this.blockingExecutor = blockingExecutor;
-    this.activity = new HomeActivity(dependencies.dataDirectory().resolve("home-activity"));
+
     this.queries = new ActorQueries(system, dependencies.actors(), settings.askTimeout());
     this.clusterQueries = createClusterQueries(self, dependencies);
     this.system = system;
+    this.wake = new WakeApi(queries, clusterQueries, dependencies.cluster(), blockingExecutor);
+    wake.register(api);
     this.software = registerSoftware(dependencies);
     this.copies = createCopies(dependencies);
     this.lastHandovers = new LastHandovers(dependencies.dataDirectory().resolve("last-handovers"));
@@ -212,7 +217,8 @@ public final class Gateway {
     ForgetNodeApi forgetNodeApi =
         new ForgetNodeApi(queries, self, dependencies.cluster(), jobs, clusterQueries);
     forgetNodeApi.register(api);
-    this.nodes = new NodesApi(queries, self, dependencies.features(), clusterQueries);
+    this.nodes =
+        new NodesApi(queries, self, dependencies.features(), clusterQueries, wake::isAsleep);
     this.directories =
         new DirectoriesApi(
             clusterQueries,
@@ -242,7 +248,7 @@ public final class Gateway {
             dependencies.clock(),
             blockingExecutor);
     links.register(api);
-    this.dependencyApi = new DependencyApi(queries, reader, clusterQueries);
+    this.dependencyApi = new DependencyApi(queries, reader, clusterQueries, jobs.hostFallback());
     dependencyApi.register(api);
 
     this.server =
@@ -260,7 +266,7 @@ public final class Gateway {
         dependencies.cluster()::view,
         peerGateways,
         home -> queries.queryLoads(view -> view.pendingTasksAt(home)),
-        () -> refreshActivity().thenApply(current -> current::wasIdle));
+        (home, user) -> dependencies.cluster().records().get().wasIdle(home, user));
   }
 
   private SoftwareApi registerSoftware(Dependencies dependencies) {
@@ -296,6 +302,7 @@ public final class Gateway {
         software::withNote,
         copies::withState,
         clusterQueries::nodes,
+        wake::explainAbsence,
         blockingExecutor);
   }
 
@@ -318,20 +325,12 @@ public final class Gateway {
     return numbers;
   }
 
-  private CompletableFuture<HomeActivity> refreshActivity() {
-    return queries.queryLoads(
-        view -> {
-          activity.update(view.usage().activeUsersByHome(), clusterQueries.nodes());
-          return activity;
-        });
-  }
-
   /** Runs periodically, so a failed step is simply repeated. */
   private void upkeep() {
     numberAllocator.announce();
     software.upkeep();
     copies.upkeep();
-    refreshActivity().thenAcceptAsync(HomeActivity::save, blockingExecutor);
+    wake.upkeep();
   }
 
   /** Registers the APIs that are only reached through the route table. */
@@ -372,6 +371,7 @@ public final class Gateway {
         .register(api);
     FactCollector facts =
         new FactCollector(
+            dependencies.power()::isBlockDenied,
             queries,
             dependencies.users(),
             guestsDirectory,

@@ -19,6 +19,7 @@ import dev.mosey.policy.home.message.SingletonClaim;
 import dev.mosey.policy.home.queue.PendingReason;
 import dev.mosey.policy.home.queue.QueuePosition;
 import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.membership.ClusterRecord;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
@@ -58,7 +59,7 @@ public final class HomeView {
   private static final double MILLIS_PER_SECOND = 1000.0;
 
   /** The maximum number of users whose usage is shared with other homes. */
-  public static final int SHARED_USERS_MAX = 32;
+  public static final int SHARED_USERS_MAX = ClusterRecord.ACTIVE_USERS_MAX;
 
   private final Books books;
   private final SortedMap<Long, List<HistoryRow>> unprojectedRows;

@@ -3,6 +3,7 @@ package dev.mosey.node.load;
 import dev.mosey.node.host.GpuSamples;
 import dev.mosey.node.host.workload.GpuInventory;
 import dev.mosey.node.host.workload.HostSettings;
+import dev.mosey.node.kernel.PowerSupplies;
 import dev.mosey.policy.host.GpuReading;
 import dev.mosey.policy.host.HostInput;
 import java.nio.file.Path;
@@ -21,12 +22,18 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Measures the GPUs that this node offers, on a thread of its own. */
+/**
+ * Measures the GPUs that this node offers, on a thread of its own. A measurement wakes a GPU, so a
+ * laptop without GPU tasks measures only once a minute, and not while its GPUs are powered down.
+ */
 public final class GpuMonitor implements GpuSamples {
   private static final Logger LOG = LoggerFactory.getLogger(GpuMonitor.class);
 
   /** A driver that is slow now and then must not release an occupied GPU. */
   private static final int FAILURES_TOLERATED = 3;
+
+  /** Longer than the idle time after which the drivers power a GPU down. */
+  private static final long IDLE_INTERVAL_MILLIS = 60_000;
 
   private final Path root;
   private final List<String> devices;
@@ -41,6 +48,13 @@ public final class GpuMonitor implements GpuSamples {
   private volatile Map<String, String> faults = Map.of();
   private boolean hasSampled;
   private int failures;
+  private volatile boolean hasTasks;
+
+  /** True if a task has had a GPU since the last measurement. */
+  private volatile boolean hadTasks;
+
+  private long skippedMillis;
+  private Map<String, GpuReading> lastReadings = Map.of();
 
   /** The root directory is {@code /} except in tests. */
   public GpuMonitor(Path root, List<String> devices, HostSettings.Gpus settings) {
@@ -86,8 +100,45 @@ public final class GpuMonitor implements GpuSamples {
         faults.isEmpty() && !nvidia.hasMigInstances());
   }
 
+  /** Reports whether a task on this node has a GPU. Thread-safe. */
+  public void setHasTasks(boolean isInUse) {
+    hasTasks = isInUse;
+    if (isInUse) {
+      hadTasks = true;
+    }
+  }
+
   /** Returns nothing if the previous result still stands. */
   Optional<HostInput.GpusSampled> sample() {
+    if (hasSampled && !hadTasks && faults.isEmpty() && new PowerSupplies(root).hasBattery()) {
+      skippedMillis += settings.interval().toMillis();
+      if (arePoweredDown()) {
+        Map<String, GpuReading> idle = new HashMap<>(lastReadings);
+        idle.replaceAll((_, gpu) -> new GpuReading(gpu.index(), 0L, 0L, gpu.memoryTotalMb(), 0, 0));
+        return Optional.of(new HostInput.GpusSampled(idle, faults, settings.occupiedAbove()));
+      }
+      if (skippedMillis < IDLE_INTERVAL_MILLIS) {
+        return Optional.empty();
+      }
+    }
+    skippedMillis = 0;
+    hadTasks = hasTasks;
+    return measure();
+  }
+
+  private boolean arePoweredDown() {
+    String driverName = devices.getFirst().startsWith("rocr:") ? "amdgpu" : "nvidia";
+    List<Path> cards = ActivityFiles.list(root.resolve("sys/bus/pci/drivers/" + driverName), "*:*");
+    return !cards.isEmpty()
+        && cards.stream()
+            .allMatch(
+                card ->
+                    ActivityFiles.read(card.resolve("power/runtime_status"))
+                        .strip()
+                        .equals("suspended"));
+  }
+
+  private Optional<HostInput.GpusSampled> measure() {
     try {
       DriverReport report = driver.call();
       failures = 0;
@@ -142,6 +193,7 @@ public final class GpuMonitor implements GpuSamples {
         LOG.warn("event=gpus-withheld faults=\"{}\"", faults);
       }
     }
+    lastReadings = readings;
     return new HostInput.GpusSampled(readings, faults, settings.occupiedAbove());
   }
 }

@@ -1,6 +1,7 @@
 package dev.mosey.node.load;
 
 import dev.mosey.node.cluster.ExactScheduler;
+import dev.mosey.node.cluster.RecordStore;
 import dev.mosey.node.cluster.StatusQueries;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
@@ -8,12 +9,13 @@ import dev.mosey.node.config.LoadSettings;
 import dev.mosey.node.home.Home;
 import dev.mosey.policy.gossip.GossipPolicy;
 import dev.mosey.policy.gossip.UsageTable;
+import dev.mosey.policy.host.GuestView;
 import dev.mosey.policy.host.Guests;
 import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.LoadTable;
+import dev.mosey.policy.schedule.GuestLoads;
 import dev.mosey.policy.schedule.LoadSnapshot;
 import dev.mosey.policy.software.CopyStatus;
-import dev.mosey.policy.tune.TuneMerge;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.load.LoadReport;
@@ -51,7 +53,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  *
  * <p>By default, the monitor takes a sample and publishes the table to the scheduler every second,
  * and sends the freshest reports to one peer every half second. Received reports replace older
- * ones. Changed tunes are persisted, passed to the scheduler and propagated by gossip.
+ * ones. Changed tunes are merged into the cluster record, passed to the scheduler and gossiped.
  */
 public final class LoadMonitor {
 
@@ -136,6 +138,8 @@ public final class LoadMonitor {
   public record SetTunesResult(
       TuneSet tunes, Map<String, String> errors, CompletableFuture<Void> saved) {}
 
+  private record TunesChanged() implements Command {}
+
   private record Sample() implements Command {}
 
   private record GossipTick() implements Command {}
@@ -151,6 +155,7 @@ public final class LoadMonitor {
    *
    * @param machine the probe to sample; closed when the actor stops
    * @param stateFiles the state that persists across restarts
+   * @param records holds the tunes
    * @param configuredSpeed the configured CPU speed; if empty, the speed is measured once
    * @param calibration measures the speed; called at most once, on a dedicated thread
    * @param clock the monotonic clock, for report ages
@@ -159,12 +164,14 @@ public final class LoadMonitor {
    * @param loadListener receives the load table after each significant change
    * @param tunesListener receives the effective tunes at startup and on every change
    * @param usageListener receives the users' usage at all other homes when it changes
+   * @param activityListener receives the users with unfinished jobs at each home
    */
   public record Dependencies(
       LoadSettings settings,
       Transport transport,
       MachineProbe machine,
       LoadStateFiles stateFiles,
+      RecordStore records,
       OptionalDouble configuredSpeed,
       DoubleSupplier calibration,
       BootClock clock,
@@ -172,7 +179,8 @@ public final class LoadMonitor {
       RandomGenerator random,
       Consumer<LoadSnapshot> loadListener,
       Consumer<TuneSet> tunesListener,
-      BiConsumer<Map<String, Double>, Map<String, UserLoad>> usageListener) {}
+      BiConsumer<Map<String, Double>, Map<String, UserLoad>> usageListener,
+      Consumer<Map<NodeName, Set<String>>> activityListener) {}
 
   /** The speed that is assumed until calibration completes. */
   private static final double STANDARD_SPEED = 1;
@@ -196,6 +204,8 @@ public final class LoadMonitor {
   private Tunes tunes;
   private Set<NodeName> members;
   private Set<NodeName> unreachable = Set.of();
+  private List<GuestView> guests = List.of();
+  private boolean isQueueKnown;
   private NodeName lastRecipient;
   private long lastGossipMillis;
   private long lastRefreshMillis;
@@ -228,7 +238,16 @@ public final class LoadMonitor {
         new GossipPolicy(settings.averageAgeSteps(), settings.windowMin(), settings.windowMax());
     this.table = new LoadTable(settings.tableCapacity(), settings.urgentRepeats());
     this.usageTable = new UsageTable(dependencies.transport().self());
-    this.tunes = new Tunes(dependencies.stateFiles().loadTunes());
+    ActorRef<Command> selfRef = context.getSelf();
+    dependencies
+        .records()
+        .subscribe(
+            (before, after) -> {
+              if (!before.tunes().equals(after.tunes())) {
+                selfRef.tell(new TunesChanged());
+              }
+            });
+    this.tunes = new Tunes(dependencies.records().get().tunes());
     OptionalDouble speed =
         dependencies.configuredSpeed().isPresent()
             ? dependencies.configuredSpeed()
@@ -269,6 +288,7 @@ public final class LoadMonitor {
       case GossipTick message -> gossipStep();
       case Received message -> onReceived(message.envelope());
       case Refresh message -> refresh();
+      case TunesChanged message -> adoptTunes();
       case GuestsChanged message -> onGuestsChanged(message.guests());
       case QueueChanged message ->
           localLoad.setQueue(
@@ -283,13 +303,16 @@ public final class LoadMonitor {
         }
       }
       case UsageChanged message -> {
+        isQueueKnown = true;
         if (usageTable.updateLocalUsage(message.usageByUser(), message.loads())) {
+          reportActivity();
           maybeGossipEarly(); // If this node fails now, peers must not take it for idle.
         }
       }
       case NextJobChanged message -> usageTable.updateLocalNextJob(message.nextJob());
       case ModeChanged message -> {
         localLoad.setMode(message.mode(), message.reason());
+        reportActivity(); // The node may be about to stop.
         refresh();
         gossipUrgently(); // Otherwise peers would keep using a closed node or avoiding an open one.
       }
@@ -359,17 +382,28 @@ public final class LoadMonitor {
     localLoad.setSiblings(siblingCount, siblingDemand);
     localLoad.onSample(sample);
     refresh();
+    reportActivity();
+    usageTable.updateLocalGuests(GuestLoads.of(self, guests));
     if (usageTable.takeChanged()) {
       dependencies.usageListener().accept(usageTable.remoteUsage(), usageTable.remoteLoads());
     }
+  }
+
+  private void reportActivity() {
+    Map<NodeName, Set<String>> users = usageTable.activeUsersByHome();
+    if (!isQueueKnown) {
+      users.remove(self);
+    }
+    dependencies.activityListener().accept(users);
   }
 
   private boolean isReachablePeer(NodeName name) {
     return !name.equals(self) && members.contains(name) && !unreachable.contains(name);
   }
 
-  private void onGuestsChanged(Guests guests) {
-    boolean becameIdle = localLoad.updateGuests(guests);
+  private void onGuestsChanged(Guests snapshot) {
+    guests = snapshot.guests();
+    boolean becameIdle = localLoad.updateGuests(snapshot);
     long now = dependencies.clock().millis();
     table.merge(localLoad.nextReport(dependencies.wallClock().millis()), now);
     refreshSoon();
@@ -484,10 +518,8 @@ public final class LoadMonitor {
     if (hasNewCapacity && localLoad.hasRunningTasks()) {
       refreshSoon(); // Local tasks may benefit from the freed capacity, so do not wait.
     }
-    TuneSet mergedTunes = TuneMerge.merge(tunes.tuneSet(), message.tunes());
-    if (!mergedTunes.equals(tunes.tuneSet())) {
-      applyTunes(new Tunes(mergedTunes));
-    }
+    dependencies.records().mergeTunes(message.tunes());
+    adoptTunes();
   }
 
   /** True if one of the node's cores has become idle or the node's mode has changed. */
@@ -507,13 +539,14 @@ public final class LoadMonitor {
   }
 
   private void onSetTunes(SetTunes request) {
+    adoptTunes();
     Map<String, String> errors = tunes.validate(request.values());
     CompletableFuture<Void> saved = CompletableFuture.completedFuture(null);
     if (errors.isEmpty()) {
-      saved =
-          applyTunes(
-              tunes.with(
-                  request.values(), self, request.user(), dependencies.wallClock().millis()));
+      Tunes changed =
+          tunes.with(request.values(), self, request.user(), dependencies.wallClock().millis());
+      saved = dependencies.records().mergeTunes(changed.tuneSet());
+      adoptTunes();
       gossipUrgently();
     }
     request.replyTo().tell(new SetTunesResult(tunes.tuneSet(), errors, saved));
@@ -526,7 +559,11 @@ public final class LoadMonitor {
     livePeers.stream().limit(URGENT_FANOUT).forEach(this::sendGossip);
   }
 
-  private CompletableFuture<Void> applyTunes(Tunes newTunes) {
+  private void adoptTunes() {
+    Tunes newTunes = new Tunes(dependencies.records().get().tunes());
+    if (newTunes.equals(tunes)) {
+      return;
+    }
     tunes = newTunes;
     dependencies.tunesListener().accept(newTunes.tuneSet());
     context
@@ -536,7 +573,6 @@ public final class LoadMonitor {
             newTunes.tuneSet().version(),
             newTunes.tuneSet().by(),
             newTunes.tuneSet().values());
-    return dependencies.stateFiles().saveTunes(newTunes.tuneSet());
   }
 
   /** Calibrates on a dedicated thread, because a second of CPU work would block the dispatcher. */

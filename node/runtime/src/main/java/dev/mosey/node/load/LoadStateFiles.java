@@ -5,12 +5,9 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import dev.mosey.node.store.disk.AtomicFile;
 import dev.mosey.node.store.disk.BackgroundWriter;
 import dev.mosey.node.store.disk.StoreException;
-import dev.mosey.protocol.json.Json;
-import dev.mosey.protocol.load.TuneSet;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -24,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists the load monitor's tunes and measured CPU speed in the data directory. An unreadable
- * file counts as missing, and writes happen in the background.
+ * Persists the measured CPU speed in the data directory. An unreadable file counts as missing, and
+ * writes happen in the background.
  *
  * <p>The speed is a property of the machine. The first node to measure it stores it in a shared
  * file, so that all of the user's nodes on this machine use the same value.
@@ -33,9 +30,8 @@ import org.slf4j.LoggerFactory;
 public final class LoadStateFiles {
   private static final Logger LOG = LoggerFactory.getLogger(LoadStateFiles.class);
 
-  private final AtomicFile tunesFile;
   private final AtomicFile speedFile;
-  private final BackgroundWriter tunesWriter;
+
   private final BackgroundWriter speedWriter;
   private final Path machineSpeedFile;
 
@@ -47,31 +43,12 @@ public final class LoadStateFiles {
    * @param hostName this machine's host name
    */
   public LoadStateFiles(Path dataDirectory, Path sharedDirectory, String hostName) {
-    this.tunesFile = new AtomicFile(dataDirectory.resolve("tunes"));
+
     this.speedFile = new AtomicFile(dataDirectory.resolve("speed"));
-    this.tunesWriter = new BackgroundWriter(tunesFile);
+
     this.speedWriter = new BackgroundWriter(speedFile);
     this.machineSpeedFile =
         sharedDirectory.resolve("speed-" + hostName.replaceAll("[^A-Za-z0-9.-]", "_"));
-  }
-
-  /** Returns the saved tunes, or the defaults. */
-  TuneSet loadTunes() {
-    return read(tunesFile)
-        .map(
-            text -> {
-              try {
-                return Json.MAPPER.readValue(text, TuneSet.class);
-              } catch (JsonProcessingException e) {
-                LOG.warn("event=tunes-unreadable file={} tunes=defaults", tunesFile.path());
-                return null;
-              }
-            })
-        .orElse(TuneSet.DEFAULTS);
-  }
-
-  CompletableFuture<Void> saveTunes(TuneSet tuneSet) {
-    return tunesWriter.write(new String(Json.bytes(tuneSet), UTF_8));
   }
 
   /** Returns the speed saved by an earlier run or by another node on this machine. */
@@ -134,7 +111,7 @@ public final class LoadStateFiles {
 
   /** Blocks until the writes in progress have finished. */
   void awaitWrites() {
-    tunesWriter.awaitWrite();
+
     speedWriter.awaitWrite();
   }
 }

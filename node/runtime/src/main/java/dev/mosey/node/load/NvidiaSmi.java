@@ -46,6 +46,15 @@ final class NvidiaSmi {
   private static final Pattern FAULTY_VALUE =
       Pattern.compile("GPU requires reset|GPU is lost|Unknown Error|ERR!");
 
+  /** Under WSL2, a working GPU's utilization can be unreadable. */
+  private static final Pattern UNREADABLE_UTILIZATION =
+      Pattern.compile("(?m)^(GPU-[^,]*, *\\d+, *)\\[?Unknown Error\\]?");
+
+  /** A higher exit status means that the tool itself has crashed, except for its "other error". */
+  private static final int SIGNAL_STATUS_MIN = 129;
+
+  private static final int OTHER_ERROR_STATUS = 255;
+
   /**
    * Matches a line of {@code nvidia-smi -L}. The groups are a MIG profile, its memory and a UUID.
    */
@@ -117,10 +126,11 @@ final class NvidiaSmi {
    * @throws IOException if the answer tells nothing about their health
    */
   DriverReport read() throws IOException {
-    String output = run(GPU_QUERY, CSV);
+    String output = UNREADABLE_UTILIZATION.matcher(run(GPU_QUERY, CSV)).replaceAll("$1[N/A]");
     int status = process.exitValue();
     List<List<String>> rows = new ArrayList<>(parse(output, GPU_QUERY));
-    if (rows.isEmpty() && INCONCLUSIVE_STATUSES.contains(status)) {
+    boolean hasCrashed = status >= SIGNAL_STATUS_MIN && status != OTHER_ERROR_STATUS;
+    if (hasCrashed || (rows.isEmpty() && INCONCLUSIVE_STATUSES.contains(status))) {
       throw new IOException("nvidia-smi listed no GPU, and exited with " + status);
     }
     rows.removeIf(row -> row.stream().anyMatch(FAULTY_VALUE.asPredicate()));

@@ -92,6 +92,11 @@ public final class UserActivityProbe {
         : Math.max(0, clock.millis() - lastActivityMillis);
   }
 
+  /** True if a desktop is in the foreground, and has not reported that its user is idle. */
+  public boolean isDesktopInUse() {
+    return lastDesktopActivityMillis() > clock.millis() - 2 * COMMAND_TIMEOUT_MILLIS;
+  }
+
   private static long accessTimeMillis(Path device) {
     try {
       return ((FileTime) Files.getAttribute(device, "lastAccessTime")).toMillis();

@@ -5,9 +5,7 @@ import dev.mosey.policy.owner.InhibitorStatus.State;
 import dev.mosey.policy.owner.PowerEvent;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -56,7 +54,7 @@ public final class SleepInhibitor {
 
   /** Watches logind until the process exits. Does nothing on a machine without systemd. */
   public static void start(Listener listener) {
-    if (Files.isDirectory(Path.of("/run/systemd/system"))) {
+    if (SystemLogind.isExpected()) {
       // A virtual thread would occupy its carrier while it waits in native code.
       Thread.ofPlatform()
           .daemon()

@@ -3,6 +3,7 @@ package dev.mosey.node.power;
 import dev.mosey.linux.SystemBus;
 import dev.mosey.policy.owner.PowerEvent;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -20,11 +21,51 @@ final class SystemLogind implements Logind {
   /** The hook in share/power/network-pre-down looks for this name. */
   private static final String LOCK_OWNER = "Mosey";
 
+  /** Differs from {@link #LOCK_OWNER}, because the hook must not wait for this lock. */
+  private static final String BLOCK_OWNER = "mosd";
+
   /** Applies if logind is configured to wait longer, or forever. */
   private static final long DELAY_MAX_MILLIS = 600_000;
 
   private final Map<PowerEvent, Runnable> locks = new EnumMap<>(PowerEvent.class);
   private SystemBus bus;
+
+  /** True if the machine runs systemd. */
+  static boolean isExpected() {
+    return Files.isDirectory(Path.of("/run/systemd/system"));
+  }
+
+  /** Takes a lock that refuses requests to suspend, and returns the action that releases it. */
+  static Runnable blockSleep(String reason) throws IOException {
+    SystemBus connection = new SystemBus(SOCKET);
+    try {
+      Runnable release = inhibitSleep(connection, reason);
+      return () -> {
+        release.run();
+        connection.close();
+      };
+    } catch (IOException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  /** Since systemd 257, "block" refuses even root, and "block-weak" has the earlier meaning. */
+  private static Runnable inhibitSleep(SystemBus connection, String reason) throws IOException {
+    try {
+      return connection.call(MANAGER, "Inhibit", "sleep", BLOCK_OWNER, reason, "block-weak");
+    } catch (AccessDeniedException e) {
+      throw e;
+    } catch (IOException unknownMode) {
+      return connection.call(MANAGER, "Inhibit", "sleep", BLOCK_OWNER, reason, "block");
+    }
+  }
+
+  static void suspend() throws IOException {
+    try (SystemBus connection = new SystemBus(SOCKET)) {
+      connection.call(MANAGER, "Suspend", /* interactive */ false).run();
+    }
+  }
 
   private SystemBus bus() throws IOException {
     if (bus == null) {

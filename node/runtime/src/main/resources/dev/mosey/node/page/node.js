@@ -40,7 +40,8 @@ export const Node = ({ steer, node, name, guests = [] }) => {
       fact("Withheld GPUs", node.gpu_faults?.join("; ")),
       fact("Closed to guests", local(node.closed)),
       fact("Excluded", local(node.left_out)),
-      fact(node.shut_down ? "Shut down since" : "Unreachable since", node.away && clock(node.away))))),
+      fact(node.asleep ? "Asleep since" : node.shut_down ? "Shut down since" : "Unreachable since",
+      node.away && clock(node.away))))),
     h(List, { name: "Tasks", heading: h2, noun: "task", columns: COLUMNS, items: guests }),
     administers() && h(NodeLog, { key: name, name }));
 };

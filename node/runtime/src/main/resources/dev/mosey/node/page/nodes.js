@@ -126,6 +126,7 @@ const Node = pure(({ node, processes = NONE, dense, drag, hint, under }) => {
         && span({ class: "age", title: "Time since the last update from this node" }, age(node.age_seconds))),
     meters(node, processes, dense),
     node.shut_down && div({ class: "quiet" }, "shut down"),
+    node.asleep && div({ class: "quiet" }, "asleep"),
     node.reason && div({ class: "bad" }, node.reason),
     node.gpu_faults?.map((fault) => div({ class: "bad" }, fault)),
     node.left_out && div({ class: "bad" }, "excluded: " + node.left_out),

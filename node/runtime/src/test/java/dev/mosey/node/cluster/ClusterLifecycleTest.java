@@ -25,9 +25,11 @@ final class ClusterLifecycleTest {
     NodeSettings settings = SettingsLoader.load(flags, null, Map.of(), new ConfigProblems());
     String membersJson =
         "{\"members\":[{\"name\":\"beta\",\"address\":\"10.0.0.2:7520\",\"store_id\":\"b\"}]}";
-    MemberFile file =
-        new MemberFile(
-            () -> Optional.of(membersJson), text -> CompletableFuture.completedFuture(null));
+    RecordStore file =
+        new RecordStore(
+            settings.name(),
+            name -> Optional.of(membersJson).filter(_ -> name.equals("members")),
+            text -> CompletableFuture.completedFuture(null));
     ClusterLifecycle lifecycle =
         new ClusterLifecycle(
             new ClusterLifecycle.Dependencies(

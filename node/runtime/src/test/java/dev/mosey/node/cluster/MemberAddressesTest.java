@@ -10,6 +10,16 @@ final class MemberAddressesTest {
   private static final NodeName BETA = NodeName.of("beta");
 
   @Test
+  void messagesFromFormerMemberKeepItAddressable() {
+    MemberAddresses addresses =
+        MemberAddresses.EMPTY.update(Map.of(BETA, "b:1"), 0).update(Map.of(), 0);
+    assertThat(addresses.onMessage(BETA, "b:1", 90_000).ofRecentMember(BETA, 149_999))
+        .isEqualTo("b:1");
+    assertThat(addresses.onMessage(BETA, "b:1", 90_000).ofMember(BETA)).isNull();
+    assertThat(addresses.onMessage(BETA, "copy:1", 90_000).ofRecentMember(BETA, 90_001)).isNull();
+  }
+
+  @Test
   void formerMemberStaysAddressableForOneMinute() {
     MemberAddresses addresses =
         MemberAddresses.EMPTY

@@ -2,6 +2,7 @@ package dev.mosey.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.platform.Firewall;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
@@ -139,7 +140,7 @@ class ReachabilityProbeTest {
             null,
             null,
             null);
-    return new ReachabilityTracker(dependencies, selfAddress, listener);
+    return new ReachabilityTracker(dependencies, selfAddress, name -> Firewall.UNKNOWN, listener);
   }
 
   private static final ReachabilityProbe.Result BLOCKED =
@@ -155,13 +156,17 @@ class ReachabilityProbeTest {
       tracker.recordOutcome(new ReachabilityTracker.Outcome("gamma", "10.0.0.3:17355", BLOCKED));
     }
     assertThat(tracker.blockedReasons())
-        .containsExactly(JoinReasons.portBlocked("alpha", "beta", "10.0.0.2:17355", "timed out"));
+        .containsExactly(
+            JoinReasons.portBlocked(
+                "alpha", "beta", "10.0.0.2:17355", "timed out", Firewall.UNKNOWN));
     ReachabilityProbe.Result returnPathBlocked =
         new ReachabilityProbe.Result(null, "timed out", true);
     tracker.recordOutcome(
         new ReachabilityTracker.Outcome("beta", "10.0.0.2:17355", returnPathBlocked));
     assertThat(tracker.blockedReasons())
-        .containsExactly(JoinReasons.portBlocked("beta", "alpha", "10.0.0.1:17355", "timed out"));
+        .containsExactly(
+            JoinReasons.portBlocked(
+                "beta", "alpha", "10.0.0.1:17355", "timed out", Firewall.UNKNOWN));
     tracker.recordOutcome(
         new ReachabilityTracker.Outcome(
             "beta", "10.0.0.2:17355", new ReachabilityProbe.Result(null, null, true)));

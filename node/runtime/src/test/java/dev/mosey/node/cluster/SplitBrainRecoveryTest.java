@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -66,19 +65,17 @@ final class SplitBrainRecoveryTest {
     flags.put("seed", List.of(seeds));
     flags.put("cluster.stable-after", "1s");
     NodeSettings settings = SettingsLoader.load(flags, null, Map.of(), new ConfigProblems());
-    AtomicReference<String> membersJson = new AtomicReference<>();
+
     ClusterLifecycle lifecycle =
         new ClusterLifecycle(
             new ClusterLifecycle.Dependencies(
                 settings,
                 ClusterKey.open(new KeyDirectory(directory.resolve("key"))),
                 new ClusterTransport(new HostId(name, 1), settings.cluster().messageBytes()),
-                new MemberFile(
-                    () -> Optional.ofNullable(membersJson.get()),
-                    text -> {
-                      membersJson.set(text);
-                      return CompletableFuture.completedFuture(null);
-                    }),
+                new RecordStore(
+                    name,
+                    file -> Optional.empty(),
+                    text -> CompletableFuture.completedFuture(null)),
                 ClusterLifecycle.CAPABILITIES,
                 /* isRelocated= */ false,
                 view -> {},

@@ -1,7 +1,7 @@
 package dev.mosey.node.gateway;
 
 import dev.mosey.node.cluster.ClusterLifecycle;
-import dev.mosey.node.cluster.MemberFile;
+import dev.mosey.node.cluster.RecordStore;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NodeSettings;
@@ -11,6 +11,7 @@ import dev.mosey.node.gateway.events.Events;
 import dev.mosey.node.gateway.query.NodeActors;
 import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.power.PowerState;
 import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.api.FeaturesView;
@@ -68,8 +69,11 @@ public final class TestRoutes {
   private static Gateway.Dependencies dependencies(
       ActorSystem<?> system, NodeSettings settings, FileService files) {
     HostId self = new HostId(settings.name(), 1);
-    MemberFile members =
-        new MemberFile(Optional::empty, text -> CompletableFuture.completedFuture(null));
+    RecordStore members =
+        new RecordStore(
+            settings.name(),
+            name -> Optional.empty(),
+            text -> CompletableFuture.completedFuture(null));
     return new Gateway.Dependencies(
         new NodeActors(
             system.ignoreRef(), system.ignoreRef(), system.ignoreRef(), system.ignoreRef()),
@@ -104,7 +108,8 @@ public final class TestRoutes {
         Users.SINGLE_USER,
         /* isDeputy= */ false,
         files,
-        /* software= */ null);
+        /* software= */ null,
+        new PowerState());
   }
 
   private record DiscardingTransport(HostId self) implements Transport {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class GpuProbeTest {
   private static final String FIRST_UUID = "GPU-9221d5d1-b60b-a624-bf14-0a1819cfda3b";
@@ -228,6 +229,37 @@ class GpuProbeTest {
         .containsValue(error);
     writeTool("echo GPU-a, 0, 0, 0, 9; echo GPU-b, 1, 0, 0, 9");
     assertThat(monitor.sample().orElseThrow().faults()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"kill -SEGV $$", "echo GPU-a, 0, [Unknown Error], 0, 9"})
+  void workingGpuIsNotWithheldBecauseOfItsTool(String script) throws IOException {
+    writeTool(script);
+    assertThat(monitor("GPU-a").sample().orElseThrow().faults()).isEmpty();
+  }
+
+  @Test
+  void idleLaptopLetsItsGpuSleep() throws IOException {
+    Path calls = root.resolve("calls");
+    writeTool("case $1 in --query-gpu*) printf x >>" + calls + "; echo GPU-a, 0, 90, 8, 9;; esac");
+    write("sys/class/power_supply/BAT0/type", "Battery");
+    String status = "sys/bus/pci/drivers/nvidia/0000:01:00.0/power/runtime_status";
+    write(status, "active");
+    GpuMonitor monitor = monitor("GPU-a");
+    monitor.sample();
+    assertThat(monitor.sample()).isEmpty();
+
+    write(status, "suspended");
+    assertThat(monitor.sample().orElseThrow().readings())
+        .containsEntry("GPU-a", new GpuReading(0, 0L, 0L, 9L, 0, 0));
+    assertThat(calls).hasContent("x");
+
+    monitor.setHasTasks(true);
+    monitor.sample();
+    monitor.setHasTasks(false);
+    monitor.sample();
+    monitor.sample();
+    assertThat(calls).hasContent("xxx");
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.mosey.node.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.mosey.node.cluster.RecordStore;
 import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.cluster.WireCodec;
 import dev.mosey.node.config.LoadSettings;
@@ -27,13 +28,16 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
@@ -68,6 +72,19 @@ class LoadMonitorTest {
   @AfterEach
   void stop() {
     kit.shutdownTestKit();
+  }
+
+  private final AtomicReference<String> storedRecord = new AtomicReference<>();
+
+  private RecordStore records() {
+    return new RecordStore(
+        ALPHA,
+        name ->
+            Optional.ofNullable(storedRecord.get()).filter(_ -> name.equals(RecordStore.FILE_NAME)),
+        text -> {
+          storedRecord.set(text);
+          return CompletableFuture.completedFuture(null);
+        });
   }
 
   private LoadStateFiles stateFiles() {
@@ -122,6 +139,7 @@ class LoadMonitorTest {
                     transport,
                     machine,
                     stateFiles(),
+                    records(),
                     speed,
                     () -> 1 + calibrations.incrementAndGet(),
                     clock::get,
@@ -129,7 +147,8 @@ class LoadMonitorTest {
                     new SplittableRandom(1),
                     loads.ref()::tell,
                     tunes.ref()::tell,
-                    (usage, capacity) -> usageUpdates.add(usage))));
+                    (usage, capacity) -> usageUpdates.add(usage),
+                    users -> {})));
     return currentMonitor;
   }
 
@@ -400,7 +419,7 @@ class LoadMonitorTest {
     result.saved().join();
     tunes.expectMessage(tuneSet);
     assertThat(((Gossip) sentMessages.receiveMessage().message()).tunes()).isEqualTo(tuneSet);
-    assertThat(stateFiles().loadTunes()).isEqualTo(tuneSet);
+    assertThat(records().get().tunes()).isEqualTo(tuneSet);
     kit.stop(monitor);
     start();
     tunes.expectMessage(tuneSet);

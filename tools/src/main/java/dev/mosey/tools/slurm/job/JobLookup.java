@@ -7,6 +7,7 @@ import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.client.Response;
 import dev.mosey.tools.command.CommandContext;
+import dev.mosey.tools.job.UndecidedHomes;
 import dev.mosey.tools.json.JobKey;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.json.NodeKey;
@@ -36,6 +37,7 @@ public final class JobLookup {
   private final Set<String> unreachableHomes = new TreeSet<>();
   private final Set<String> oversizedHomes = new TreeSet<>();
   private final Set<String> idleHomes = new TreeSet<>();
+  private final UndecidedHomes undecidedHomes = new UndecidedHomes();
   private final Map<String, String> slurmIds = new HashMap<>();
   private final Map<String, Long> slotsByNode = new HashMap<>();
   private ReturningJobs returning;
@@ -87,6 +89,11 @@ public final class JobLookup {
   }
 
   private Map<String, Match> fetchList(JobCriteria criteria, Instant since) {
+    return undecidedHomes.listOnceDecided(
+        () -> fetchListOnce(criteria, since), unreachableHomes::removeAll);
+  }
+
+  private Map<String, Match> fetchListOnce(JobCriteria criteria, Instant since) {
     StringBuilder query = new StringBuilder("/jobs?scope=cluster&");
     criteria.addUserTo(query);
     if (since != null) {
@@ -346,6 +353,7 @@ public final class JobLookup {
         path,
         Long.MAX_VALUE,
         page -> {
+          undecidedHomes.addFrom(page);
           for (String home : page.texts("incomplete")) {
             if (page.texts("oversized").contains(home)) {
               oversizedHomes.add(home);

@@ -128,7 +128,9 @@ public record SlurmNode(JsonValue json) {
   /** Returns why the node or a GPU is unavailable, or {@code none}. */
   public String reason() {
     if (!isResponding()) {
-      return json.isTrue(NodeKey.SHUT_DOWN) ? "Shut down" : "Not responding";
+      return json.isTrue(NodeKey.ASLEEP)
+          ? "Asleep"
+          : json.isTrue(NodeKey.SHUT_DOWN) ? "Shut down" : "Not responding";
     }
     if (!NodeText.problems(json).isEmpty()) {
       return String.join("; ", NodeText.problems(json));

@@ -50,6 +50,7 @@ final class ChangeFeed implements Watches.Listener {
 
   private Set<Integer> pendingDirectories = new LinkedHashSet<>();
   private int pendingCount;
+  private boolean wereExportsInPlace = true;
 
   /** Counts the events that may have removed a name. Each session starts at another number. */
   private final AtomicLong removals =
@@ -134,6 +135,18 @@ final class ChangeFeed implements Watches.Listener {
               Attributes root = tree.find(Flags.AT_FDCWD, export.getKey());
               return root != null && root.id().equals(export.getValue());
             });
+  }
+
+  /**
+   * Reports all directories as changed when an export becomes unreachable, because no watch covers
+   * the permissions of its ancestors. A mount would otherwise go on serving stable trees.
+   */
+  void checkExports() {
+    boolean areInPlace = areExportsInPlace();
+    if (wereExportsInPlace && !areInPlace) {
+      directories.keySet().forEach(this::onDirectoryChanged);
+    }
+    wereExportsInPlace = areInPlace;
   }
 
   void unwatch(FileId id) {

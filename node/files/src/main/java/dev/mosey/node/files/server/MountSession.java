@@ -199,6 +199,7 @@ final class MountSession {
     if (isHandshakeDone && now - openFilesMillis >= OPEN_FILES_MILLIS) {
       openFilesMillis = now;
       handler.reportOpenFiles();
+      feed.checkExports();
     }
     if (now - heartbeatMillis >= HEARTBEAT_MILLIS) {
       heartbeatMillis = now;

@@ -273,8 +273,17 @@ public sealed interface BooksCommand {
   record Delivered(ProcessId process, int incarnation, String failure, boolean filesDelivered)
       implements BooksCommand {}
 
-  /** Declares that nothing runs on the node any more ({@code mosctl forget}). */
-  record ForgetNode(NodeName node) implements BooksCommand {}
+  /**
+   * Declares that nothing runs on the node any more ({@code mosctl forget}).
+   *
+   * @param atMillis when that was declared, in epoch milliseconds. Later attempts are not affected
+   */
+  record ForgetNode(NodeName node, long atMillis) implements BooksCommand {
+    /** Applies to all attempts. */
+    public ForgetNode(NodeName node) {
+      this(node, Long.MAX_VALUE);
+    }
+  }
 
   /** Resets a host's circuit breaker at the operator's request. */
   record TrustHost(NodeName node) implements BooksCommand {}

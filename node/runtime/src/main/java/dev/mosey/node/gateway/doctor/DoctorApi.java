@@ -15,6 +15,7 @@ import dev.mosey.policy.doctor.NodeSurvey;
 import dev.mosey.policy.doctor.NodeSurvey.ClockOffset;
 import dev.mosey.policy.doctor.NodeSurvey.Contact;
 import dev.mosey.policy.eligibility.MachineCompatibility;
+import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.policy.right.Permission;
 import dev.mosey.protocol.api.FeaturesView.OfNode;
 import dev.mosey.protocol.id.NodeAddress;
@@ -154,7 +155,11 @@ public final class DoctorApi {
       machines.compute(
           node.name().value(), (_, _) -> MachineCompatibility.fromResources(node.resources()));
     }
-    return Diagnosis.of(surveys, directories, clusterQueries.connectivityProblems(), machines);
+    List<String> problems = new ArrayList<>(clusterQueries.connectivityProblems());
+    // A node with another key has a finding of its own.
+    nodes.forEach(
+        node -> problems.remove(JoinReasons.otherKey(node.name(), node.address()).text()));
+    return Diagnosis.of(surveys, directories, problems, machines);
   }
 
   private <T> List<NodeSurvey> inParallel(List<T> nodes, Function<T, NodeSurvey> step) {
@@ -170,7 +175,10 @@ public final class DoctorApi {
       MembershipView.Node node, Set<String> networkPaths, Map<String, Integer> testPorts) {
     String name = node.name().value();
     if (!node.reachable() && !clusterQueries.isSelf(node.name())) {
-      return NodeSurvey.unchecked(name, Contact.UNREACHABLE, /* features= */ null);
+      return NodeSurvey.unchecked(
+          name,
+          clusterQueries.hasOtherKey(node) ? Contact.OTHER_KEY : Contact.UNREACHABLE,
+          /* features= */ null);
     }
     OfNode features = null;
     try {

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Collects this node's facts. A file server or directory service that hangs becomes a fact. */
@@ -41,6 +42,7 @@ public final class FactCollector {
 
   private final MachineFiles machine = new MachineFiles(Path.of("/"));
   private final ActorQueries queries;
+  private final BooleanSupplier isSleepBlockDenied;
   private final Users users;
   private final Path guestsDirectory;
   private final Supplier<Boolean> hasDiskSpace;
@@ -50,11 +52,13 @@ public final class FactCollector {
   private final Map<String, CompletableFuture<PathState>> pathProbes = new ConcurrentHashMap<>();
 
   public FactCollector(
+      BooleanSupplier isSleepBlockDenied,
       ActorQueries queries,
       Users users,
       Path guestsDirectory,
       Supplier<Boolean> hasDiskSpace,
       Supplier<ExportRules.MountCapability> mountCapability) {
+    this.isSleepBlockDenied = isSleepBlockDenied;
     this.queries = queries;
     this.users = users;
     this.guestsDirectory = guestsDirectory;
@@ -122,7 +126,8 @@ public final class FactCollector {
         probeGpus(accounts),
         new NodeFacts.Sleep(
             queries.queryScheduler(SchedulerView::inhibitorStatus).join(),
-            machine.lacksNetworkHook()),
+            machine.lacksNetworkHook(),
+            isSleepBlockDenied.getAsBoolean() && machine.hasDesktop()),
         unsavedTasks,
         new SystemSettings(Path.of("/")).examine(System.getProperty("user.name"), isMultiUser()),
         report.mode().equals(Mode.UNHEALTHY.externalName())

@@ -62,6 +62,11 @@ final class MachineFiles {
                         root.resolve(prefix + "/NetworkManager/dispatcher.d/pre-down.d/mosey")));
   }
 
+  /** True if the machine has a graphical login, whose power management may suspend it. */
+  boolean hasDesktop() {
+    return Files.exists(root.resolve("etc/systemd/system/display-manager.service"));
+  }
+
   /** Returns the mount points of network file systems, except for users' private FUSE mounts. */
   List<String> networkMounts() {
     MountTable table = MountTable.readOrEmpty(root);

@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway.doctor;
 
+import dev.mosey.node.config.Firewalls;
 import dev.mosey.policy.doctor.NodeFacts;
 import java.io.File;
 import java.nio.file.Files;
@@ -41,7 +42,9 @@ final class SystemSettings {
     return new NodeFacts.SystemDefaults(
         cgroup.contains("/system.slice/mosd.service") && needrestartSelectsService(),
         hasLogind && hasSessionlessJobs && logindSwitch("RemoveIPC", /* defaultValue= */ true),
-        hasLogind && stopsAtLogout);
+        hasLogind && stopsAtLogout,
+        Firewalls.find(root),
+        System.getProperty("mosey.home"));
   }
 
   /** The settings are Perl code, so any mention of the service counts as an override. */

@@ -25,6 +25,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.json.Json;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -32,13 +33,14 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
  * Answers requests for the jobs of an unreachable home from the hosts of their tasks. If no host
  * has a selected task, the original error stands, because the job may still exist. Dependencies and
- * waiting never use these answers.
+ * waiting never take these answers for a job's outcome.
  */
 public final class HostFallback {
   /** A home that has been unreachable for longer is not merely restarting. */
@@ -91,6 +93,27 @@ public final class HostFallback {
     TaskSelection selection = new TaskSelection(id.jobId(), id.task(), id.task());
     return recover(
         atHome, selection, tasks -> CompletableFuture.completedFuture(tasks.find(selection)));
+  }
+
+  /**
+   * Returns the unfinished jobs of absent homes that have a task on a reachable host.
+   *
+   * @param onSilentHost receives each host that may have more, but did not answer
+   */
+  public CompletableFuture<List<JobView>> runningJobs(
+      Collection<NodeName> homes, Consumer<NodeName> onSilentHost) {
+    if (homes.isEmpty()) {
+      return CompletableFuture.completedFuture(List.of());
+    }
+    return hosts
+        .tasksOf(homes.stream().map(NodeName::value).toList())
+        .thenApply(
+            tasks -> {
+              tasks.silentHosts().forEach(onSilentHost);
+              return tasks.rows(/* expandArrays= */ true).stream()
+                  .filter(task -> !State.of(task.state()).isEnd())
+                  .toList();
+            });
   }
 
   /** Returns the home's job or task with this number, if a host has it. */

@@ -8,6 +8,7 @@ import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
 import java.time.Duration;
@@ -46,6 +47,7 @@ record HostQueries(ClusterQueries cluster, Api api) {
             .withParameter("homes", String.join(",", homes))
             .withParameter("id", id);
     Set<String> notes = new ConcurrentSkipListSet<>();
+    Set<NodeName> silentHosts = new ConcurrentSkipListSet<>();
     List<CompletableFuture<List<HostedTask>>> lists = new ArrayList<>();
     for (MembershipView.Node host : cluster.nodes()) {
       if ((host.reachable() || cluster.isSelf(host.name()))
@@ -55,6 +57,10 @@ record HostQueries(ClusterQueries cluster, Api api) {
                 .exceptionally(
                     failure -> {
                       notes.add(ClusterQueries.describeFailure(host.name(), failure));
+                      if (!(ErrorMessages.unwrap(failure) instanceof ApiException error)
+                          || error.problem().status() >= 500) {
+                        silentHosts.add(host.name());
+                      }
                       return List.of();
                     }));
       }
@@ -63,7 +69,9 @@ record HostQueries(ClusterQueries cluster, Api api) {
         .thenApply(
             results ->
                 new HostedTasks(
-                    results.stream().flatMap(List::stream).toList(), List.copyOf(notes)));
+                    results.stream().flatMap(List::stream).toList(),
+                    List.copyOf(notes),
+                    Set.copyOf(silentHosts)));
   }
 
   private CompletableFuture<List<HostedTask>> fetch(

@@ -7,6 +7,7 @@ import dev.mosey.node.home.history.JobViews;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.json.Json;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -24,8 +26,9 @@ import java.util.stream.Collectors;
  *
  * @param tasks the latest attempt of each task, ordered by ID
  * @param notes a line for each reachable host whose tasks are missing
+ * @param silentHosts those hosts, except the ones that answered with an error
  */
-record HostedTasks(List<HostedTask> tasks, List<String> notes) {
+record HostedTasks(List<HostedTask> tasks, List<String> notes, Set<NodeName> silentHosts) {
   private static final List<String> TASK_FIELDS =
       List.of(
           "task",

@@ -1,6 +1,7 @@
 package dev.mosey.node.gateway.jobs;
 
 import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.gateway.guests.HostFallback;
 import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.gateway.query.ClusterQueries;
 import dev.mosey.node.gateway.query.HomeReader;
@@ -18,6 +19,7 @@ import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.option.TimeFactor;
 import java.time.Duration;
@@ -40,8 +42,11 @@ public final class DependencyApi {
   private final ActorQueries queries;
   private final HomeReader reader;
   private final ClusterQueries clusterQueries;
+  private final HostFallback hosts;
 
-  public DependencyApi(ActorQueries queries, HomeReader reader, ClusterQueries clusterQueries) {
+  public DependencyApi(
+      ActorQueries queries, HomeReader reader, ClusterQueries clusterQueries, HostFallback hosts) {
+    this.hosts = hosts;
     this.queries = queries;
     this.reader = reader;
     this.clusterQueries = clusterQueries;
@@ -112,7 +117,10 @@ public final class DependencyApi {
             });
   }
 
-  /** Asks all other homes for their jobs with a user and name. The future never fails. */
+  /**
+   * Asks all other homes for their jobs with a user and name, and the hosts for those of absent
+   * homes. The future never fails.
+   */
   public CompletableFuture<BooksCommand.SingletonClaims> fetchClaims(
       HomeEffect.CheckSingleton check) {
     Set<NodeName> unreachable = new ConcurrentSkipListSet<>();
@@ -133,6 +141,8 @@ public final class DependencyApi {
                     }));
       }
     }
+    answers.add(
+        hosts.runningJobs(departed, unreachable::add).thenApply(tasks -> claimsOf(tasks, check)));
     return ClusterQueries.allOf(answers)
         .thenApply(
             claims ->
@@ -142,6 +152,24 @@ public final class DependencyApi {
                     claims.stream().flatMap(List::stream).toList(),
                     unreachable,
                     departed));
+  }
+
+  private static List<SingletonClaim> claimsOf(
+      List<JobView> runningTasks, HomeEffect.CheckSingleton check) {
+    return runningTasks.stream()
+        .filter(
+            task ->
+                check.user().equals(task.user())
+                    && check.name().equals(Objects.requireNonNullElse(task.name(), "")))
+        .map(
+            task ->
+                new SingletonClaim(
+                    ProcessId.parse(task.id()).jobId(),
+                    /* submittedAt= */ 0,
+                    /* active= */ true,
+                    /* contending= */ false,
+                    /* blocker= */ null))
+        .toList();
   }
 
   private CompletableFuture<List<SingletonClaim>> claimsAt(

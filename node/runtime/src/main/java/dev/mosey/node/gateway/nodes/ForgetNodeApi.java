@@ -30,7 +30,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Broadcasts an operator's decision to all reachable nodes: that a node is permanently gone, or
- * that a node can be trusted with tasks again.
+ * that a node can be trusted with tasks again. Absent nodes learn of the former from the cluster
+ * record.
  */
 public final class ForgetNodeApi {
   private static final ApiResponse NO_CHANGE = new ApiResponse(409, new byte[0]);

@@ -145,7 +145,7 @@ public final class NodeActionsApi {
           throw ApiException.notFound(
               "unknown node action '" + action + "'",
               "valid actions: stay nostay lstay nolstay block noblock isolate rejoin expel drain"
-                  + " undrain shutdown restart forget backup setspeed adopt");
+                  + " undrain shutdown restart forget wake backup setspeed adopt");
     };
   }
 

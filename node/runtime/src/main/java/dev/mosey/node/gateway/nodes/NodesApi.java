@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Serves the routes that list nodes and choose the best ones. */
@@ -57,12 +58,15 @@ public final class NodesApi {
   private final NodeName self;
   private final FeaturesView.OfNode features;
   private final ClusterQueries clusterQueries;
+  private final Predicate<MembershipView.Node> isAsleep;
 
   public NodesApi(
       ActorQueries queries,
       NodeName self,
       FeaturesView.OfNode features,
-      ClusterQueries clusterQueries) {
+      ClusterQueries clusterQueries,
+      Predicate<MembershipView.Node> isAsleep) {
+    this.isAsleep = isAsleep;
     this.queries = queries;
     this.self = self;
     this.features = features;
@@ -239,7 +243,8 @@ public final class NodesApi {
         isUp && report != null ? GpuLoads.listIn(report.free()) : null,
         isUp && report != null ? NodeNote.GPU_FAULT.listIn(report.free()) : null,
         isUp && report != null ? String.join("", NodeNote.REASON.listIn(report.free())) : null,
-        !isUp && node.shutDown() ? true : null);
+        !isUp && node.shutDown() ? true : null,
+        !isUp && isAsleep.test(node) ? true : null);
   }
 
   private static Map<String, Integer> copying(LoadReport report) {

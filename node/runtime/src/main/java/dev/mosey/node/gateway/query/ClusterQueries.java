@@ -52,7 +52,7 @@ public final class ClusterQueries {
   private final Supplier<MembershipView> membership;
   private final PeerGateways peerGateways;
   private final Function<NodeName, CompletableFuture<Long>> pendingTaskLookup;
-  private final Supplier<CompletableFuture<BiPredicate<NodeName, String>>> idleLookup;
+  private final BiPredicate<NodeName, String> wasIdle;
 
   /** Creates queries for which no unreachable home is known to be idle. */
   public ClusterQueries(
@@ -60,12 +60,7 @@ public final class ClusterQueries {
       Supplier<MembershipView> membership,
       PeerGateways peerGateways,
       Function<NodeName, CompletableFuture<Long>> pendingTaskLookup) {
-    this(
-        self,
-        membership,
-        peerGateways,
-        pendingTaskLookup,
-        () -> CompletableFuture.completedFuture(ClusterQueries::noneIdle));
+    this(self, membership, peerGateways, pendingTaskLookup, (home, user) -> false);
   }
 
   /**
@@ -73,23 +68,19 @@ public final class ClusterQueries {
    *
    * @param pendingTaskLookup returns the last known number of pending tasks at a home, or 0 if
    *     unknown
-   * @param idleLookup returns an up-to-date {@link HomeActivity#wasIdle}
+   * @param wasIdle see {@link ClusterRecord#wasIdle}
    */
   public ClusterQueries(
       NodeName self,
       Supplier<MembershipView> membership,
       PeerGateways peerGateways,
       Function<NodeName, CompletableFuture<Long>> pendingTaskLookup,
-      Supplier<CompletableFuture<BiPredicate<NodeName, String>>> idleLookup) {
-    this.idleLookup = idleLookup;
+      BiPredicate<NodeName, String> wasIdle) {
+    this.wasIdle = wasIdle;
     this.self = self;
     this.membership = membership;
     this.peerGateways = peerGateways;
     this.pendingTaskLookup = pendingTaskLookup;
-  }
-
-  private static boolean noneIdle(NodeName home, String user) {
-    return false;
   }
 
   public NodeName self() {
@@ -217,6 +208,11 @@ public final class ClusterQueries {
     return membership.get().connectivityProblems().stream().map(Reason::text).toList();
   }
 
+  /** True if the node answers with another cluster key. */
+  public boolean hasOtherKey(MembershipView.Node node) {
+    return membership.get().hasOtherKey(node);
+  }
+
   /**
    * Always includes this node, so that it can answer for itself while it is not in a cluster, for
    * example after losing all peers.
@@ -324,15 +320,7 @@ public final class ClusterQueries {
         .thenApply(
             results ->
                 request.flag("history") ? newestOf(results, cursors, query.limit()) : results)
-        .thenCompose(
-            results ->
-                results.stream().allMatch(result -> result.missingReason() == null)
-                    ? CompletableFuture.completedFuture(
-                        merge(results, query, ClusterQueries::noneIdle))
-                    : idleLookup
-                        .get()
-                        .exceptionally(failure -> ClusterQueries::noneIdle)
-                        .thenApply(wasIdle -> merge(results, query, wasIdle)));
+        .thenApply(results -> merge(results, query, wasIdle));
   }
 
   private CompletableFuture<HomeResult> fetchHome(

@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -58,6 +59,7 @@ public final class HomeReader implements JobReader {
   private final UnaryOperator<JobView> addSoftwareNote;
   private final UnaryOperator<JobView> addCopyState;
   private final Supplier<Collection<MembershipView.Node>> members;
+  private final Function<MembershipView.Node, Reason> absence;
   private final Executor blockingExecutor;
 
   public HomeReader(
@@ -68,6 +70,7 @@ public final class HomeReader implements JobReader {
       UnaryOperator<JobView> addSoftwareNote,
       UnaryOperator<JobView> addCopyState,
       Supplier<Collection<MembershipView.Node>> members,
+      Function<MembershipView.Node, Reason> absence,
       Executor blockingExecutor) {
     this.queries = queries;
     this.outlook = new QueueOutlook(queries, members);
@@ -77,6 +80,7 @@ public final class HomeReader implements JobReader {
     this.addSoftwareNote = addSoftwareNote;
     this.addCopyState = addCopyState;
     this.members = members;
+    this.absence = absence;
     this.blockingExecutor = blockingExecutor;
   }
 
@@ -429,7 +433,8 @@ public final class HomeReader implements JobReader {
           return TaskExplainer.withUnreachable(
               schedulerView.candidates(job, spec.get(), refusals, compatibility),
               spec.get(),
-              members.get());
+              members.get(),
+              absence);
         });
   }
 

@@ -5,6 +5,7 @@ import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.node.schedule.SchedulerView;
 import dev.mosey.policy.place.PlacementObstacles;
+import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.Page;
@@ -135,7 +136,9 @@ final class QueueOutlook {
     List<Candidate> nodes =
         scheduler.candidates(
             /* job= */ null, demand.spec(), demand.refusals(), /* requirements= */ null);
-    return Outlook.of(TaskExplainer.withUnreachable(nodes, demand.spec(), members.get()));
+    return Outlook.of(
+        TaskExplainer.withUnreachable(
+            nodes, demand.spec(), members.get(), _ -> NodeReasons.UNREACHABLE));
   }
 
   private static Optional<Reason> unschedulable(List<Candidate> nodes) {

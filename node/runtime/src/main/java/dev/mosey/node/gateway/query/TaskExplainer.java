@@ -9,7 +9,6 @@ import dev.mosey.policy.eligibility.NodeProfile;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.policy.home.queue.PendingReason;
 import dev.mosey.policy.place.PlacementObstacles;
-import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MoveView;
@@ -36,6 +35,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -175,7 +175,10 @@ public final class TaskExplainer {
 
   /** Adds a row for each unreachable node, of which the scheduler knows nothing. */
   static List<Candidate> withUnreachable(
-      List<Candidate> candidates, JobSpec spec, Collection<MembershipView.Node> members) {
+      List<Candidate> candidates,
+      JobSpec spec,
+      Collection<MembershipView.Node> members,
+      Function<MembershipView.Node, Reason> absence) {
     Map<String, Candidate> rows = new LinkedHashMap<>();
     candidates.forEach(row -> rows.put(row.node(), row));
     Eligibility eligibility = Eligibility.of(spec);
@@ -185,7 +188,7 @@ public final class TaskExplainer {
             eligibility
                 .findObstacle(NodeProfile.named(node.name()))
                 .map(Eligibility.Obstacle::reason)
-                .orElse(NodeReasons.UNREACHABLE);
+                .orElseGet(() -> absence.apply(node));
         rows.putIfAbsent(
             node.name().value(),
             new Candidate(

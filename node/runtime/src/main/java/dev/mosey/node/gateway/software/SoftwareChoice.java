@@ -15,6 +15,7 @@ import dev.mosey.node.software.store.SnapshotStore;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.eligibility.LiveDefault;
+import dev.mosey.policy.eligibility.Steps;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.policy.reason.NodeReasons;
@@ -83,7 +84,7 @@ public final class SoftwareChoice {
 
   /** Applies the tune. A job that is submitted from inside a snapshot stays in it by default. */
   public static JobSpec withDefault(JobSpec spec, Map<String, String> environment, Tunes tunes) {
-    if (spec.kind() != Kind.COMMAND || isBeside(spec)) {
+    if (spec.kind() != Kind.COMMAND || Steps.isStep(spec)) {
       if (spec.options().usesHomeSystem()) {
         throw ApiException.refused(
             "--system home does not apply to Java programs or to commands beside a task",
@@ -99,10 +100,6 @@ public final class SoftwareChoice {
         : spec;
   }
 
-  private static boolean isBeside(JobSpec spec) {
-    return spec.attached() != null && spec.attached().beside() != null;
-  }
-
   /**
    * Completes a job. With {@code --system home}, this must run on its home; blocks.
    *
@@ -110,7 +107,7 @@ public final class SoftwareChoice {
    */
   public Result apply(
       JobSpec spec, Map<String, String> environment, JobScan scan, boolean announces) {
-    if (isBeside(spec)) {
+    if (Steps.isStep(spec)) {
       return new Result(spec, null);
     }
 

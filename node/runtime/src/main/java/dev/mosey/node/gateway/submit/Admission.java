@@ -33,6 +33,8 @@ public final class Admission {
     SLOTS,
     /** Gives the job the fewest nodes that it accepts. */
     FEWEST_NODES,
+    /** Chooses the CPU architectures on which the job may run. */
+    ARCHITECTURE,
     /** Applies the tune {@code system}. */
     SYSTEM,
     /** Plans the copy of the job's files for another home, or attaches the job to one here. */
@@ -175,6 +177,7 @@ public final class Admission {
     private boolean applies(Step step) {
       return switch (step) {
         case FEWEST_NODES, SYSTEM, STABLE_TREES, MPI -> draft.isNew();
+        case ARCHITECTURE -> draft.isNew();
         case SLOTS -> draft.spec().options().isSpread();
         case COPY -> CopyAdmission.concerns(draft);
         case DIRECTORY -> draft.isNew() && draft.handover() == null && !isInCopy();
@@ -236,6 +239,8 @@ public final class Admission {
       return switch (step) {
         case SLOTS -> SlotAdmission.complete(spec);
         case FEWEST_NODES -> nodeCounts.withFewestNodes(spec);
+        case ARCHITECTURE ->
+            ArchitectureChoice.apply(spec, System.getProperty("os.arch"), cluster.nodes());
         case SYSTEM -> SoftwareChoice.withDefault(spec, inputs.environment(), tunes);
         case COPY -> copies.complete(draft, inputs, tunes.partners());
         case DIRECTORY -> withDirectory(spec);

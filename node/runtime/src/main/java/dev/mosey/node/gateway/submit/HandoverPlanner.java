@@ -90,7 +90,7 @@ public final class HandoverPlanner {
             Objects.requireNonNullElse(
                 planner.obstacle(), spec.cwd() + " holds credentials, and is not among --files"));
       }
-      Exports exports = spec.options().usesHomeSystem() ? planned.forAnyLibrary() : planned;
+      Exports exports = ExportRules.forJob(planned, spec.options());
       List<String> hidden = planner.hiddenPaths(spec.user(), exports);
       users.runAs(
           spec.user(),

@@ -102,8 +102,8 @@ public final class SubmitDirectoryCheck {
         (requestedMode == null ? defaultMode : requestedMode) == FilesMode.EXPORT;
     Exports exports =
         wantsExports ? planExports(request, spec, isLocalDirectory, homeDirectory, cwd) : null;
-    if (exports != null && spec.options().usesHomeSystem()) {
-      exports = exports.forAnyLibrary();
+    if (exports != null) {
+      exports = ExportRules.forJob(exports, spec.options());
     }
     if (!needsProof && exports.workingDirectory() == null && !exports.named().isEmpty()) {
       // The working directory is local to each node, so only the requested exports must be

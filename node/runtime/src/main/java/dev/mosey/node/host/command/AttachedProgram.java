@@ -15,11 +15,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongSupplier;
 
 /** Adapts a running command to the {@link Attachment} that connects it to its client. */
 final class AttachedProgram implements Attachment.Program {
   private static final int SIGHUP = 1;
+
+  /** SIGHUP, SIGINT, SIGQUIT and SIGTERM. */
+  private static final Set<Integer> EXIT_REQUESTS = Set.of(1, 2, 3, 15);
+
   private static final int SIGCONT = 18;
   private static final int SIGSTOP = 19;
   private static final int SIGTSTP = 20;
@@ -96,12 +101,19 @@ final class AttachedProgram implements Attachment.Program {
     workload.resize(rows, columns);
   }
 
+  @Override
+  public void signal(int number) {
+    signals.unlessSuspended(number, () -> deliver(number));
+    if (EXIT_REQUESTS.contains(number)) {
+      signals.onExitRequested();
+    }
+  }
+
   /**
    * Sends SIGSTOP instead of SIGTSTP if there is no terminal, because the kernel discards SIGTSTP
    * for an orphaned process group. With a terminal, the warden is in the same session.
    */
-  @Override
-  public void signal(int number) {
+  private void deliver(int number) {
     if (signals.isForProgramOnly(number)) {
       signals.send(new TaskSignal(number, SignalTarget.BATCH, /* step= */ null));
     } else if (hasTerminal) {
@@ -144,6 +156,7 @@ final class AttachedProgram implements Attachment.Program {
   public void hangUp() {
     workload.signal(SIGHUP, Scope.GROUP);
     signal(SIGCONT);
+    signals.onExitRequested();
   }
 
   @Override

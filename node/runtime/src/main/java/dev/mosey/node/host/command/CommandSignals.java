@@ -54,6 +54,14 @@ final class CommandSignals {
   /** True from a SIGSTOP until the next SIGCONT. */
   private boolean isStopped;
 
+  private boolean isSuspended;
+
+  /** A SIGCONT that waits for the end of the suspension, or null. */
+  private Runnable deferredContinue;
+
+  /** Lets the suspended program run briefly; null once it has been used in this suspension. */
+  private Runnable briefResumption;
+
   private CompletableFuture<Void> lastDelivery = CompletableFuture.completedFuture(null);
 
   CommandSignals(JobSpec spec, Executor blockingExecutor) {
@@ -65,6 +73,44 @@ final class CommandSignals {
   synchronized void connect(KeeperWorkload processes, long pid, Route route) {
     recipient = new Recipient(processes, pid, route, System.nanoTime());
     endSave();
+  }
+
+  /**
+   * Starts a suspension, which no sender of SIGCONT may end.
+   *
+   * @param resumeBriefly lets the program act on a request to exit; must not block
+   */
+  synchronized void suspend(Runnable resumeBriefly) {
+    isSuspended = true;
+    briefResumption = resumeBriefly;
+  }
+
+  synchronized void resume() {
+    Runnable delivery = deferredContinue;
+    isSuspended = false;
+    briefResumption = null;
+    deferredContinue = null;
+    if (delivery != null) {
+      delivery.run();
+    }
+  }
+
+  /** Runs the delivery of a user's signal, unless it is a SIGCONT that must wait. */
+  synchronized void unlessSuspended(int number, Runnable delivery) {
+    if (isSuspended && number == SIGCONT) {
+      deferredContinue = delivery;
+    } else {
+      deferredContinue = number == SIGSTOP ? null : deferredContinue;
+      delivery.run();
+    }
+  }
+
+  /** Lets a suspended program see that its client wants it to exit. */
+  synchronized void onExitRequested() {
+    if (briefResumption != null) {
+      blockingExecutor.execute(briefResumption);
+      briefResumption = null;
+    }
   }
 
   synchronized void disconnect() {

@@ -33,6 +33,7 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
@@ -53,6 +54,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   private static final int SIGTERM = 15;
   private static final int SIGKILL = 9;
   private static final int SIGCONT = 18;
+  private static final long BRIEF_RESUMPTION_SECONDS = 5;
   private static final int KILLED_STATUS = 128 + SIGKILL;
 
   private static final long SAVE_RETRY_NANOS = 5_000_000;
@@ -393,10 +395,8 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
 
   private synchronized void send(TaskSignal signal) {
     // Only signals for the whole task pass through the keeper, which enforces the lease.
-    boolean mustStayStopped =
-        isSuspended || (signal.target() != SignalTarget.ALL && awaitsRenewal());
-    if (signal.number() != SIGCONT || !mustStayStopped) {
-      signals.send(signal);
+    if (signal.number() != SIGCONT || signal.target() == SignalTarget.ALL || !awaitsRenewal()) {
+      signals.unlessSuspended(signal.number(), () -> signals.send(signal));
     }
   }
 
@@ -410,6 +410,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     }
     isSuspended = false;
     keeperWorkload.thaw();
+    signals.resume();
     keeperWorkload.signal(SIGTERM, Scope.GROUP);
   }
 
@@ -464,6 +465,31 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     if (hasChanged && startup == Startup.STARTED && (checkpointer == null || !pause.isPending())) {
       updateFrozenState();
     }
+    if (hasChanged && suspended) {
+      signals.suspend(this::resumeBriefly);
+    } else if (hasChanged) {
+      signals.resume();
+    }
+  }
+
+  /** Lets a suspended program handle a signal. If it does not exit, it is suspended again. */
+  private synchronized void resumeBriefly() {
+    if (isSuspendedWithoutPause()) {
+      keeperWorkload.thaw();
+      CompletableFuture.delayedExecutor(
+              BRIEF_RESUMPTION_SECONDS, TimeUnit.SECONDS, services.blockingExecutor())
+          .execute(this::suspendAgain);
+    }
+  }
+
+  private synchronized void suspendAgain() {
+    if (isSuspendedWithoutPause()) {
+      updateFrozenState();
+    }
+  }
+
+  private boolean isSuspendedWithoutPause() {
+    return isSuspended && hasActiveProgram() && !pause.isPending() && !pause.keepsFrozen();
   }
 
   /** Freezes the processes if the task is paused or suspended, and thaws them otherwise. */

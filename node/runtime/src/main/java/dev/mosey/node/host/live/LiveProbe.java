@@ -1,5 +1,6 @@
 package dev.mosey.node.host.live;
 
+import dev.mosey.linux.Flags;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.LiveTools;
 import dev.mosey.node.keeper.Keepers;
@@ -108,7 +109,10 @@ public record LiveProbe(
       return failed("live migration is disabled by mosd.processes.live.criu");
     }
     if (!tools.launcher().toFile().canExecute()) {
-      return failed("this installation was built without mosd-live");
+      return failed(
+          Flags.IS_ARM
+              ? "live migration needs an x86-64 CPU"
+              : "this installation was built without mosd-live");
     }
     List<String> command = new ArrayList<>(tools.command(UnaryOperator.identity()));
     command.addAll(List.of("-p", "-w", Long.toString(stepTimeout.toMillis())));

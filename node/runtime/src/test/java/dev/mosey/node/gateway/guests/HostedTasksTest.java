@@ -8,6 +8,7 @@ import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.json.Json;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class HostedTasksTest {
@@ -31,7 +32,7 @@ class HostedTasksTest {
   }
 
   private static JobView arrayOf(HostedTask... tasks) {
-    return new HostedTasks(List.of(tasks), List.of())
+    return new HostedTasks(List.of(tasks), List.of(), Set.of())
         .find(TaskSelection.parse("lap.1"))
         .orElseThrow();
   }

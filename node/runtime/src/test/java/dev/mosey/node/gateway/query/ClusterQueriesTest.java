@@ -77,7 +77,7 @@ class ClusterQueriesTest {
             this::cluster,
             peerGateways,
             this::pendingCount,
-            () -> CompletableFuture.completedFuture((home, user) -> "ben".equals(user)));
+            (home, user) -> "ben".equals(user));
     FakeJobReader jobReader = new FakeJobReader(self, () -> command);
     ActorQueries actorQueries = new ActorQueries(null, null, Duration.ZERO);
     Api api = new Api();

@@ -182,6 +182,10 @@ record AddStep(Action action, boolean needsCopy, String node) {
               + RemoteMachine.firstLine(remoteMachine.text("java")),
           RemoteMachine.hint(remoteMachine.text("java")));
     }
+    if (!remoteMachine.text("unwritable").isEmpty()) {
+      throw Failure.refused(
+          "cannot write to " + remoteMachine.text("unwritable"), "choose another --install-dir");
+    }
     // dpkg needs space for both the package file and its contents.
     long requiredMb = (hasPackage ? 2 : 1) * installation.sizeMb() + SPARE_MB;
     if (remoteMachine.megabytes("free_kb") < requiredMb) {

@@ -88,6 +88,7 @@ tell() {
   say memory_kb "$(sed -n 's/^MemTotal: *\([0-9]*\).*/\1/p' /proc/meminfo)"
   say free_kb "$(df -Pk "$disk" 2>/dev/null | sed -n '$s/.* \([0-9][0-9]*\)  *[0-9]*% .*/\1/p')"
   say disk "$disk_name"
+  [ -z "$install_dir" ] || [ -w "$disk" ] || say unwritable "$disk"
   say user "$(id -u)"
   say host "$(uname -n)"
   [ ! -d /run/systemd/system ] || say systemd yes

@@ -62,6 +62,7 @@ class AddCommandTest extends ToolTestBase {
     System.setProperty("mosey.home", directory.resolve("mosey").toString());
     new KeyDirectory(directory.resolve(".config/mosey")).write(KEY);
     cli.withEnv("PATH", directory.resolve("programs").toString());
+    node.on("GET /doctor", "{\"items\":[]}");
     node.on(
         "GET /nodes?limit=500",
         """
@@ -101,6 +102,64 @@ class AddCommandTest extends ToolTestBase {
     writeScript(
         host + "/bin/sed",
         "#!/bin/sh\ncase $* in *MemTotal*) echo 32768000 ;; *) exec /bin/sed \"$@\" ;; esac\n");
+  }
+
+  @Test
+  void noexecHomeIsNamedAndAnotherDirectoryCanBeChosen() throws IOException {
+    createMachine("pc1");
+    writeScript(
+        "pc1/bin/findmnt",
+        "#!/bin/sh\ncase $* in *.local*) echo rw,noexec ;; *) echo rw ;; esac\n");
+    assertThat(cli.run("moskey add ann@pc1").out()).contains("mounted noexec", "--install-dir");
+
+    assertThat(
+            cli.run("moskey add --install-dir " + directory.resolve("apps") + " ann@pc1").status())
+        .isZero();
+    assertThat(directory.resolve("pc1/.local/lib/mosey").toRealPath().getParent())
+        .isEqualTo(directory.resolve("apps/mosey"));
+  }
+
+  @Test
+  void machineOfAnotherPlatformGetsItsArchive() throws Exception {
+    String foreign = System.getProperty("os.arch").equals("amd64") ? "aarch64" : "x86_64";
+    createMachine("pc1");
+    writeScript(
+        "pc1/bin/uname", "#!/bin/sh\n[ $1 = -m ] && echo " + foreign + " || exec /bin/uname $1\n");
+    assertThat(cli.run("moskey add ann@pc1").out()).contains("failed", "--archive");
+
+    byte[] elfHeader = new byte[20];
+    elfHeader[18] = (byte) (foreign.equals("aarch64") ? 183 : 62);
+    Path keeper =
+        Files.createDirectories(directory.resolve("mosey/lib/node/native")).resolve("mosd-keeper");
+    Files.write(keeper, elfHeader);
+    Files.createFile(directory.resolve("mosey/lib/mosey-protocol-9.1.jar"));
+    assertThat(
+            new ProcessBuilder("tar", "-cf", "other.tar", "mosey")
+                .directory(directory.toFile())
+                .start()
+                .waitFor())
+        .isZero();
+    Files.delete(keeper);
+
+    assertThat(
+            cli.run("moskey add --archive " + directory.resolve("other.tar") + " ann@pc1").status())
+        .isZero();
+    assertThat(directory.resolve("pc1/.local/lib/mosey/lib/node/native/mosd-keeper"))
+        .hasBinaryContent(elfHeader);
+  }
+
+  @Test
+  void reportsNewNodeThatCannotMountOrStayAwake() throws IOException {
+    createMachine("pc1");
+    node.on(
+        "GET /doctor",
+        """
+        {"items":[{"check":"awake","severity":"warning","nodes":["pc"],"message":"M1","fix":"F1"},
+         {"check":"fuse","severity":"warning","nodes":["alpha"],"message":"M2","fix":"F2"}]}
+        """);
+    cli.run("moskey add ann@pc1"); // consumes the default response
+    createMachine("pc2");
+    assertThat(cli.run("moskey add ann@pc2").err()).contains("pc: M1; F1").doesNotContain("M2");
   }
 
   @ParameterizedTest
@@ -176,7 +235,7 @@ class AddCommandTest extends ToolTestBase {
       delimiter = '|',
       value = {
         "uname | case $1 in -s) echo Linux ;; *) echo aarch64 ;; esac | cannot copy Mosey: the"
-            + " local build is for Linux x86_64, not Linux aarch64; install a Mosey package",
+            + " local build is for Linux x86_64, not Linux aarch64; run deploy/package",
         "getconf | exit 1 | Mosey requires glibc, but the machine has a different C library",
         "getconf | echo glibc 2.12 | Mosey requires glibc 2.17 or later, but the machine has 2.12",
         "grep | exit 1 | Mosey requires libstdc++ from GCC 6 or later",

@@ -134,7 +134,15 @@ final class ReportReconciler {
         && taskState.host().node().equals(host.node())
         && taskState.host().session() <= host.session()
         && (taskState.holdsHost()
-            || taskState.phase() == TaskState.Phase.WAITING && taskState.lapsed());
+            || (taskState.phase() == TaskState.Phase.WAITING
+                && taskState.lapsed()
+                && !wasStoppedAsStale(guest)));
+  }
+
+  /** The home's own order to stop a lost attempt says nothing about the task's outcome. */
+  private static boolean wasStoppedAsStale(Report.Guest guest) {
+    return guest.state() instanceof GuestState.Ended ended
+        && ended.exit().cause() == Cause.SUPERSEDED;
   }
 
   /**

@@ -18,6 +18,7 @@ import dev.mosey.policy.home.books.TaskState;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.HomeEffect;
 import dev.mosey.policy.lease.LeaseRules;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
@@ -584,6 +585,28 @@ class HomeMachineTest {
         .isInstanceOfSatisfying(
             BooksEvent.Requeued.class,
             event -> assertThat(event.proof()).isEqualTo(Proof.FORGOTTEN));
+  }
+
+  @Test
+  void lostAttemptThatTheHomeHasStoppedDoesNotFailTheTask() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    home.run(new BooksCommand.ForgetNode(BETA.node()));
+    Exit killed = Exit.signal(9).withReason(InterruptionReasons.NOT_ASSIGNED);
+    home.report(
+        BETA, guest(jobNumber, 1, new GuestState.Ended(killed, Report.OutputEnds.NONE, 1, 2)));
+    assertThat(state(jobNumber)).isEqualTo(State.WAITING);
+  }
+
+  @Test
+  void lateNewsOfForgottenNodeSparesLaterAttempts() {
+    long jobNumber = home.submit(JobFixtures.job().spec());
+    home.place(jobNumber, BETA, 0);
+    long placedMillis = home.task(jobNumber, 0).sinceMillis();
+    assertThat(home.runForEvents(new BooksCommand.ForgetNode(BETA.node(), placedMillis - 1)))
+        .isEmpty();
+    assertThat(home.runForEvents(new BooksCommand.ForgetNode(BETA.node(), placedMillis)))
+        .hasSize(1);
   }
 
   @Test

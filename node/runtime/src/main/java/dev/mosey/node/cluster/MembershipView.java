@@ -95,6 +95,14 @@ public record MembershipView(
     return names(/* isMember= */ false);
   }
 
+  /** True if the node is running, but only another member reaches it. */
+  public boolean isRelayed(Node node) {
+    return nodes.keySet().stream()
+        .anyMatch(
+            relay ->
+                connectivityProblems.contains(JoinReasons.routeBroken(self, node.name(), relay)));
+  }
+
   /** True if the node answers with another cluster key. */
   public boolean hasOtherKey(Node node) {
     return connectivityProblems.contains(JoinReasons.otherKey(node.name(), node.address()));

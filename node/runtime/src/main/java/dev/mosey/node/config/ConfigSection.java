@@ -179,8 +179,10 @@ public final class ConfigSection {
         read(
             key,
             source ->
-                ClockDuration.parse(source.getString(fullPath(key)))
-                    .orElseGet(() -> source.getDuration(fullPath(key))),
+                isAutoDefault(source, key)
+                    ? Duration.ZERO
+                    : ClockDuration.parse(source.getString(fullPath(key)))
+                        .orElseGet(() -> source.getDuration(fullPath(key))),
             parsed -> durationRangeError(key, parsed),
             "a duration such as 500ms, 10s or 5m");
     String rawValue = String.valueOf(config.getValue(fullPath(key)).unwrapped()).strip();

@@ -94,7 +94,7 @@ public final class ForgetNodeApi {
 
   private CompletableFuture<ApiResponse> forget(ApiRequest request, NodeName node) {
     MembershipView.Node member = clusterQueries.node(node);
-    if (clusterQueries.isSelf(node) || member.reachable()) {
+    if (clusterQueries.isSelf(node) || member.reachable() || cluster.view().isRelayed(member)) {
       return broadcast(request, Action.SUCCEED, node)
           .thenApply(unchangedNodes -> replacementResponse(node, unchangedNodes));
     }
